@@ -6,12 +6,18 @@
  * is no free recovery slot.
  */
 import { assert } from "../../base/assert.js";
-import { versionedRefOf } from "../../state/indices/shard-copies.js";
+import { copyInSlot, versionedRefOf } from "../../state/indices/shard-copies.js";
 import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model/model.js";
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";
-import { type CopyQuestion, type CopyRef, type Decision, yes } from "../rules/decision.js";
+import {
+  type CopyQuestion,
+  type CopyRef,
+  type Decision,
+  questionAt,
+  yes,
+} from "../rules/decision.js";
 import { decideMoveCooldown } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
@@ -201,7 +207,7 @@ export class DesiredMoves {
    * Yields the steps that waited in earlier runs, and then unread steps. The caller adds the steps
    * that must wait to `waiting`, and no more steps are read once that list is full.
    */
-  *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
+  *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, void> {
     for (let count = queue.waiting.length; count > 0; count -= 1) {
       const move = queue.waiting.shift();
       if (move !== undefined) yield move;
@@ -210,25 +216,22 @@ export class DesiredMoves {
     while (queue.at < this.#moves.length && waiting.length < limits.waitingMovesCountMax) {
       if (queue.at >= end) {
         this.#hasUncheckedSteps = true;
-        return undefined;
+        return;
       }
       const move = this.#moves[queue.at];
       queue.at += 1;
       if (move !== undefined && queue.isOf(move)) yield move;
     }
-    return undefined;
   }
 
   #checkStep(stepQuestion: MoveQuestion): StepResult {
     const { scope, taken, move } = stepQuestion;
-    const { view, loads, leaderStats } = scope;
     const key = shardKey(move.indexName, move.shard);
     if (taken.has(key)) return "wait";
-    const place = view.place(key);
-    const copy = place?.shard.copies.find((one) => one.slot === move.slot);
-    const node = view.state.nodes.get(move.toNode);
-    if (place === undefined || copy?.state !== "STARTED" || node === undefined) return "dropped";
-    const question: CopyQuestion = { view, loads, leaderStats, key, ...place, copy };
+    const question = questionAt(scope, key, move.slot);
+    const node = scope.view.state.nodes.get(move.toNode);
+    if (question?.copy.state !== "STARTED" || node === undefined) return "dropped";
+    const { copy } = question;
     if (copy.nodeId !== (move.kind === "swap" ? move.toNode : move.fromNode)) return "dropped";
     const { atMs } = decideMoveDelay(question, move);
     if (atMs !== undefined) {
@@ -363,8 +366,7 @@ function relocate(
 ): Pick<PlannedAssignment, "key" | "assignment"> {
   const primary = copy.role === "primary";
   const { nodeId: fromNode, slot } = copy;
-  loads.leave({ nodeId: fromNode, indexName: index.name, key, primary });
-  loads.place({ nodeId: toNode, indexName: index.name, key, primary, empty: false });
+  loads.move({ nodeId: fromNode, indexName: index.name, key, primary }, toNode);
   return {
     key,
     assignment: {
@@ -389,7 +391,7 @@ function copyToReserve(
 ): ShardCopy | undefined {
   const shard = view.place(key)?.shard;
   if (shard?.everStarted === false && leaderStats.workloads !== undefined) return undefined;
-  return shard?.copies.find((one) => one.slot === slot);
+  return shard && copyInSlot(shard, slot);
 }
 
 function makeStepQueue(isOf: (move: DesiredMove) => boolean): StepQueue {

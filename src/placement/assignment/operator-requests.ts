@@ -6,9 +6,9 @@
  * role and may leave the choice of the node to the master.
  */
 import { counted } from "../../base/counted.js";
-import { versionedRefOf } from "../../state/indices/shard-copies.js";
+import { activePrimary, copyInSlot, versionedRefOf } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
-import { allAnswers, decideCopy, decideNode } from "../rules/decider.js";
+import { allAnswers, decideCopy, decideNode, isOn } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";
 import {
   type Answer,
@@ -23,7 +23,7 @@ import { Loads } from "../view/loads.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import {
   type IndexRecord,
-  isActive,
+  isRelocationTarget,
   primaryOf,
   type ShardCopy,
   type ShardRecord,
@@ -128,7 +128,7 @@ export class OperatorRequestChecker {
   ): RequestResult {
     const { shard, index, key } = context;
     const { fromNode, toNode } = request;
-    const copy = shard.copies.find((one) => one.nodeId === fromNode && one.state !== "UNASSIGNED");
+    const copy = shard.copies.find((one) => isOn(one, fromNode));
     if (copy === undefined) return refused(request, `no copy of the shard is on node ${fromNode}`);
     if (copy.state !== "STARTED") {
       const text = `the copy on node ${fromNode} is ${copy.state}; only a started one can be moved`;
@@ -140,9 +140,8 @@ export class OperatorRequestChecker {
     const answers = allAnswers(question);
     const decision = decideNode(question);
     if (decision.verdict === "no") return refused(request, decision.text, answers);
-    const placed = { indexName: index.name, key, primary: copy.role === "primary" };
-    this.#loads.leave({ ...placed, nodeId: fromNode });
-    this.#loads.place({ ...placed, nodeId: toNode, empty: false });
+    const primary = copy.role === "primary";
+    this.#loads.move({ nodeId: fromNode, indexName: index.name, key, primary }, toNode);
     const allocationId = this.#newId();
     const move = { slot: copy.slot, nodeId: toNode, allocationId };
     return {
@@ -257,13 +256,13 @@ function overrideWarning(answers: readonly Answer[]): string {
 /** Cancels the recovery on a node. For a move, `nodeId` can be the source or the target. */
 function cancel(context: RequestContext, nodeId: string): RequestResult {
   const { request, shard } = context;
-  const copy = shard.copies.find((one) => one.nodeId === nodeId && one.state !== "UNASSIGNED");
+  const copy = shard.copies.find((one) => isOn(one, nodeId));
   if (copy === undefined) return refused(request, `no copy of the shard is on node ${nodeId}`);
   if (copy.state === "STARTED") {
     return refused(request, `the copy on node ${nodeId} is started, so there is nothing to cancel`);
   }
   const slot = copy.state === "RELOCATING" ? copy.targetSlot : copy.slot;
-  const target = shard.copies.find((one) => one.slot === slot);
+  const target = copyInSlot(shard, slot);
   const result = accepted(request, { ...versionedRefOf(context), action: "cancel", slot });
   return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
@@ -274,10 +273,8 @@ function swapPrimary(
   leaderStats: LeaderStats,
 ): RequestResult {
   const { request, shard } = context;
-  const primary = primaryOf(shard);
-  if (primary === undefined || !isActive(primary)) {
-    return refused(request, "the shard has no active primary");
-  }
+  const primary = activePrimary(shard);
+  if (primary === undefined) return refused(request, "the shard has no active primary");
   const candidates = shard.copies.filter(
     (one) =>
       one.role === "replica" &&
@@ -328,11 +325,6 @@ export interface PlacementRequest {
   readonly preferredNodeId: string;
 }
 
-interface LeaderData {
-  readonly view: ClusterView;
-  readonly leaderStats: LeaderStats;
-}
-
 export type PlacementResponse =
   | { readonly kind: "assign"; readonly nodeId: string; readonly assignment: Assignment }
   | { readonly kind: "assigned"; readonly copy: ShardCopy }
@@ -345,7 +337,7 @@ export type PlacementResponse =
  * failure or the loss of a node, do not block it.
  */
 export function planPlacement(
-  { view, leaderStats }: LeaderData,
+  { view, leaderStats }: Pick<CopyQuestion, "view" | "leaderStats">,
   request: PlacementRequest,
   newId: () => string,
 ): PlacementResponse {
@@ -367,9 +359,7 @@ export function planPlacement(
 
 function copyToPlace(shard: ShardRecord, request: PlacementRequest): ShardCopy | undefined {
   const role = request.primary ? "primary" : "replica";
-  const ofRole = shard.copies.filter(
-    (copy) => copy.role === role && !(copy.state === "INITIALIZING" && copy.relocatesSlot >= 0),
-  );
+  const ofRole = shard.copies.filter((copy) => copy.role === role && !isRelocationTarget(copy));
   return (
     ofRole.find((copy) => copy.state === "UNASSIGNED") ??
     ofRole.find((copy) => copy.nodeId === request.preferredNodeId) ??

@@ -6,6 +6,7 @@
  */
 import { compareStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model/model.js";
+import { copyInSlot, shardRefOf } from "../../state/indices/shard-copies.js";
 import { isLastResort } from "../rules/coordination.js";
 import { decideCopy, decideNode } from "../rules/decider.js";
 import { eligibleNodes } from "../rules/node-selection.js";
@@ -16,19 +17,20 @@ import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
 import type { IndexAndShard } from "../view/cluster-view.js";
 
-/** `resume`: the node has the files of the in-sync copy. `place`: the node gets a new copy. */
-export type PlaceFound =
-  | { readonly kind: "resume"; readonly node: NodeRecord }
-  | { readonly kind: "place"; readonly node: NodeRecord }
-  | {
-      readonly kind: "none";
-      readonly decision: Decision;
-      /**
-       * Node that may have the copy later, for example once it has a free recovery slot, or
-       * undefined if there is no such node.
-       */
-      readonly node: NodeRecord | undefined;
-    };
+export type PlaceFound = NodeFound | NoNodeFound;
+
+export interface NodeFound {
+  /** `resume`: the node has the files of the in-sync copy. `place`: the node gets a new copy. */
+  readonly kind: "resume" | "place";
+  readonly node: NodeRecord;
+}
+
+export interface NoNodeFound {
+  readonly kind: "none";
+  readonly decision: Decision;
+  /** Node that may have the copy later, for example once it has a free recovery slot. */
+  readonly node: NodeRecord | undefined;
+}
 
 /** Work of an allocator run, in checked pairs of copy and node. */
 export interface Effort {
@@ -148,7 +150,7 @@ function resumableOn(question: CopyQuestion): NodeRecord | undefined {
   const node = view.state.nodes.get(copy.nodeId);
   if (node?.status !== "healthy" || !leaderStats.isReady(node.nodeId)) return undefined;
   if (node.engineKind !== index.engineKind) return undefined;
-  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const ref = shardRefOf(index, shard);
   const held = leaderStats.holds(node.nodeId, { ...ref, allocationId: copy.allocationId });
   return held ? node : undefined;
 }
@@ -250,7 +252,7 @@ export function reservePlace(
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, false);
   const nodeId = found.node?.nodeId;
   if (nodeId === undefined || reservedIds.includes(nodeId)) return;
-  exchangePlaces(question, { nodeId, effort, placeOf });
+  exchangePlaces(question, nodeId, effort, placeOf);
   loads.reserve({ key, slot: copy.slot, nodeId });
 }
 
@@ -280,15 +282,9 @@ function isForbidden(question: CopyQuestion, nodeId: string, effort: Effort): bo
  */
 function exchangePlaces(
   question: CopyQuestion,
-  {
-    nodeId,
-    effort,
-    placeOf,
-  }: {
-    readonly nodeId: string;
-    readonly effort: Effort;
-    readonly placeOf: (key: string) => IndexAndShard | undefined;
-  },
+  nodeId: string,
+  effort: Effort,
+  placeOf: (key: string) => IndexAndShard | undefined,
 ): void {
   const { view, loads, index } = question;
   const better = cheaperNodeOfShard(question, nodeId);
@@ -300,7 +296,7 @@ function exchangePlaces(
     if (left === 0) return;
     left -= 1;
     const place = placeOf(key);
-    const copy = place?.shard.copies.find((one) => one.slot === slot);
+    const copy = place && copyInSlot(place.shard, slot);
     if (place === undefined || copy === undefined) continue;
     if (view.reserved.isReservedFor(key, better)) continue;
     effort.units += 1;

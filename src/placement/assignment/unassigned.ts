@@ -24,10 +24,16 @@ import {
 import { isEnabled } from "../../state/versions.js";
 import { type ClusterView, shardKey, type IndexAndShard } from "../view/cluster-view.js";
 import { decideRetry } from "../rules/copy.js";
-import { type Effort, findPlace, type PlaceFound, reservePlace } from "./placement.js";
+import {
+  type Effort,
+  findPlace,
+  type NodeFound,
+  type NoNodeFound,
+  reservePlace,
+} from "./placement.js";
 import { decideNode } from "../rules/decider.js";
 import { rules } from "../rules/rule-table.js";
-import type { CopyQuestion } from "../rules/decision.js";
+import type { CopyQuestion, Decision } from "../rules/decision.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
@@ -210,7 +216,7 @@ function placeShard(task: ShardTask): {
   readonly parking: Parking;
   readonly noPlace?: NoPlaceItem | undefined;
 } {
-  const waits: PlaceFound[] = [];
+  const waits: NoNodeFound[] = [];
   let noPlace: NoPlaceItem | undefined;
   for (const copy of unassignedOf(task.place.shard.copies)) {
     const question = questionOf(task, copy);
@@ -229,15 +235,13 @@ function unassignedOf(copies: readonly ShardCopy[]): UnassignedCopy[] {
   return waiting.sort((a, b) => Number(b.role === "primary") - Number(a.role === "primary"));
 }
 
-function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
+function parkingOf(task: ShardTask, waits: readonly NoNodeFound[]): Parking {
   const waitsFor = new Set<string>();
   let atMs: number | undefined;
-  for (const wait of waits) {
-    if (wait.kind !== "none") continue;
-    const { decision, node } = wait;
+  for (const { decision, node } of waits) {
     if (decision.atMs !== undefined) atMs = Math.min(atMs ?? Infinity, decision.atMs);
     else if (node !== undefined) waitsFor.add(blockerOf(task, node.nodeId));
-    else if (lacksCapacity(wait)) waitsFor.add(anyCapacity);
+    else if (lacksCapacity(decision)) waitsFor.add(anyCapacity);
   }
   return { waitsFor: [...waitsFor], atMs };
 }
@@ -264,7 +268,7 @@ function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   return isTargetFull ? toNode : source;
 }
 
-function lacksCapacity({ decision }: Extract<PlaceFound, { kind: "none" }>): boolean {
+function lacksCapacity(decision: Decision): boolean {
   return decision.verdict === "no" && !nodeIndependentCodes.has(decision.code);
 }
 
@@ -281,7 +285,7 @@ const nodeIndependentCodes: ReadonlySet<string> = new Set(
 function assignTo(
   { scope, key }: ShardTask,
   question: CopyQuestion,
-  found: Exclude<PlaceFound, { kind: "none" }>,
+  found: NodeFound,
 ): PlannedAssignment {
   const { index, shard, copy } = question;
   const { nodeId } = found.node;
@@ -386,10 +390,7 @@ export function placeNewIndex(
  * shard is red for another reason. The flag is not set until all healthy nodes have reported their
  * shards.
  */
-function noPlaceUpdate(
-  question: CopyQuestion,
-  found: Extract<PlaceFound, { kind: "none" }>,
-): NoPlaceItem | undefined {
+function noPlaceUpdate(question: CopyQuestion, found: NoNodeFound): NoPlaceItem | undefined {
   const { view, index, shard, copy } = question;
   if (copy.state !== "UNASSIGNED" || copy.role !== "primary" || shard.everStarted) return undefined;
   if (copy.failedAttempts > 0 || !isEnabled(view.state, "noPlace")) return undefined;
@@ -410,7 +411,7 @@ export function shardsWithoutNodes(view: ClusterView): readonly NoPlaceItem[] {
   for (let count = 0; count < limits.assignmentsPerCommandCountMax; count += 1) {
     const key = view.pending.next();
     if (key === undefined) break;
-    view.pending.park(key, { waitsFor: [], atMs: undefined });
+    view.pending.park(key, untilChanged);
     const place = view.place(key);
     const primary = place && primaryOf(place.shard);
     if (place === undefined || primary?.state !== "UNASSIGNED") continue;

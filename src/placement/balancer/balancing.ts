@@ -11,6 +11,7 @@
  * for them adds no move. Nodes are given by their numbers, and a shard copy by `at`, the position
  * of its cell (four integers, see cells.ts) in the array `index.cells`.
  */
+import type { Steps } from "../../base/steps.js";
 import {
   bits,
   cellBits,
@@ -31,17 +32,16 @@ import type { PlacementDraft } from "./placement-draft.js";
 type Stage = "to_average" | "fill" | "any";
 
 /** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
-export function* planBalancing(draft: PlacementDraft): Generator<undefined, undefined> {
+export function* planBalancing(draft: PlacementDraft): Steps<void> {
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
-  if (draft.workloads?.hasSparedCopies !== true) return undefined;
+  if (draft.workloads?.hasSparedCopies !== true) return;
   // The first run skipped ("spared") copies with a high workload, so a second run may move them.
   draft.workloads.sparesBusyCopies = false;
   yield* runStages(balancer);
-  return undefined;
 }
 
-function* runStages(balancer: Balancer): Generator<undefined, undefined> {
+function* runStages(balancer: Balancer): Steps<void> {
   for (const which of ["placed", "all"] as const) {
     if (which === "all") yield* balancer.run({ which, stage: "to_average", isThrifty: true });
     for (let pass = 0; pass < limits.passesPerPlanCountMax; pass += 1) {
@@ -52,7 +52,6 @@ function* runStages(balancer: Balancer): Generator<undefined, undefined> {
       if (balancer.movesCount === before) break;
     }
   }
-  return undefined;
 }
 
 interface Run {
@@ -97,12 +96,12 @@ class Balancer {
     this.#averageCeiling = sums.map((sum, tier) => Math.ceil(sum / (counts[tier] ?? 1)));
   }
 
-  *run(run: Run): Generator<undefined, undefined> {
+  *run(run: Run): Steps<void> {
     const draft = this.#draft;
     const { stage } = run;
-    if (stage === "any" && this.#isFilling) return undefined;
+    if (stage === "any" && this.#isFilling) return;
     if (stage !== "any" && !this.#nodes.some((node) => this.#isTarget(node, stage))) {
-      return undefined;
+      return;
     }
     let gainBound = this.#gainBound();
     let movesCount = this.movesCount;
@@ -116,7 +115,6 @@ class Balancer {
       movesCount = this.movesCount;
       gainBound = this.#gainBound();
     }
-    return undefined;
   }
 
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
@@ -150,15 +148,12 @@ class Balancer {
     return this.#draft.mayBalance && (balancesPrimaries || balancesReplicas);
   }
 
-  *#balanceIndex(
-    index: IndexColumns,
-    { stage, which, isThrifty }: Run,
-  ): Generator<undefined, undefined> {
+  *#balanceIndex(index: IndexColumns, { stage, which, isThrifty }: Run): Steps<void> {
     const draft = this.#draft;
     const targets = this.#targets(index, stage);
-    if (targets.length === 0) return undefined;
+    if (targets.length === 0) return;
     const cells = this.#movableCells(index, which);
-    if (cells.length === 0) return undefined;
+    if (cells.length === 0) return;
     const share = isThrifty ? Math.floor(evenShare(draft, index)) : draft.share;
     const size = draft.sizeOf(index, 0);
     // Moves one copy at a time to the target with the lowest cost, and drops a target when it can
@@ -169,11 +164,10 @@ class Balancer {
       const acceptsMore = int(draft.here, target) < share && this.#isTarget(target, stage);
       const found = acceptsMore ? this.#bestMove(index, { cells, target, stage }) : "blocked";
       yield;
-      if (found === "hopeless") return undefined;
+      if (found === "hopeless") return;
       if (found === "blocked") targets.splice(targetPosition, 1);
       else this.#move(index, { ...found, target, cells });
     }
-    return undefined;
   }
 
   #move(

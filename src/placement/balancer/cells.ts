@@ -14,6 +14,7 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../../state/model/model.js";
+import { isUnassignedByNodeLoss } from "../../state/nodes/mass-loss.js";
 import { willBePrimary } from "../view/cluster-view.js";
 import type { FeedItem } from "./planner-port.js";
 
@@ -105,12 +106,8 @@ function writeShard(
 }
 
 function currentNodeOf(copy: ShardCopy, numberOf: NumberOf): number {
-  if (copy.state === "UNASSIGNED" && !isReturning(copy)) return -1;
+  if (copy.state === "UNASSIGNED" && !isUnassignedByNodeLoss(copy)) return -1;
   return numberOf(copy.nodeId);
-}
-
-function isReturning(copy: Extract<ShardCopy, { state: "UNASSIGNED" }>): boolean {
-  return copy.nodeId !== "" && copy.reason === "node_left";
 }
 
 function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
@@ -119,7 +116,7 @@ function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
   if (copy.allocationId !== "" && shard.inSync.includes(copy.allocationId)) {
     flags |= cellBits.inSync;
   }
-  if (copy.state === "UNASSIGNED" && isReturning(copy)) flags |= cellBits.returning;
+  if (isUnassignedByNodeLoss(copy)) flags |= cellBits.returning;
   if (shard.everStarted) flags |= cellBits.everStarted;
   if (isRelocationTarget(copy)) flags |= cellBits.moving;
   return flags;
@@ -203,7 +200,6 @@ export class Packer {
     for (const nodeId of this.#unannouncedIds) yield { kind: "nodeNumbered", nodeId };
     this.#unannouncedIds.length = 0;
     yield packed;
-    return undefined;
   }
 
   #pack(item: FeedItem): PackedItem {

@@ -147,6 +147,11 @@ export class CompiledRules {
     );
     const canPlace = new Uint8Array(this.nodesCount);
     for (const node of targets) canPlace[node] = 1;
+    const ofIndex = indexAllocationSettings(index.settings);
+    const allocation = ofIndex.allocationEnable ?? this.settings.allocationEnable;
+    const rebalance = ofIndex.rebalanceEnable ?? this.settings.rebalanceEnable;
+    const placesPrimaries = isAllocationEnabled(allocation, "primary", false);
+    const placesReplicas = isAllocationEnabled(allocation, "replica", false);
     return {
       targets,
       newPrimaryTargets: this.#numbersOf(accepting),
@@ -154,8 +159,12 @@ export class CompiledRules {
       ...this.#mustLeave(record),
       eligible: this.#numbersOf(eligible.nodes),
       labels: this.#labels(eligible),
-      copiesPerNodeMax: indexAllocationSettings(index.settings).totalShardsPerNode,
-      ...this.#enableFlags(index),
+      copiesPerNodeMax: ofIndex.totalShardsPerNode,
+      placesPrimaries,
+      placesReplicas,
+      placesNewPrimaries: isAllocationEnabled(allocation, "primary", true),
+      balancesPrimaries: placesPrimaries && isRebalanceEnabled(rebalance, "primary"),
+      balancesReplicas: placesReplicas && isRebalanceEnabled(rebalance, "replica"),
     };
   }
 
@@ -190,30 +199,6 @@ export class CompiledRules {
       for (const value of awarenessForced.get(attribute) ?? []) values.add(value);
       return { valueOf, valuesCount: values.size };
     });
-  }
-
-  #enableFlags(
-    index: IndexColumns,
-  ): Pick<
-    IndexRules,
-    | "placesPrimaries"
-    | "placesReplicas"
-    | "placesNewPrimaries"
-    | "balancesPrimaries"
-    | "balancesReplicas"
-  > {
-    const ofIndex = indexAllocationSettings(index.settings);
-    const allocation = ofIndex.allocationEnable ?? this.settings.allocationEnable;
-    const rebalance = ofIndex.rebalanceEnable ?? this.settings.rebalanceEnable;
-    const placesPrimaries = isAllocationEnabled(allocation, "primary", false);
-    const placesReplicas = isAllocationEnabled(allocation, "replica", false);
-    return {
-      placesPrimaries,
-      placesReplicas,
-      placesNewPrimaries: isAllocationEnabled(allocation, "primary", true),
-      balancesPrimaries: placesPrimaries && isRebalanceEnabled(rebalance, "primary"),
-      balancesReplicas: placesReplicas && isRebalanceEnabled(rebalance, "replica"),
-    };
   }
 }
 

@@ -111,7 +111,6 @@ export class IndexColumns {
     for (const extras of this.#extras.values()) {
       for (const extra of extras) if (extra.kind !== "failed") yield extra;
     }
-    return undefined;
   }
 
   /** Returns the bytes of one copy, or 0 if they are unknown. */
@@ -316,7 +315,7 @@ export class Spread {
   }
 }
 
-interface CellRef {
+export interface CellRef {
   readonly index: IndexColumns;
   readonly at: number;
 }

@@ -8,6 +8,7 @@
  * integers, see cells.ts) in the array `index.cells`.
  */
 import { assert } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
 import {
   bits,
   cellBits,
@@ -20,11 +21,11 @@ import {
   stateOf,
   plannedNodeAt,
 } from "./cells.js";
-import type { IndexColumns } from "./index-columns.js";
+import type { CellRef, IndexColumns } from "./index-columns.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
 /** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
-export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefined> {
+export function* planLeaving(draft: PlacementDraft): Steps<void> {
   const { indices } = draft.model;
   for (const index of indices) {
     draft.spent += 1;
@@ -45,7 +46,6 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
     yield;
   }
   yield* relieveDisks(draft);
-  return undefined;
 }
 
 /** True if some rule can force a copy of the index to leave its node (to be a "leaver"). */
@@ -70,7 +70,6 @@ function* cellsThatMustLeave(
       if (isMovable(cells, at) && mustLeave(draft, index, at)) yield at;
     }
   }
-  return undefined;
 }
 
 function isMovable(cells: Int32Array, at: number): boolean {
@@ -163,16 +162,14 @@ function moveAway(draft: PlacementDraft, index: IndexColumns, at: number): boole
   return true;
 }
 
-interface Candidate {
-  readonly index: IndexColumns;
-  readonly at: number;
+interface Candidate extends CellRef {
   readonly bytes: number;
 }
 
 /** Moves copies from full disks until they are below the low watermark. */
-function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
+function* relieveDisks(draft: PlacementDraft): Steps<void> {
   const { disks, model } = draft;
-  if (!disks.hasExcess) return undefined;
+  if (!disks.hasExcess) return;
   const bytesToFree = disks.excessBytes.slice();
   for (const { from, bytes } of draft.relocations)
     bytesToFree[from] = num(bytesToFree, from) - bytes;
@@ -200,5 +197,4 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
     yield;
   }
   draft.strandedCount += strandedOn.filter((node) => num(bytesToFree, node) > 0).length;
-  return undefined;
 }

@@ -71,7 +71,6 @@ export class Model {
         if (node === undefined || !separatesIndices(node)) yield nodeId;
       }
     }
-    return undefined;
   }
 
   danglingOn(indexName: string): readonly string[] {
@@ -160,7 +159,7 @@ export class Model {
     else this.#tombstonesByName.set(name, all);
   }
 
-  #entry(nodeId: string): ReturnType<NodeColumns["entry"]> {
+  #entry(nodeId: string): NodeEntry {
     return this.nodes.entry(this.nodes.numberOf(nodeId));
   }
 

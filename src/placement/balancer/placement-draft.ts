@@ -28,6 +28,7 @@ import {
   type IndexRules,
 } from "./compiled-rules.js";
 import {
+  type CellRef,
   isFree,
   isFreeOf,
   isNewPrimary,
@@ -48,11 +49,9 @@ import type { PlanRequest } from "./planner-port.js";
 import { WorkloadDraft } from "./workload-draft.js";
 
 /** A move of an assigned copy. Its cell contains the target node. */
-export interface Relocation {
-  readonly index: IndexColumns;
+export interface Relocation extends CellRef {
   readonly shard: number;
   readonly slot: number;
-  readonly at: number;
   readonly from: number;
   readonly cause: "must_leave" | "load" | "balance";
   readonly bytes: number;
@@ -62,11 +61,6 @@ export interface Relocation {
    * as a multiple of the tier's mean.
    */
   readonly rank: number;
-}
-
-export interface Placed {
-  readonly index: IndexColumns;
-  readonly at: number;
 }
 
 /** A replica that becomes the primary. */
@@ -86,6 +80,8 @@ export class PlacementDraft {
   readonly model: Model;
   readonly rules: CompiledRules;
   readonly nowMs: number;
+  /** Nodes that were lost at the same time. */
+  readonly massLossNodes: ReadonlySet<number>;
   /** Work so far, in visits of a cell or a node. */
   spent = 0;
   readonly relocations: Relocation[] = [];
@@ -93,8 +89,8 @@ export class PlacementDraft {
   strandedCount = 0;
   readonly swaps: Swap[] = [];
   /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
-  readonly placedPrimaries: Placed[] = [];
-  readonly placedReplicas: Placed[] = [];
+  readonly placedPrimaries: CellRef[] = [];
+  readonly placedReplicas: CellRef[] = [];
   readonly disks: DiskBounds;
   /** Undefined if the plan ignores workloads (the time spent on searches and writes). */
   readonly workloads: WorkloadDraft | undefined;
@@ -138,12 +134,14 @@ export class PlacementDraft {
   readonly #costBounds = new Map<Int32Array, number>();
   #costBoundsCopySize = 0;
 
-  constructor(model: Model, rules: CompiledRules, { nowMs, workload }: PlanRequest) {
+  constructor(model: Model, rules: CompiledRules, request: PlanRequest) {
+    const { nowMs, workload, massLossNodeIds = [] } = request;
     this.model = model;
     this.rules = rules;
     this.nowMs = nowMs;
     const { nodes } = model;
     assert(rules.nodesCount === nodes.count, "the rules know all nodes");
+    this.massLossNodes = new Set(massLossNodeIds.map((nodeId) => nodes.numberOf(nodeId)));
     this.copies = nodes.copies.slice(0, nodes.count);
     this.primaries = nodes.primaries.slice(0, nodes.count);
     this.held = nodes.held.slice(0, nodes.count);
@@ -529,14 +527,11 @@ export class PlacementDraft {
       nodeId: nodes.entries[int(cells, at + currentNodeAt)]?.nodeId ?? "",
       isAssigned: stateOf(int(cells, at + flagsAt)) !== cellStates.unassigned,
     };
-    const conflict = replaceConflict(
-      this.rules.view,
-      { from, to: nodes.entry(node).nodeId },
-      (nodeId) => {
-        const replaced = nodes.numberOf(nodeId);
-        return int(nodes.held, replaced) + int(nodes.copies, replaced) > 0;
-      },
-    );
+    const to = nodes.entry(node).nodeId;
+    const conflict = replaceConflict(this.rules.view, from, to, (nodeId) => {
+      const replaced = nodes.numberOf(nodeId);
+      return int(nodes.held, replaced) + int(nodes.copies, replaced) > 0;
+    });
     return conflict === undefined;
   }
 

@@ -7,6 +7,7 @@
  * shard copy by `at`, the position of its cell (four integers, see cells.ts) in the array
  * `index.cells`.
  */
+import type { Steps } from "../../base/steps.js";
 import {
   bits,
   cellBits,
@@ -19,39 +20,26 @@ import {
   stateOf,
   plannedNodeAt,
 } from "./cells.js";
-import type { IndexColumns } from "./index-columns.js";
+import type { CellRef, IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
-import type { Placed, PlacementDraft } from "./placement-draft.js";
+import type { PlacementDraft } from "./placement-draft.js";
+import { intentKey } from "../../state/model/model.js";
 
 /** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
-export function* planPlacing(
-  draft: PlacementDraft,
-  massLossNodeIds: readonly string[] = [],
-): Generator<undefined, undefined> {
-  const massLossNodes = new Set(
-    massLossNodeIds.map((nodeId) => draft.model.nodes.numberOf(nodeId)),
-  );
+export function* planPlacing(draft: PlacementDraft): Steps<void> {
   for (const index of draft.model.indices) {
     draft.spent += 1;
     if (index.unassignedCount === 0) continue;
     draft.enter(index);
     for (let shard = index.nextUnassigned(0); shard >= 0; shard = index.nextUnassigned(shard + 1)) {
       draft.spent += index.stride / cellWidth;
-      placeShard(draft, index, shard, massLossNodes);
+      placeShard(draft, index, shard);
       yield;
     }
   }
-  return undefined;
 }
 
-type MassLossNodes = ReadonlySet<number>;
-
-function placeShard(
-  draft: PlacementDraft,
-  index: IndexColumns,
-  shard: number,
-  massLossNodes: MassLossNodes,
-): void {
+function placeShard(draft: PlacementDraft, index: IndexColumns, shard: number): void {
   const { cells, stride } = index;
   const begin = index.begin(shard);
   let newPrimary = -1;
@@ -59,7 +47,7 @@ function placeShard(
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.unassigned || (flags & cellBits.primary) !== role) continue;
-      const isPlaced = tryPlaceOnNewNode(draft, index, at, massLossNodes);
+      const isPlaced = tryPlaceOnNewNode(draft, index, at);
       if (role === 0) continue;
       // Without a primary, there is no source for the replicas (role 0).
       if (!isPlaced) return;
@@ -71,20 +59,14 @@ function placeShard(
   if (newPrimary >= 0 && index.bytesOf(shard) === 0) choosePrimaryNode(draft, index, newPrimary);
 }
 
-function tryPlaceOnNewNode(
-  draft: PlacementDraft,
-  index: IndexColumns,
-  at: number,
-  massLossNodes: MassLossNodes,
-): boolean {
+function tryPlaceOnNewNode(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const { cells } = index;
   const flags = int(cells, at + flagsAt);
   const rules = draft.indexRules;
   const isPrimary = (flags & cellBits.primary) !== 0;
   if (isPrimary && (flags & cellBits.everStarted) !== 0) return false;
   if (!(isPrimary ? rules.placesNewPrimaries : rules.placesReplicas)) return false;
-  if ((flags & cellBits.returning) !== 0 && waitsOrReturns(draft, index, at, massLossNodes))
-    return false;
+  if ((flags & cellBits.returning) !== 0 && waitsOrReturns(draft, index, at)) return false;
   const target = draft.bestTarget(at);
   if (target < 0) return false;
   draft.want(at, target);
@@ -92,16 +74,11 @@ function tryPlaceOnNewNode(
   return true;
 }
 
-function addWithinLimit(list: Placed[], placed: Placed): void {
+function addWithinLimit(list: CellRef[], placed: CellRef): void {
   if (list.length < limits.placesListedCountMax) list.push(placed);
 }
 
-function waitsOrReturns(
-  draft: PlacementDraft,
-  index: IndexColumns,
-  at: number,
-  massLossNodes: MassLossNodes,
-): boolean {
+function waitsOrReturns(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const { model, nowMs } = draft;
   const formerNode = int(index.cells, at + currentNodeAt);
   if (canReturnNow(draft, index, at)) {
@@ -110,10 +87,10 @@ function waitsOrReturns(
   }
   const { nodeId, record, ready } = model.nodes.entry(formerNode);
   const isBack = record?.status === "healthy" && ready;
-  const isRestarting = model.intents.has(`restart/${nodeId}`);
+  const isRestarting = model.intents.has(intentKey("restart", nodeId));
   if (isRestarting) return true;
   if (isBack) return false;
-  if (massLossNodes.has(formerNode) && canWaitLonger(index, at)) return true;
+  if (draft.massLossNodes.has(formerNode) && canWaitLonger(index, at)) return true;
   const slot = int(index.cells, at + slotAt);
   const sinceMs = index.waitingSinceMs(index.shardOf(at), slot) ?? nowMs;
   return nowMs < sinceMs + index.settings.delayedTimeoutMs;

@@ -143,17 +143,10 @@ export function* feedOfState(state: ClusterState, nowMs: number): Generator<Feed
     yield { kind: "intent", key, intent: state.intents.get(key) };
   }
   for (const tombstone of state.tombstones.sortedValues()) {
-    yield { kind: "tombstone", indexUuid: tombstone.indexUuid, tombstone: lean(tombstone) };
+    yield { kind: "tombstone", indexUuid: tombstone.indexUuid, tombstone };
   }
   for (const index of state.indices.sortedValues()) yield { kind: "index", index };
   for (const move of state.moves.values()) yield* feedOfMove(move);
-  return undefined;
-}
-
-/** Omits the mappings and aliases, which the planner's thread would only copy. */
-function lean(tombstone: Tombstone): Tombstone {
-  const { kept } = tombstone;
-  return kept ? { ...tombstone, kept: { ...kept, mappings: {}, aliases: {} } } : tombstone;
 }
 
 function feedOfMove({ event, indexName, indexUuid, shard, toNode, atMs }: MoveRecord): FeedItem[] {
@@ -178,11 +171,7 @@ export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
         items.push({ kind: "intent", key: change.key, intent: change.after });
         break;
       case "tombstone":
-        items.push({
-          kind: "tombstone",
-          indexUuid: change.indexUuid,
-          tombstone: change.after && lean(change.after),
-        });
+        items.push({ kind: "tombstone", indexUuid: change.indexUuid, tombstone: change.after });
         break;
       case "index":
         if (change.after === undefined) items.push({ kind: "indexGone", indexName: change.name });

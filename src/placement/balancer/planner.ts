@@ -6,6 +6,7 @@
  * and moves that improve the balance.
  */
 import { assert, assertDefined } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
 import { planBalancing } from "./balancing.js";
 import {
   cellStates,
@@ -19,13 +20,13 @@ import {
   plannedNodeAt,
 } from "./cells.js";
 import type { DesiredMove, FeedItem, PlanRequest, PlanResult } from "./planner-port.js";
-import type { IndexColumns } from "./index-columns.js";
+import type { CellRef, IndexColumns } from "./index-columns.js";
 import { planLeaving } from "./leaving.js";
 import { limits } from "../limits.js";
 import { Model } from "./model.js";
 import { planPlacing } from "./placing.js";
 import { CompiledRules } from "./compiled-rules.js";
-import { type Placed, type Relocation, PlacementDraft } from "./placement-draft.js";
+import { type Relocation, PlacementDraft } from "./placement-draft.js";
 import { planRelieving } from "./relieving.js";
 import { planSwapping } from "./swapping.js";
 
@@ -40,10 +41,8 @@ export class Planner {
   #rules: CompiledRules | undefined;
   #rulesEra = -1;
   #draft: PlacementDraft | undefined;
-  #phases: Generator<undefined, undefined> | undefined;
+  #phases: Steps<void> | undefined;
   #planNo = 0;
-  #isFinal = true;
-  #version = 0;
   #imbalanceBefore = 0;
 
   /** Applies changes to the planner's copy of the state, which ends a running search. */
@@ -71,10 +70,8 @@ export class Planner {
       for (const index of model.indices) index.needsCheck = true;
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
-    this.#phases = allPhases(this.#draft, request);
+    this.#phases = allPhases(this.#draft);
     this.#planNo += 1;
-    this.#isFinal = false;
-    this.#version = model.version;
     this.#imbalanceBefore = imbalanceOf(this.#draft);
   }
 
@@ -87,7 +84,6 @@ export class Planner {
     while (draft.spent < end) {
       if (this.#phases.next().done === true) {
         this.#phases = undefined;
-        this.#isFinal = true;
         this.#markIndicesToRecheck(draft);
         return "done";
       }
@@ -105,8 +101,8 @@ export class Planner {
     assert(draft !== undefined, "a search was started, and nothing has changed since");
     return {
       planNo: this.#planNo,
-      version: this.#version,
-      isFinal: this.#isFinal,
+      version: this.#model.version,
+      isFinal: this.#phases === undefined,
       moves: movesOf(draft),
       strandedCount: draft.strandedCount,
       imbalanceBefore: this.#imbalanceBefore,
@@ -159,13 +155,12 @@ function resetUnassigned(index: IndexColumns): void {
   }
 }
 
-function* allPhases(draft: PlacementDraft, request: PlanRequest): Generator<undefined, undefined> {
-  yield* planPlacing(draft, request.massLossNodeIds);
+function* allPhases(draft: PlacementDraft): Steps<void> {
+  yield* planPlacing(draft);
   yield* planLeaving(draft);
   yield* planSwapping(draft);
   yield* planRelieving(draft);
   yield* planBalancing(draft);
-  return undefined;
 }
 
 function movesOf(draft: PlacementDraft): DesiredMove[] {
@@ -236,7 +231,7 @@ function placesOf(draft: PlacementDraft): DesiredMove[] {
   }));
 }
 
-function startedCopiesCount({ index, at }: Placed): number {
+function startedCopiesCount({ index, at }: CellRef): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
   for (let other = begin; other < begin + index.stride; other += cellWidth) {
@@ -294,8 +289,6 @@ export class PlanRunner {
   readonly #planner = new Planner();
   #delayedItems: PackedItem[] = [];
   #request: { readonly requestNo: number; readonly request: PlanRequest } | undefined;
-  /** True from the arrival of a request until its search ends, so that changes are delayed. */
-  #isSearching = false;
   #hasBegun = false;
 
   get hasWork(): boolean {
@@ -303,22 +296,19 @@ export class PlanRunner {
   }
 
   apply(item: PackedItem): void {
-    if (!this.#isSearching) {
+    if (!this.hasWork) {
       this.#planner.take(item);
       return;
     }
     this.#delayedItems.push(item);
     // If too many changes wait, they are applied now, and the next slice restarts the search.
-    if (this.#delayedItems.length < limits.untakenItemsCountMax) return;
-    this.#endSearch();
-    this.#isSearching = true;
+    if (this.#delayedItems.length >= limits.untakenItemsCountMax) this.#endSearch();
   }
 
   request(requestNo: number, request: PlanRequest): void {
     assert(requestNo !== this.#request?.requestNo, "a new request has a new number");
     this.#endSearch();
     this.#request = { requestNo, request };
-    this.#isSearching = true;
   }
 
   cancel(requestNo: number): void {
@@ -329,7 +319,6 @@ export class PlanRunner {
 
   close(): void {
     this.#request = undefined;
-    this.#isSearching = false;
     this.#hasBegun = false;
     this.#delayedItems = [];
   }
@@ -355,7 +344,6 @@ export class PlanRunner {
   }
 
   #endSearch(): void {
-    this.#isSearching = false;
     this.#hasBegun = false;
     for (const item of this.#delayedItems) this.#planner.take(item);
     this.#delayedItems = [];

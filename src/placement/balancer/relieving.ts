@@ -8,22 +8,24 @@
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
+import type { Steps } from "../../base/steps.js";
 import { limits } from "../limits.js";
 import { fairWorkload } from "../rules/workload.js";
 import { mayMoveRole, mayMoveShard } from "./balancing.js";
 import { bits, cellWidth, currentNodeAt, int } from "./cells.js";
-import type { IndexColumns } from "./index-columns.js";
+import type { CellRef, IndexColumns } from "./index-columns.js";
 import { arrivalRatio, workloadMoveCost } from "./objective.js";
 import type { PlacementDraft } from "./placement-draft.js";
 import type { WorkloadDraft } from "./workload-draft.js";
+import { shardKey } from "../view/cluster-view.js";
 
 /** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
-export function* planRelieving(draft: PlacementDraft): Generator<undefined, undefined> {
+export function* planRelieving(draft: PlacementDraft): Steps<void> {
   const { workloads } = draft;
-  if (workloads === undefined) return undefined;
+  if (workloads === undefined) return;
   workloads.updateMeans();
-  if (!workloads.summary.isSteady || !draft.mayBalance) return undefined;
-  if (!workloads.nodes.some((node) => workloads.isHigh(node))) return undefined;
+  if (!workloads.summary.isSteady || !draft.mayBalance) return;
+  if (!workloads.nodes.some((node) => workloads.isHigh(node))) return;
   const cells = yield* busiestCells(draft, (index, at, node) => {
     const workload = workloads.ofBusyCopy(index, at, node);
     if (workload === 0 || node < 0) return 0;
@@ -45,17 +47,13 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
     yield* relief.search();
     relief.commit();
   }
-  if (workloads.summary.doubt > 0) return undefined;
+  if (workloads.summary.doubt > 0) return;
   if (workloads.nodes.some((node) => workloads.surplus(node) > 0))
     yield* shedSmallerCopies(draft, workloads);
-  return undefined;
 }
 
 /** Relieves nodes that are still far above the mean with many moves of less busy copies. */
-function* shedSmallerCopies(
-  draft: PlacementDraft,
-  workloads: WorkloadDraft,
-): Generator<undefined, undefined> {
+function* shedSmallerCopies(draft: PlacementDraft, workloads: WorkloadDraft): Steps<void> {
   const { tierOf } = draft.rules;
   const cells = yield* busiestCells(draft, (index, at, node) =>
     workloads.ofSurplusCopy(index, at, node),
@@ -80,7 +78,6 @@ function* shedSmallerCopies(
       yield;
     }
   }
-  return undefined;
 }
 
 /**
@@ -92,9 +89,7 @@ function mayReceive(draft: PlacementDraft, at: number, node: number): boolean {
   return !draft.lacksCpu(node) && draft.canPlace(at, node);
 }
 
-interface BusyCell {
-  readonly index: IndexColumns;
-  readonly at: number;
+interface BusyCell extends CellRef {
   readonly workload: number;
 }
 
@@ -104,7 +99,7 @@ interface BusyCell {
 function* busiestCells(
   draft: PlacementDraft,
   workloadOf: (index: IndexColumns, at: number, node: number) => number,
-): Generator<undefined, ReadonlyMap<number, readonly BusyCell[]>> {
+): Steps<ReadonlyMap<number, readonly BusyCell[]>> {
   const byNode = new Map<number, BusyCell[]>();
   for (const index of draft.model.indices) {
     draft.spent += 1;
@@ -203,17 +198,16 @@ class ReliefSearch {
     );
   }
 
-  *addCopies(cells: ReadonlyMap<number, readonly BusyCell[]>): Generator<undefined, undefined> {
+  *addCopies(cells: ReadonlyMap<number, readonly BusyCell[]>): Steps<void> {
     for (const [home, node] of this.#nodes.entries()) {
       const copies = (cells.get(node) ?? []).map((cell) => this.#copyOf(cell, home));
       this.#copiesOn.push(copies);
       this.#copies.push(...copies);
       yield;
     }
-    return undefined;
   }
 
-  *search(): Generator<undefined, undefined> {
+  *search(): Steps<void> {
     const { reliefRoundsCount: rounds, reliefTrialsPerPairCount, reliefTrialsCountMax } = limits;
     const pairsCount = this.#copies.length * this.#nodes.length;
     const trials = Math.min(reliefTrialsPerPairCount * pairsCount, reliefTrialsCountMax) / rounds;
@@ -230,7 +224,6 @@ class ReliefSearch {
       this.#set(move, undefined, 0);
       if (this.#cost > before) this.#set(move, copy, to);
     }
-    return undefined;
   }
 
   /**
@@ -279,7 +272,7 @@ class ReliefSearch {
     const draft = this.#draft;
     const { index, at } = cell;
     const shard = index.shardOf(at);
-    const key = `${index.name}/${String(shard)}`;
+    const key = shardKey(index.name, shard);
     const move = this.#moves.get(key) ?? { copy: undefined, to: 0 };
     this.#moves.set(key, move);
     draft.enter(index);

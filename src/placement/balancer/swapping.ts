@@ -6,7 +6,7 @@
  * given by their numbers, and a shard copy by `at`, the position of its cell (four integers, see
  * cells.ts) in the array `index.cells`.
  */
-import { assert } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
 import {
   bits,
   cellBits,
@@ -23,15 +23,15 @@ import { limits } from "../limits.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
 /** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
-export function* planSwapping(draft: PlacementDraft): Generator<undefined, undefined> {
-  if (!draft.mayBalance) return undefined;
+export function* planSwapping(draft: PlacementDraft): Steps<void> {
+  if (!draft.mayBalance) return;
   const graph = new RoleGraph(draft);
   let totals = totalsOf(draft);
   let swapsCount = draft.swaps.length;
   let visitsLeftForTotals = limits.evenTotalsUnitsCountMax;
   for (const index of draft.model.indices) {
     draft.spent += 1;
-    if (draft.swaps.length >= limits.swapsPerPlanCountMax) return undefined;
+    if (draft.swaps.length >= limits.swapsPerPlanCountMax) return;
     if (totals.givers.length > 0 && draft.swaps.length > swapsCount) {
       // Recounts the primaries of all nodes after role changes, because the loop can skip most
       // indices once no node has too many.
@@ -47,18 +47,17 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     const evensTotals = totals.givers.length > 0 && visitsLeftForTotals > 0;
     if (draft.mostPrimariesHere < bounds.crowded && !evensTotals) continue;
     visitsLeftForTotals -= index.cells.length / cellWidth;
-    graph.load(index);
+    graph.load();
     yield* handOverByChains(draft, graph, { ...bounds, evensTotals });
     yield;
   }
-  return undefined;
 }
 
 function* handOverByChains(
   draft: PlacementDraft,
   graph: RoleGraph,
   bounds: GiverBounds & { readonly evensTotals: boolean },
-): Generator<undefined, undefined> {
+): Steps<void> {
   const { crowded, totals, evensTotals } = bounds;
   for (const node of giversOf(draft, bounds)) {
     const isCrowded = (): boolean => int(draft.primariesHere, node) >= crowded;
@@ -66,7 +65,6 @@ function* handOverByChains(
     const hasTooMany = (): boolean => int(draft.primaries, node) >= totals.many;
     while (evensTotals && hasTooMany() && graph.handOver(node, totals.gapMin)) yield;
   }
-  return undefined;
 }
 
 function mayImprove(draft: PlacementDraft, index: IndexColumns, totals: Totals): boolean {
@@ -234,7 +232,6 @@ function isPromotable(draft: PlacementDraft, cells: Int32Array, at: number): boo
  */
 class RoleGraph {
   readonly #draft: PlacementDraft;
-  #index: IndexColumns | undefined;
   /**
    * One linked list per node of the shards whose primary is on it: `#first` by node number, and
    * `#next` by shard number. -1 ends a list.
@@ -257,9 +254,9 @@ class RoleGraph {
     this.#seenInSearch = new Int32Array(nodesCount);
   }
 
-  load(index: IndexColumns): void {
-    const { cells, stride, shardsCount } = index;
-    this.#index = index;
+  /** Must be called after the draft has entered another index. */
+  load(): void {
+    const { cells, stride, shardsCount } = this.#draft.index;
     this.#first.fill(-1);
     if (this.#next.length < shardsCount) this.#next = new Int32Array(shardsCount);
     this.#draft.spent += cells.length / cellWidth;
@@ -280,7 +277,7 @@ class RoleGraph {
   handOver(from: number, gapMin: number | "index"): boolean {
     const end = this.#findEndOfShortestChain(from, gapMin);
     if (end < 0) return false;
-    const index = this.#loadedIndex();
+    const { index } = this.#draft;
     for (let node = end; node !== from;) {
       const at = int(this.#reachedBy, node);
       const begin = index.begin(index.shardOf(at));
@@ -292,7 +289,7 @@ class RoleGraph {
   }
 
   #findEndOfShortestChain(from: number, gapMin: number | "index"): number {
-    const index = this.#loadedIndex();
+    const { index } = this.#draft;
     this.#searchNo += 1;
     this.#seenInSearch[from] = this.#searchNo;
     const queue = [from];
@@ -330,10 +327,5 @@ class RoleGraph {
     const byIndex = int(primariesHere, than) - int(primariesHere, node);
     if (gapMin === "index") return byIndex >= 2;
     return byIndex === 1 && int(primaries, than) - int(primaries, node) >= gapMin;
-  }
-
-  #loadedIndex(): IndexColumns {
-    assert(this.#index !== undefined, "an index was loaded");
-    return this.#index;
   }
 }

@@ -4,23 +4,18 @@
  * nodes. It prefers sets with fewer changes, then those with less effort for the operator. Data
  * loss is the last resort.
  */
-import {
-  attempt,
-  findFix,
-  isCertain,
-  mayStay,
-  type Outcome,
-  type Steps,
-  type Trial,
-} from "./fix-search.js";
+import type { Steps } from "../../base/steps.js";
+import { attempt, findFix, isCertain, type Outcome, type Trial } from "./fix-search.js";
 import { describeChange, type Change } from "./changes.js";
 import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import { yes, type CopyQuestion, type CopyRef, type Decision } from "../rules/decision.js";
+import { decideStay } from "../rules/decider.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import { holdersOfInSync } from "./remedies.js";
 import { primaryOf, type ShardCopy } from "../../state/model/model.js";
+import { copyInSlot } from "../../state/indices/shard-copies.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
@@ -84,12 +79,13 @@ function copyToAdvise(
   slot: number | undefined,
   questionOf: (copy: ShardCopy) => CopyQuestion,
 ): ShardCopy | undefined {
-  if (slot !== undefined) return shard.copies.find((copy) => copy.slot === slot);
+  if (slot !== undefined) return copyInSlot(shard, slot);
   const primary = primaryOf(shard);
   if (primary?.state === "UNASSIGNED") return primary;
+  const mustLeave = (copy: ShardCopy): boolean => decideStay(questionOf(copy))?.verdict === "no";
   return (
     shard.copies.find((copy) => copy.state === "UNASSIGNED") ??
-    shard.copies.find((copy) => copy.state === "STARTED" && !mayStay(questionOf(copy))) ??
+    shard.copies.find((copy) => copy.state === "STARTED" && mustLeave(copy)) ??
     primary
   );
 }
@@ -115,15 +111,9 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
   if (forPrimary.kind === "cannot") return { ...forPrimary, slot };
   const fix = yield* findFix(trial, question, forPrimary.changes);
   if (fix === undefined) return cannot(question, why);
-  return {
-    kind: "fix",
-    slot,
-    why,
-    changes: fix.changes,
-    verified: true,
-    nodeId: fix.nodeId,
-    text: fixText(fix.changes, question),
-  };
+  const { changes, nodeId } = fix;
+  const text = fixText(changes, question);
+  return { kind: "fix", slot, why, changes, verified: true, nodeId, text };
 }
 
 function nothingToDoText(copy: ShardCopy): string {

@@ -4,8 +4,9 @@
  * had ended.
  */
 import { compareStrings } from "../../base/sorted.js";
+import type { Steps } from "../../base/steps.js";
 import { isRunning } from "../../state/model/absence.js";
-import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model/model.js";
+import { primaryOf, type CopyRole, type NodeIntent } from "../../state/model/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
 import type {
   CopyQuestion,
@@ -16,12 +17,12 @@ import type {
 } from "../rules/decision.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { isEmptying } from "../rules/node-selection.js";
-import { type LastCopy, lostWithout } from "./last-copies.js";
-import { decideNode } from "../rules/decider.js";
+import { activeCopies, type LastCopy, lostWithout } from "./last-copies.js";
+import { decideNode, isOn } from "../rules/decider.js";
 import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
-import { Loads } from "../view/loads.js";
+import { addTo, Loads } from "../view/loads.js";
 import { clearer } from "../assignment/placement.js";
 
 export interface DrainRate {
@@ -86,7 +87,7 @@ export function* checkDrainInSteps(
   leaderStats: LeaderStats,
   intent: NodeIntent,
   rate?: DrainRate,
-): Generator<undefined, DrainProgress> {
+): Steps<DrainProgress> {
   const { nodeId, copiesAtStart, bytesAtStart } = intent;
   const check = new DrainCheck(view, leaderStats, nodeId);
   const { left, bytesLeft } = check;
@@ -162,9 +163,7 @@ class DrainCheck {
     let bytesLeft = 0;
     for (const key of view.load(nodeId).held) {
       const place = view.place(key);
-      const copy = place?.shard.copies.find(
-        (one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId,
-      );
+      const copy = place?.shard.copies.find((one) => isOn(one, nodeId));
       if (place === undefined || copy === undefined) continue;
       const question: CopyQuestion = { view, loads, leaderStats, key, ...place, copy };
       const leaving = leavingOf(question);
@@ -175,7 +174,7 @@ class DrainCheck {
     this.bytesLeft = bytesLeft;
   }
 
-  *checkCopy({ question, leaving }: CopyOnNode): Generator<undefined, void> {
+  *checkCopy({ question, leaving }: CopyOnNode): Steps<void> {
     const { copy, shard } = question;
     if (copy.state === "RELOCATING") {
       this.movingNow += 1;
@@ -196,16 +195,14 @@ class DrainCheck {
     }
     this.stuckCount += 1;
     if (this.stuck.length >= limits.listedShardsCountMax) return;
-    const { indexName, shard: number, slot } = leaving;
-    const query = { indexName, shard: number, slot };
-    const advice = yield* adviseInSteps(this.#view, this.#leaderStats, query);
+    const advice = yield* adviseInSteps(this.#view, this.#leaderStats, leaving);
     // The copy may have left since the first step.
     if (advice !== undefined) this.stuck.push({ ...leaving, decision: best, advice });
   }
 
   #wait(code: DeciderCode): void {
     this.waitingCount += 1;
-    this.waiting.set(code, (this.waiting.get(code) ?? 0) + 1);
+    addTo(this.waiting, code, 1);
   }
 
   /**
@@ -250,10 +247,7 @@ function noReplacement({ replacementId }: NodeIntent): Decision {
 }
 
 function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): LeavingCopy {
-  const others = shard.copies.filter(
-    (other) =>
-      other.slot !== copy.slot && isActive(other) && shard.inSync.includes(other.allocationId),
-  );
+  const others = activeCopies(shard).filter((other) => other.slot !== copy.slot);
   const { slot, role } = copy;
   return {
     indexName: index.name,

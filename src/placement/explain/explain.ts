@@ -5,16 +5,25 @@
  * that improve the balance come from the current plan of the leader.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model/model.js";
+import type { Steps } from "../../base/steps.js";
+import {
+  primaryOf,
+  type ShardCopy,
+  type ShardRecord,
+  type UnassignedCopy,
+} from "../../state/model/model.js";
+import { copyInSlot } from "../../state/indices/shard-copies.js";
 import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import {
   allAnswers,
   decideCopy,
   decideRebalance,
-  decideRemain,
+  decideStay,
   decisionOf,
+  isOn,
 } from "../rules/decider.js";
 import {
+  questionAt,
   yes,
   type Answer,
   type CopyQuestion,
@@ -62,7 +71,7 @@ export interface NodeExplanation {
 }
 
 export interface WaitingExplanation {
-  readonly reason: Extract<ShardCopy, { state: "UNASSIGNED" }>["reason"];
+  readonly reason: UnassignedCopy["reason"];
   readonly detail: string;
   /** Time at which the copy became unassigned, on the wall clock of the leader at that time. */
   readonly sinceMs: number;
@@ -133,18 +142,20 @@ export function* explainShardInSteps(
   leaderStats: LeaderStats,
   query: ShardQuery,
   options: ExplainOptions,
-): Generator<undefined, ShardExplanation | undefined> {
+): Steps<ShardExplanation | undefined> {
   const key = shardKey(query.indexName, query.shard);
   const slots = view.place(key)?.shard.copies.map(({ slot }) => slot) ?? [];
   const copies: CopyExplanation[] = [];
   let last: IndexAndShard | undefined;
   for (const slot of slots) {
-    const place = view.place(key);
-    const copy = place?.shard.copies.find((one) => one.slot === slot);
-    if (place === undefined || copy === undefined || slot !== (query.slot ?? slot)) continue;
-    const loads = new Loads(view, leaderStats);
-    copies.push(explainCopy({ view, loads, leaderStats, key, ...place, copy }, options));
-    last = place;
+    const question = questionAt(
+      { view, loads: new Loads(view, leaderStats), leaderStats },
+      key,
+      slot,
+    );
+    if (question === undefined || slot !== (query.slot ?? slot)) continue;
+    copies.push(explainCopy(question, options));
+    last = question;
     yield;
   }
   if (last === undefined) return undefined;
@@ -165,11 +176,11 @@ export function nextStep(question: CopyQuestion): NextStep {
     case "INITIALIZING":
       return { kind: "under_way", nodeId: copy.nodeId };
     case "RELOCATING": {
-      const target = shard.copies.find((other) => other.slot === copy.targetSlot);
+      const target = copyInSlot(shard, copy.targetSlot);
       return { kind: "under_way", nodeId: target?.nodeId ?? "" };
     }
     case "STARTED": {
-      const remain = remainOf(question);
+      const remain = decideStay(question);
       if (remain?.verdict === "no") return leaveStep(question, remain);
       const cooldown = decideMoveCooldown(question);
       return { kind: "stay", why: cooldown === yes ? decideRebalance(question) : cooldown };
@@ -187,7 +198,7 @@ function explainCopy(question: CopyQuestion, { plan, nodesMax }: ExplainOptions)
     isInSync: shard.inSync.includes(copy.allocationId),
     waiting,
     anywhere: waiting === undefined ? decideRebalance(question) : decideCopy(question),
-    remain: remainOf(question),
+    remain: decideStay(question),
     next,
     nodes: explainNodes(question, next)
       .slice(0, nodesMax)
@@ -196,25 +207,9 @@ function explainCopy(question: CopyQuestion, { plan, nodesMax }: ExplainOptions)
   };
 }
 
-function waitingOf(
-  question: CopyQuestion,
-  copy: Extract<ShardCopy, { state: "UNASSIGNED" }>,
-): WaitingExplanation {
+function waitingOf(question: CopyQuestion, copy: UnassignedCopy): WaitingExplanation {
   const { reason, detail, sinceMs, failedAttempts } = copy;
-  return {
-    reason,
-    detail,
-    sinceMs,
-    failedAttempts,
-    nextTryAtMs: decideCopy(question).atMs,
-  };
-}
-
-function remainOf(question: CopyQuestion): Decision | undefined {
-  const { copy, view } = question;
-  if (copy.state === "UNASSIGNED") return undefined;
-  const node = view.state.nodes.get(copy.nodeId);
-  return node === undefined ? undefined : decideRemain({ ...question, node });
+  return { reason, detail, sinceMs, failedAttempts, nextTryAtMs: decideCopy(question).atMs };
 }
 
 function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
@@ -256,7 +251,7 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
   const costs = view.dataNodes
     .map((node) => {
       // On the node that already has the copy, its cost is the gain from removing it.
-      const costOf = isOn(question, node.nodeId) ? copyGain : copyCost;
+      const costOf = isOn(copy, node.nodeId) ? copyGain : copyCost;
       return { node, cost: costOf(loads, node.nodeId, index.name) };
     })
     .sort((a, b) => a.cost - b.cost || compareStrings(a.node.nodeId, b.node.nodeId));
@@ -273,10 +268,6 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
     return { place, explain };
   });
   return ranked.sort((a, b) => a.place - b.place).map(({ explain }) => explain);
-}
-
-function isOn({ copy }: CopyQuestion, nodeId: string): boolean {
-  return copy.state !== "UNASSIGNED" && copy.nodeId === nodeId;
 }
 
 function weightsOf(question: NodeQuestion, cost: number, rank: number): NodeWeights {

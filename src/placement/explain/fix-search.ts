@@ -4,15 +4,15 @@
  * including a hypothetical new node. If a set of changes is not enough, the search adds changes for
  * the remaining rejections.
  */
+import type { Steps } from "../../base/steps.js";
 import { hasCapability, isActive } from "../../state/model/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
-import { allAnswers, copyAnswers, decideRemain } from "../rules/decider.js";
+import { allAnswers, copyAnswers, isOn } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef, Decision, NodeQuestion } from "../rules/decision.js";
 import { limits } from "../limits.js";
 import { bestOf } from "../assignment/placement.js";
 import { holdersOfInSync, newNodeFor, remediesFor } from "./remedies.js";
 import { Simulation } from "./simulation.js";
-import type { Assignment } from "../../state/commands/shard-assign.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { nextStep } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
@@ -123,8 +123,7 @@ class FixSearch {
    * rejects the copy on `from.nodeId`.
    */
   #propose(simulation: Simulation, from: Proposal): void {
-    const { indexName, shard, slot } = this.#trial.ref;
-    const question = simulation.question(indexName, shard, slot);
+    const question = simulation.question(this.#trial.ref);
     const node = simulation.view.state.nodes.get(from.nodeId);
     if (question === undefined || node === undefined) return;
     const nodeQuestion: NodeQuestion = { ...question, node };
@@ -149,8 +148,7 @@ class FixSearch {
   }
 
   #proposeNewNode(simulation: Simulation): void {
-    const { indexName, shard, slot } = this.#trial.ref;
-    const question = simulation.question(indexName, shard, slot);
+    const question = simulation.question(this.#trial.ref);
     if (question === undefined) return;
     const nodeId = freeNodeId(simulation.view.state);
     const changes = withChanges(this.#first, [newNodeFor(question)]);
@@ -186,7 +184,6 @@ function isBefore(a: Proposal, b: Proposal): boolean {
  */
 function objectionsTo(question: NodeQuestion): Decision[] | undefined {
   const { copy, node } = question;
-  const isHere = copy.state !== "UNASSIGNED" && copy.nodeId === node.nodeId;
   const answers = copy.state === "UNASSIGNED" ? copyAnswers(question) : [];
   const decisions = [...answers, ...allAnswers(question)].map((answer) => answer.decision);
   const blocking = decisions.filter(
@@ -197,7 +194,7 @@ function objectionsTo(question: NodeQuestion): Decision[] | undefined {
   const isBeingEmptied = lasting.some(
     ({ code }) => code === "node_drain" || code === "node_replace",
   );
-  return isHere && isBeingEmptied ? undefined : lasting;
+  return isOn(copy, node.nodeId) && isBeingEmptied ? undefined : lasting;
 }
 
 /**
@@ -311,12 +308,6 @@ export interface Trial {
   readonly rivals: "before" | "among" | "after" | "none";
 }
 
-/**
- * A calculation in steps, between which other work can run. The view may change in the meantime,
- * but this does not affect a running simulation.
- */
-export type Steps<Result> = Generator<undefined, Result>;
-
 export interface Outcome {
   readonly simulation: Simulation;
   /** Also true if the copy was removed, or only waits for something that ends without a change. */
@@ -327,7 +318,10 @@ export interface Outcome {
   readonly why: Decision | undefined;
 }
 
-/** Makes the changes in a simulation, completes the running recoveries, and runs the allocator. */
+/**
+ * Makes the changes in a simulation, completes the running recoveries, and runs the allocator. The
+ * view may change between the steps, but this does not affect a running simulation.
+ */
 export function* attempt(trial: Trial, changes: readonly Change[]): Steps<Outcome> {
   yield;
   const simulation = new Simulation(trial.view, trial.leaderStats);
@@ -373,7 +367,7 @@ function outcomeOf(
   simulation: Simulation,
   ref: CopyRef,
 ): Pick<Outcome, "isPlaced" | "nodeId" | "why"> {
-  const question = simulation.question(ref.indexName, ref.shard, ref.slot);
+  const question = simulation.question(ref);
   if (question === undefined) return { isPlaced: true, nodeId: "", why: undefined };
   const step = nextStep(question);
   switch (step.kind) {
@@ -396,15 +390,10 @@ function* finishRecoveries(simulation: Simulation): Steps<void> {
     for (const key of [...simulation.view.load(nodeId).incoming]) {
       count += 1;
       if (count > limits.supposedRecoveriesCountMax) return;
-      finishShard(simulation, key);
+      simulation.startAll(key);
       yield;
     }
   }
-}
-
-function finishShard(simulation: Simulation, key: string): void {
-  const place = simulation.view.place(key);
-  if (place !== undefined) simulation.startAll(place.index, place.shard);
 }
 
 /**
@@ -414,14 +403,14 @@ function finishShard(simulation: Simulation, key: string): void {
 function* runAllocator(simulation: Simulation, trial: Trial): Steps<void> {
   const { view, leaderStats } = simulation;
   const ownKey = shardKey(trial.ref.indexName, trial.ref.shard);
-  finishShard(simulation, ownKey);
+  simulation.startAll(ownKey);
   // The allocator checks equally urgent shards in the order of the `include` calls.
   if (trial.rivals === "after") view.include(ownKey);
   let rivalsLeft = trial.rivals === "none" ? 0 : limits.supposedRivalsCountMax;
   for (const key of trial.view.unassigned) {
     if (rivalsLeft === 0) break;
     rivalsLeft -= 1;
-    finishShard(simulation, key);
+    simulation.startAll(key);
     if (key !== ownKey || trial.rivals === "among") view.include(key);
   }
   if (trial.rivals === "before") view.pending.forget(ownKey);
@@ -434,20 +423,10 @@ function* runAllocator(simulation: Simulation, trial: Trial): Steps<void> {
     yield;
     for (const { assignments } of batches) {
       for (const assignment of assignments) {
-        carryOut(simulation, assignment);
+        simulation.assign(assignment);
+        simulation.startAll(shardKey(assignment.indexName, assignment.shard));
         yield;
       }
     }
   }
-}
-
-function carryOut(simulation: Simulation, assignment: Assignment): void {
-  simulation.assign(assignment);
-  finishShard(simulation, shardKey(assignment.indexName, assignment.shard));
-}
-
-export function mayStay(question: CopyQuestion): boolean {
-  const { copy, view } = question;
-  const node = view.state.nodes.get(copy.nodeId);
-  return node === undefined || decideRemain({ ...question, node }).verdict !== "no";
 }

@@ -177,14 +177,8 @@ function distributeGrowth(
     return { disk, ownBytes, leftBytes: roomBytes - ownBytes };
   });
   const excessBytes = sum(parts, ({ disk, ownBytes }) => growthOf(disk) - ownBytes);
-  const filledFraction = Math.min(
-    1,
-    excessBytes /
-      Math.max(
-        1,
-        sum(parts, (part) => part.leftBytes),
-      ),
-  );
+  const spareBytes = sum(parts, (part) => part.leftBytes);
+  const filledFraction = Math.min(1, excessBytes / Math.max(1, spareBytes));
   return parts.map(({ disk, ownBytes, leftBytes }) => ({
     ...disk,
     usedBytes: disk.usedBytes + ownBytes + filledFraction * leftBytes,

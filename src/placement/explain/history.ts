@@ -2,7 +2,7 @@
  * Reads the history of shard copies, such as their moves, for the API. The state numbers the
  * records consecutively (`seq`), keeps a limited number of them, and overwrites the oldest.
  */
-import type { ClusterState, MoveRecord } from "../../state/model/model.js";
+import { type ClusterState, moveKey, type MoveRecord } from "../../state/model/model.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { limits } from "../limits.js";
 
@@ -61,12 +61,8 @@ export function movesSince(
     const move = moveOf(state, seq);
     if (move !== undefined) moves.push(move);
   }
-  const overwritten = cursor > 0 ? cursor < oldest : mayBeOverwritten(state, version, oldest);
-  return {
-    moves,
-    truncated: overwritten,
-    nextCursor: seq <= state.lastMoveSeq ? seq : 0,
-  };
+  const truncated = cursor > 0 ? cursor < oldest : mayBeOverwritten(state, version, oldest);
+  return { moves, truncated, nextCursor: seq <= state.lastMoveSeq ? seq : 0 };
 }
 
 /**
@@ -92,6 +88,6 @@ function mayBeOverwritten(state: ClusterState, version: number, oldest: number):
 }
 
 function moveOf(state: ClusterState, seq: number): MoveRecord | undefined {
-  const move = state.moves.get(String(seq % stateLimits.moveRecordsCountMax));
+  const move = state.moves.get(moveKey(seq));
   return move?.seq === seq ? move : undefined;
 }

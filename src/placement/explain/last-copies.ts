@@ -17,6 +17,7 @@ import {
   type ShardRef,
   type Tombstone,
 } from "../../state/model/model.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 
@@ -61,7 +62,7 @@ export function lostWithout(
   const { view } = facts;
   const found: LastCopy[] = [];
   const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
-    const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+    const ref = shardRefOf(index, shard);
     const lastCopy = lastCopyOf(facts, outage, { ref, shard, isDeleted });
     if (lastCopy !== undefined) found.push(lastCopy);
   };

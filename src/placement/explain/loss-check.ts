@@ -8,10 +8,10 @@ import { PersistentMap } from "../../base/persistent-map.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { Change } from "../../state/changes.js";
 import { isUnassignedByNodeLoss, zoneLabels } from "../../state/nodes/mass-loss.js";
-import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model/model.js";
+import { isActive, type NodeRecord, type ShardRecord } from "../../state/model/model.js";
 import { engineText } from "../../state/nodes/engine-kind.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
-import { loseCopy } from "../../state/indices/shard-copies.js";
+import { activePrimary, copyInSlot, loseCopy } from "../../state/indices/shard-copies.js";
 import { checkedDisk, diskRoom } from "../rules/capacity.js";
 import { allAnswers, decideNode } from "../rules/decider.js";
 import { type CopyQuestion, yes } from "../rules/decision.js";
@@ -20,7 +20,7 @@ import { reasonOf } from "../rules/rule-table.js";
 import { decideAwareness } from "../rules/spread.js";
 import { ClusterView, type IndexAndShard, shardKey } from "../view/cluster-view.js";
 import { type DiskStats, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
-import { Loads } from "../view/loads.js";
+import { addTo, Loads } from "../view/loads.js";
 import {
   type Forecast,
   forecastOf,
@@ -202,18 +202,13 @@ class RiskSearch {
     if (worst === undefined) return undefined;
     const { loss, day } = worst;
     budget.checksCount = this.#inputs.checksCountMax;
+    const options = { budget, isExpected, isCounting: true };
     return {
-      ...this.#harmOn(simulateLoss(this.#view, loss), day, {
-        budget,
-        isExpected,
-        isCounting: true,
-      }),
-      ...{
-        label: loss.label,
-        name: loss.name,
-        days: day === currentDay ? undefined : day,
-        isExpected,
-      },
+      ...this.#harmOn(simulateLoss(this.#view, loss), day, options),
+      label: loss.label,
+      name: loss.name,
+      days: day === currentDay ? undefined : day,
+      isExpected,
       others: others.map(({ loss: { label, name } }) => ({ label, name })),
     };
   }
@@ -306,8 +301,7 @@ function simulateLoss(base: ClusterView, { label, nodes: lost }: LostNodes): Sce
     if (place === undefined) continue;
     const { index, shard: before } = place;
     const shard = withoutNodes(before, lostIds);
-    const primary = primaryOf(shard);
-    if (primary === undefined || !isActive(primary)) continue;
+    if (activePrimary(shard) === undefined) continue;
     const eligible = eligibleNodes({ view, index });
     const holders = shard.copies.filter(isActive).flatMap(({ nodeId }) => nodes.get(nodeId) ?? []);
     const zonesCount = new Set(holders.map((node) => labelOf(node, label))).size;
@@ -328,7 +322,7 @@ function simulateLoss(base: ClusterView, { label, nodes: lost }: LostNodes): Sce
 function withoutNodes(before: ShardRecord, lostIds: ReadonlySet<string>): ShardRecord {
   let shard = before;
   for (const { slot, nodeId } of before.copies) {
-    const copy = lostIds.has(nodeId) ? shard.copies.find((one) => one.slot === slot) : undefined;
+    const copy = lostIds.has(nodeId) ? copyInSlot(shard, slot) : undefined;
     if (copy !== undefined)
       shard = loseCopy(shard, copy, { reason: "node_left", nowMs: 0, detail: "" });
   }
@@ -397,7 +391,7 @@ class Trial {
     if (node === undefined) return false;
     const { nodeId } = node;
     this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: true });
-    this.#addedBytes.set(nodeId, (this.#addedBytes.get(nodeId) ?? 0) + bytes);
+    addTo(this.#addedBytes, nodeId, bytes);
     this.#freeBytes.delete(nodeId);
     return true;
   }

@@ -27,6 +27,7 @@ import {
   forcePrefix,
   indexSettings,
 } from "../../state/settings/settings-table.js";
+import { addTo } from "../view/loads.js";
 
 const tierSetting = indexSettings.tierPreference.key;
 
@@ -241,12 +242,12 @@ function scarcestValue(question: CopyQuestion, attribute: string): string {
   }
   for (const node of view.dataNodes) {
     const value = labelOf(node, attribute);
-    if (value !== undefined) counts.set(value, counts.get(value) ?? 0);
+    if (value !== undefined) addTo(counts, value, 0);
   }
   for (const nodeId of loads.nodesOf(key)) {
     const node = view.state.nodes.get(nodeId);
     const value = node === undefined ? undefined : labelOf(node, attribute);
-    if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1);
+    if (value !== undefined) addTo(counts, value, 1);
   }
   let best = "new";
   let least = Infinity;

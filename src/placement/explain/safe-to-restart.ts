@@ -9,6 +9,8 @@ import { type IndexRecord, type ShardRecord, type Tombstone } from "../../state/
 import { activePrimary } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
+import { addToList } from "../view/intent-index.js";
+import { addTo } from "../view/loads.js";
 import {
   activeCopies,
   completeHolders,
@@ -19,6 +21,7 @@ import {
 } from "./last-copies.js";
 import { limits } from "../limits.js";
 import { assert, assertDefined } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
 
 /** A shard that would have no active in-sync copy, or that has none now. */
 export interface ShardAtRisk {
@@ -71,7 +74,7 @@ export function* checkRestartInSteps(
   view: ClusterView,
   leaderStats: LeaderStats,
   candidates?: readonly string[],
-): Generator<undefined, RestartAdvice> {
+): Steps<RestartAdvice> {
   const candidateIds = sortedStrings(
     new Set(candidates ?? view.dataNodes.map((node) => node.nodeId)),
   );
@@ -172,7 +175,7 @@ class RestartCheck {
 
   addDeleted(tombstone: Tombstone): void {
     for (const nodeId of lostWithout(this.#facts, this.#outage, tombstone).flatMap(soleHolders)) {
-      this.#deletedCounts.set(nodeId, (this.#deletedCounts.get(nodeId) ?? 0) + 1);
+      addTo(this.#deletedCounts, nodeId, 1);
     }
   }
 
@@ -216,13 +219,9 @@ class RestartCheck {
   }
 
   advice(): RestartAdvice {
-    const isSafeAlone = this.#candidates.map(
-      (nodeId, position) =>
-        this.#known.has(nodeId) && this.#risks[position]?.count === 0 && !this.#waits.has(nodeId),
-    );
+    const restarts = this.#candidates.map((nodeId, position) => this.#restartOf(nodeId, position));
     // Renumbers the candidates that are safe alone from 0, for the search in `largestSet`.
-    const members: number[] = [];
-    for (const [position, isSafe] of isSafeAlone.entries()) if (isSafe) members.push(position);
+    const members = restarts.flatMap(({ isSafe }, position) => (isSafe ? [position] : []));
     const numbers = new Map(members.map((position, number) => [position, number]));
     const groups = [...this.#groups.values()]
       .filter(({ holders }) => holders.every((position) => numbers.has(position)))
@@ -233,11 +232,10 @@ class RestartCheck {
     return {
       together: [...together].map((position) => this.#candidates[position] ?? ""),
       isLargest: found.isLargest,
-      nodes: this.#candidates.map((nodeId, position) => {
-        const restart = this.#restartOf(nodeId, position);
+      nodes: restarts.map((restart, position) => {
         if (!restart.isSafe) return restart;
         const why = conflicts.get(position) ?? restart.why;
-        return { ...restart, why: why + deletedNote(this.#deletedCounts.get(nodeId) ?? 0) };
+        return { ...restart, why: why + deletedNote(this.#deletedCounts.get(restart.nodeId) ?? 0) };
       }),
       alreadyDown: this.#down.first,
       alreadyDownCount: this.#down.count,
@@ -408,11 +406,7 @@ class ChosenSet {
     this.#groups = groups;
     this.#chosenByGroup = new Uint32Array(groups.length);
     for (const [number, group] of groups.entries()) {
-      for (const member of group) {
-        const list = this.#groupsByMember.get(member);
-        if (list === undefined) this.#groupsByMember.set(member, [number]);
-        else list.push(number);
-      }
+      for (const member of group) addToList(this.#groupsByMember, member, number);
     }
   }
 

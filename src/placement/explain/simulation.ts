@@ -5,14 +5,10 @@
 import { type Command, dryRun } from "../../state/commands.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
-import type {
-  IndexRecord,
-  InitializingCopy,
-  NodeRecord,
-  ShardRecord,
-} from "../../state/model/model.js";
-import { shardKey, type ClusterView } from "../view/cluster-view.js";
-import type { CopyQuestion } from "../rules/decision.js";
+import type { InitializingCopy, NodeRecord } from "../../state/model/model.js";
+import { copyInSlot, shardRefOf } from "../../state/indices/shard-copies.js";
+import { type IndexAndShard, shardKey, type ClusterView } from "../view/cluster-view.js";
+import { type CopyQuestion, type CopyRef, questionAt } from "../rules/decision.js";
 import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 
@@ -32,15 +28,11 @@ interface Overrides {
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
-  readonly #overrides: Overrides;
+  readonly #overrides: Overrides = { disks: new Map(), restarted: new Set() };
   #ids = 0;
 
   constructor(view: ClusterView, leaderStats: LeaderStats) {
     this.view = view.fork();
-    this.#overrides = {
-      disks: new Map(),
-      restarted: new Set(),
-    };
     this.leaderStats = simulatedLeaderStats(this.view, leaderStats, this.#overrides);
   }
 
@@ -97,21 +89,19 @@ export class Simulation {
   }
 
   /** Returns the input of the rules for a copy, or undefined if it no longer exists. */
-  question(indexName: string, shard: number, slot: number): CopyQuestion | undefined {
-    const key = shardKey(indexName, shard);
-    const place = this.view.place(key);
-    const copy = place?.shard.copies.find((one) => one.slot === slot);
-    if (place === undefined || copy === undefined) return undefined;
+  question({ indexName, shard, slot }: CopyRef): CopyQuestion | undefined {
     const { view, leaderStats } = this;
-    return { view, leaderStats, loads: new Loads(view, leaderStats), key, ...place, copy };
+    const loads = new Loads(view, leaderStats);
+    return questionAt({ view, loads, leaderStats }, shardKey(indexName, shard), slot);
   }
 
-  /** Completes the recoveries of a shard, and returns false if the state machine rejects one. */
-  startAll(index: IndexRecord, shard: ShardRecord): boolean {
-    for (const copy of shard.copies) {
-      if (copy.state === "INITIALIZING" && !this.#start(index, shard, copy)) return false;
+  /** Completes the recoveries of a shard, up to the first one that the state machine rejects. */
+  startAll(key: string): void {
+    const place = this.view.place(key);
+    if (place === undefined) return;
+    for (const copy of place.shard.copies) {
+      if (copy.state === "INITIALIZING" && !this.#start(key, place, copy)) return;
     }
-    return true;
   }
 
   freshId(): string {
@@ -119,23 +109,12 @@ export class Simulation {
     return `supposed-${String(this.#ids)}`;
   }
 
-  #start(index: IndexRecord, shard: ShardRecord, copy: InitializingCopy): boolean {
+  #start(key: string, { index, shard }: IndexAndShard, copy: InitializingCopy): boolean {
     const { allocationId } = copy;
-    const key = shardKey(index.name, shard.number);
     const current = this.view.place(key)?.shard ?? shard;
-    const source = current.copies.find((other) => other.slot === copy.relocatesSlot);
-    const isStarted = this.apply({
-      kind: "shard.started",
-      items: [
-        {
-          indexName: index.name,
-          indexUuid: index.uuid,
-          shard: shard.number,
-          allocationId,
-          primaryTerm: current.primaryTerm,
-        },
-      ],
-    });
+    const source = copyInSlot(current, copy.relocatesSlot);
+    const item = { ...shardRefOf(index, shard), allocationId, primaryTerm: current.primaryTerm };
+    const isStarted = this.apply({ kind: "shard.started", items: [item] });
     if (!isStarted || copy.source !== "peer") return isStarted;
     const bytes = this.leaderStats.shardBytes(key);
     this.#addBytes(copy.nodeId, bytes);

@@ -6,8 +6,9 @@
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import { isActive, primaryOf, type ShardCopy, type ShardRecord } from "../../state/model/model.js";
+import { copyInSlot } from "../../state/indices/shard-copies.js";
 import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
-import { decideRemain } from "../rules/decider.js";
+import { decideStay } from "../rules/decider.js";
 import { hypotheticalNodePrefix } from "./changes.js";
 import { nextStep } from "./explain.js";
 import type { LeaderStats, WorkloadSummary } from "../view/leader-stats.js";
@@ -52,19 +53,18 @@ export class Rehearsal {
     const { view } = this.simulation;
     for (const index of view.state.indices.values()) {
       for (const shard of index.shards) {
+        const key = shardKey(index.name, shard.number);
         // Completes running recoveries, which would otherwise occupy their nodes in every round.
-        this.simulation.startAll(index, shard);
-        this.#noteRisk(shardKey(index.name, shard.number));
+        this.simulation.startAll(key);
+        this.#noteRisk(key);
       }
     }
-    let imbalanceBefore: number | undefined;
     let result = this.#search(createPlanner());
+    const { imbalanceBefore } = result;
     let isComplete = false;
     for (let count = 1; ; count += 1) {
-      imbalanceBefore ??= result.imbalanceBefore;
-      const stepsCount = this.#carryOut(result);
-      if (stepsCount === 0) isComplete = true;
-      if (stepsCount === 0 || count >= limits.rehearsedSearchesCountMax) break;
+      isComplete = this.#carryOut(result) === 0;
+      if (isComplete || count >= limits.rehearsedSearchesCountMax) break;
       if (this.#rounds.length >= limits.rehearsedRoundsCountMax) break;
       result = this.#search(createPlanner());
     }
@@ -155,7 +155,7 @@ export class Rehearsal {
     const key = shardKey(assignment.indexName, assignment.shard);
     const place = this.simulation.view.place(key);
     if (place === undefined) return [];
-    const cause = this.#causeBefore(place, assignment);
+    const cause = this.#causeBefore(assignment);
     if (!this.simulation.assign(assignment)) return [];
     touched.add(key);
     this.#stepsCount += 1;
@@ -172,7 +172,7 @@ export class Rehearsal {
   ): WhatIfStep {
     const { view, leaderStats } = this.simulation;
     const key = shardKey(index.name, shard.number);
-    const copy = shard.copies.find((one) => one.slot === assignment.slot);
+    const copy = copyInSlot(shard, assignment.slot);
     const kind = kindOf(assignment);
     return {
       round,
@@ -192,17 +192,12 @@ export class Rehearsal {
     };
   }
 
-  #causeBefore({ index, shard }: IndexAndShard, assignment: Assignment): WhatIfStep["cause"] {
-    const copy = shard.copies.find((one) => one.slot === assignment.slot);
+  #causeBefore(assignment: Assignment): WhatIfStep["cause"] {
     const kind = kindOf(assignment);
-    if (kind !== "relocate" || copy === undefined) return kind === "swap" ? "balance" : "place";
-    const { view, leaderStats } = this.simulation;
-    const node = view.state.nodes.get(copy.nodeId);
-    if (node === undefined) return "balance";
-    const key = shardKey(index.name, shard.number);
-    const loads = new Loads(view, leaderStats);
-    const remain = decideRemain({ view, loads, leaderStats, key, index, shard, copy, node });
-    return remain.verdict === "no" ? "must_leave" : "balance";
+    if (kind === "swap") return "balance";
+    const question = kind === "relocate" ? this.simulation.question(assignment) : undefined;
+    if (question === undefined) return "place";
+    return decideStay(question)?.verdict === "no" ? "must_leave" : "balance";
   }
 
   /**
@@ -227,8 +222,7 @@ export class Rehearsal {
       shardsAtRiskCount: this.#atRisk.size,
     });
     for (const key of touched) {
-      const place = view.place(key);
-      if (place !== undefined) this.simulation.startAll(place.index, place.shard);
+      this.simulation.startAll(key);
       this.#noteRisk(key);
     }
   }
@@ -260,12 +254,10 @@ export class Rehearsal {
       const place = view.place(key);
       for (const copy of place?.shard.copies ?? []) {
         if (place === undefined || copy.state !== "UNASSIGNED") continue;
-        const { index, shard } = place;
-        const question = this.simulation.question(index.name, shard.number, copy.slot);
+        const ref = { indexName: place.index.name, shard: place.shard.number, slot: copy.slot };
+        const question = this.simulation.question(ref);
         const step = question === undefined ? undefined : nextStep(question);
-        if (step?.kind !== "wait") continue;
-        const { slot, role } = copy;
-        found.push({ indexName: index.name, shard: shard.number, slot, role, why: step.why });
+        if (step?.kind === "wait") found.push({ ...ref, role: copy.role, why: step.why });
       }
     }
     return found;

@@ -23,12 +23,14 @@ import type {
   WhatIfStep,
 } from "./what-if-types.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
+import { versionedRefOf } from "../../state/indices/shard-copies.js";
 import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Rehearsal } from "./step-simulation.js";
 import type { Simulation } from "./simulation.js";
 import { decideNode } from "../rules/decider.js";
-import { Loads } from "../view/loads.js";
+import { questionAt } from "../rules/decision.js";
+import { addTo, Loads } from "../view/loads.js";
 import { type DesiredMove, feedOfState } from "../balancer/planner-port.js";
 import { Planner } from "../balancer/planner.js";
 
@@ -227,7 +229,7 @@ function batchesOf(
   plan: string,
   steps: readonly WhatIfStep[],
   newId: () => string,
-): Extract<PlanApplication, { ok: true }>["batches"] {
+): PlannedBatch[] {
   const rounds = new Map<number, Assignment[]>();
   for (const step of steps) addToList(rounds, step.round, assignmentOf(step, newId));
   const reason = `plan ${plan} applied`;
@@ -284,34 +286,20 @@ export function planRebalance(
   const relocations: PlannedRelocation[] = [];
   for (const move of desiredMoves(view)) {
     if (relocations.length >= limits.listedRelocationsCountMax) break;
-    const { indexName, fromNode, toNode } = move;
+    const { indexName, slot, fromNode, toNode } = move;
     const key = shardKey(indexName, move.shard);
     if (move.kind !== "relocate" || seen.has(key)) continue;
     if (requested.size > 0 && !requested.has(indexName)) continue;
-    const place = view.place(key);
-    const copy = place?.shard.copies.find((one) => one.slot === move.slot);
+    const question = questionAt({ view, loads, leaderStats: noLeaderStats }, key, slot);
     const node = state.nodes.get(toNode);
-    if (place === undefined || copy?.state !== "STARTED" || node === undefined) continue;
-    const question = { view, loads, leaderStats: noLeaderStats, key, ...place, copy };
+    if (question?.copy.state !== "STARTED" || node === undefined) continue;
     const { verdict } = decideNode({ ...question, node });
     if (verdict === "no" || verdict === "throttle") continue;
     seen.add(key);
-    const { index, shard } = place;
-    const primary = copy.role === "primary";
-    loads.leave({ nodeId: fromNode, indexName, key, primary });
-    loads.place({ nodeId: toNode, indexName, key, primary, empty: false });
-    relocations.push({
-      fromNode,
-      order: {
-        action: "relocate",
-        indexName,
-        indexUuid: index.uuid,
-        shard: shard.number,
-        expectedShardVersion: shard.version,
-        slot: copy.slot,
-        nodeId: toNode,
-      },
-    });
+    const primary = question.copy.role === "primary";
+    loads.move({ nodeId: fromNode, indexName, key, primary }, toNode);
+    const ref = versionedRefOf(question);
+    relocations.push({ fromNode, order: { action: "relocate", ...ref, slot, nodeId: toNode } });
   }
   return relocations;
 }
@@ -333,7 +321,7 @@ function desiredMoves({ state, dataNodes }: ClusterView): readonly DesiredMove[]
 function usualEngineKind({ dataNodes }: ClusterView): string | undefined {
   const counts = new Map<string, number>();
   for (const { engineKind } of dataNodes) {
-    if (engineKind !== undefined) counts.set(engineKind, (counts.get(engineKind) ?? 0) + 1);
+    if (engineKind !== undefined) addTo(counts, engineKind, 1);
   }
   return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
 }

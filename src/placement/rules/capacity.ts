@@ -1,7 +1,7 @@
 /**
- * Placement rules about the capacity of a node: its number of shards, its disk and its CPU
- *. Rules whose names end in `Remain` decide whether a copy may stay on its node, and the
- * others whether a node may get a copy.
+ * Placement rules about the capacity of a node: its number of shards, its disk and its CPU.
+ * Rules whose names end in `Remain` decide whether a copy may stay on its node, and the others
+ * whether a node may get a copy.
  */
 import { counted } from "../../base/counted.js";
 import {
@@ -11,6 +11,7 @@ import {
 } from "../../state/settings/allocation-settings.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";
 import { clusterSettings, indexSettings } from "../../state/settings/settings-table.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { DiskStats, LeaderStats, NodeCpuLoad } from "../view/leader-stats.js";
@@ -181,7 +182,7 @@ function needsNoDiskSpace({ copy, shard, index, node, leaderStats }: NodeQuestio
   if (copy.state !== "UNASSIGNED") return false;
   if (copy.role === "primary") return !shard.everStarted;
   if (copy.nodeId !== node.nodeId) return false;
-  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const ref = shardRefOf(index, shard);
   return leaderStats.holds(node.nodeId, { ...ref, allocationId: copy.allocationId });
 }
 

@@ -13,11 +13,11 @@ import { canWaitLonger, massLossDelayMs } from "../../state/nodes/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
-  primaryOf,
   type CopyRole,
   type UnassignedCopy,
 } from "../../state/model/model.js";
 import { clusterSettings, indexSettings } from "../../state/settings/settings-table.js";
+import { activePrimary } from "../../state/indices/shard-copies.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
@@ -37,8 +37,7 @@ export function decideRecoverable({ copy, shard }: CopyQuestion): Decision {
     const text = `waiting for a node with an in-sync copy, last seen on ${copy.nodeId}`;
     return { verdict: "no", code: "no_valid_copy", text };
   }
-  const primary = primaryOf(shard);
-  if (primary !== undefined && isActive(primary)) return yes;
+  if (activePrimary(shard) !== undefined) return yes;
   return { verdict: "no", code: "primary_inactive", text: "waiting for the primary to start" };
 }
 
@@ -161,8 +160,8 @@ function awaitNode(question: CopyQuestion): Decision {
 
 /**
  * A primary gives up on a replica before the leader gives up on its node. So the copy waits until
- * the node responds or is lost. A node that
- * sends heartbeats but responds to no call is never lost, so the wait has a limit.
+ * the node responds or is lost. A node that sends heartbeats but responds to no call is never lost,
+ * so the wait has a limit.
  */
 function awaitProbe({ copy, view, index, key, leaderStats }: CopyQuestion): Decision {
   const { nodeId, slot } = copy;

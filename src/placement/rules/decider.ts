@@ -4,6 +4,7 @@
  * `yes`. The allocator and the commands `shard explain` and `plan` of quidditch-admin all use these
  * functions. The costs in view/loads.ts decide between the allowed nodes.
  */
+import type { ShardCopy } from "../../state/model/model.js";
 import {
   yes,
   type Answer,
@@ -53,6 +54,13 @@ export function decideRemain(question: NodeQuestion): Decision {
   return worstOf(remainRules, question);
 }
 
+/** Decides whether a copy may stay on its node. Undefined if it has no registered node. */
+export function decideStay(question: CopyQuestion): Decision | undefined {
+  const { copy, view } = question;
+  const node = copy.state === "UNASSIGNED" ? undefined : view.state.nodes.get(copy.nodeId);
+  return node === undefined ? undefined : decideRemain({ ...question, node });
+}
+
 /** Decides whether a copy may be rebalanced now, regardless of the target node. */
 export function decideRebalance(question: CopyQuestion): Decision {
   return worstOf(rebalanceRules, question);
@@ -63,9 +71,12 @@ export function decideRebalance(question: CopyQuestion): Decision {
  * rules decide whether it may stay. For any other node, they decide whether it may be placed there.
  */
 export function allAnswers(question: NodeQuestion): Answer[] {
-  const { copy, node } = question;
-  const isHere = copy.state !== "UNASSIGNED" && copy.nodeId === node.nodeId;
-  return answersOf(isHere ? remainRules : nodeRules, question);
+  return answersOf(isOn(question.copy, question.node.nodeId) ? remainRules : nodeRules, question);
+}
+
+/** False for an unassigned copy, whose `nodeId` names its last node. */
+export function isOn(copy: ShardCopy, nodeId: string): boolean {
+  return copy.state !== "UNASSIGNED" && copy.nodeId === nodeId;
 }
 
 /**

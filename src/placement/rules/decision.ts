@@ -3,6 +3,7 @@
  * copy may be placed on a node, stay there, or move.
  */
 import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../state/model/model.js";
+import { copyInSlot } from "../../state/indices/shard-copies.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";
@@ -95,6 +96,18 @@ export interface CopyQuestion {
   readonly index: IndexRecord;
   readonly shard: ShardRecord;
   readonly copy: ShardCopy;
+}
+
+/** Returns the question about the copy in a slot, or undefined if there is no such copy. */
+export function questionAt(
+  { view, loads, leaderStats }: Pick<CopyQuestion, "view" | "loads" | "leaderStats">,
+  key: string,
+  slot: number,
+): CopyQuestion | undefined {
+  const place = view.place(key);
+  const copy = place && copyInSlot(place.shard, slot);
+  if (place === undefined || copy === undefined) return undefined;
+  return { view, loads, leaderStats, key, ...place, copy };
 }
 
 /** `node` is the current node of the copy, or a possible target. */

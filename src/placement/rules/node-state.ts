@@ -11,6 +11,7 @@ import {
   type NodeRecord,
 } from "../../state/model/model.js";
 import type { NodeAttributes } from "../../state/nodes/node-facts.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type DeciderCode, type Decision, type NodeQuestion } from "./decision.js";
 import { isEmptying } from "./node-selection.js";
@@ -47,7 +48,7 @@ export function decideNodeIntent(question: NodeQuestion): Decision {
   }
   if (isReturning(question) && !blocksReplacement(question)) return yes;
   const from = { nodeId: copy.nodeId, isAssigned: copy.state !== "UNASSIGNED" };
-  const intent = replaceConflict(view, { from, to: node.nodeId }, (nodeId) => {
+  const intent = replaceConflict(view, from, node.nodeId, (nodeId) => {
     const { held, returning } = view.load(nodeId);
     return held.size + returning.size > 0;
   });
@@ -75,13 +76,8 @@ export function decideNodeIntentRemain({
  */
 export function replaceConflict(
   view: ClusterView,
-  {
-    from,
-    to,
-  }: {
-    readonly from: { readonly nodeId: string; readonly isAssigned: boolean };
-    readonly to: string;
-  },
+  from: { readonly nodeId: string; readonly isAssigned: boolean },
+  to: string,
   hasCopies: (nodeId: string) => boolean,
 ): NodeIntent | undefined {
   if (from.isAssigned) {
@@ -216,8 +212,7 @@ function isEarlierPreRelease(a: readonly string[], b: readonly string[]): boolea
  */
 export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion): Decision {
   const { nodeId } = node;
-  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
-  if (!leaderStats.isRefused(nodeId, ref)) return yes;
+  if (!leaderStats.isRefused(nodeId, shardRefOf(index, shard))) return yes;
   const rejection = `${nodeId} rejected ${index.name}[${String(shard.number)}]`;
   const text = `${rejection}; allocation is retried later, or after ${nodeId} restarts`;
   return { verdict: "no", code: "refused", text };

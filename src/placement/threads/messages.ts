@@ -157,7 +157,6 @@ export function* encodePlacement(
     workloads = [];
   }
   yield { items: [], nodes: [], sizes, workloads };
-  return undefined;
 }
 
 export class PlacementDecoder {

@@ -6,6 +6,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
+import type { Steps } from "../../base/steps.js";
 import { type Change, isBookkeeping, type StateDelta } from "../../state/changes.js";
 import {
   type ClusterState,
@@ -20,6 +21,7 @@ import {
   type Tombstone,
   type UnassignedCopy,
 } from "../../state/model/model.js";
+import { copyInSlot } from "../../state/indices/shard-copies.js";
 import { indexIntents, type IntentIndex } from "./intent-index.js";
 import { type LoadOrder, LoadOrders } from "./load-order.js";
 import { LostNodes } from "./lost-nodes.js";
@@ -143,11 +145,7 @@ export class ClusterView {
    *   `timeMs`, lost nodes count as lost just now. This restarts the delay before replicas are
    *   rebuilt after the loss of many nodes (mass-loss.ts).
    */
-  static *buildInSteps(
-    state: ClusterState,
-    nowMs: number,
-    timeMs: number = 0,
-  ): Generator<undefined, ClusterView> {
+  static *buildInSteps(state: ClusterState, nowMs: number, timeMs: number = 0): Steps<ClusterView> {
     const { indices, absences } = initialState();
     const view = new ClusterView({ ...state, indices, absences }, nowMs);
     view.#state = state;
@@ -629,7 +627,7 @@ const onePrimary: IndexLoad = { copies: 1, primaries: 1, held: 1 };
 export function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   if (copy.role === "primary") return true;
   if (copy.state !== "INITIALIZING" || copy.relocatesSlot < 0) return false;
-  return shard.copies.find((other) => other.slot === copy.relocatesSlot)?.role === "primary";
+  return copyInSlot(shard, copy.relocatesSlot)?.role === "primary";
 }
 
 function hasSameReason(one: UnassignedCopy, other: UnassignedCopy): boolean {

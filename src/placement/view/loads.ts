@@ -6,7 +6,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, primaryOf } from "../../state/model/model.js";
-import type { ClusterView, NodeLoad } from "./cluster-view.js";
+import type { ClusterView } from "./cluster-view.js";
 import type { LeaderStats } from "./leader-stats.js";
 import type { LoadOrder } from "./load-order.js";
 
@@ -62,21 +62,21 @@ export class Loads {
 
   /** Number of copies, excluding those that are leaving. */
   copies(nodeId: string): number {
-    return this.#viewLoad(nodeId).copies + (this.#planned.get(nodeId)?.copies ?? 0);
+    return this.#view.load(nodeId).copies + (this.#planned.get(nodeId)?.copies ?? 0);
   }
 
   primaries(nodeId: string): number {
-    return this.#viewLoad(nodeId).primaries + (this.#planned.get(nodeId)?.primaries ?? 0);
+    return this.#view.load(nodeId).primaries + (this.#planned.get(nodeId)?.primaries ?? 0);
   }
 
   indexCopies(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexCopies.get(indexName) ?? 0;
-    return (this.#viewLoad(nodeId).indices.get(indexName)?.copies ?? 0) + planned;
+    return (this.#view.load(nodeId).indices.get(indexName)?.copies ?? 0) + planned;
   }
 
   indexPrimaries(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexPrimaries.get(indexName) ?? 0;
-    return (this.#viewLoad(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
+    return (this.#view.load(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
   }
 
   /**
@@ -140,25 +140,25 @@ export class Loads {
 
   indexHeld(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexHeld.get(indexName) ?? 0;
-    return (this.#viewLoad(nodeId).indices.get(indexName)?.held ?? 0) + planned;
+    return (this.#view.load(nodeId).indices.get(indexName)?.held ?? 0) + planned;
   }
 
   /** Number of copies on the node, including those that are leaving. */
   held(nodeId: string): number {
-    return this.#viewLoad(nodeId).held.size + (this.#planned.get(nodeId)?.held ?? 0);
+    return this.#view.load(nodeId).held.size + (this.#planned.get(nodeId)?.held ?? 0);
   }
 
   incoming(nodeId: string): number {
-    return this.#viewLoad(nodeId).incoming.size + (this.#planned.get(nodeId)?.incoming.size ?? 0);
+    return this.#view.load(nodeId).incoming.size + (this.#planned.get(nodeId)?.incoming.size ?? 0);
   }
 
   outgoing(nodeId: string): number {
-    return this.#viewLoad(nodeId).outgoing + (this.#planned.get(nodeId)?.outgoing ?? 0);
+    return this.#view.load(nodeId).outgoing + (this.#planned.get(nodeId)?.outgoing ?? 0);
   }
 
   initialPrimaries(nodeId: string): number {
     return (
-      this.#viewLoad(nodeId).initialPrimaries + (this.#planned.get(nodeId)?.initialPrimaries ?? 0)
+      this.#view.load(nodeId).initialPrimaries + (this.#planned.get(nodeId)?.initialPrimaries ?? 0)
     );
   }
 
@@ -174,7 +174,7 @@ export class Loads {
   /** Full size of the copies that the node is receiving. Unknown sizes count as 0. */
   arrivingBytes(nodeId: string): number {
     let bytes = 0;
-    for (const key of this.#viewLoad(nodeId).incoming) bytes += this.#leaderStats.shardBytes(key);
+    for (const key of this.#view.load(nodeId).incoming) bytes += this.#leaderStats.shardBytes(key);
     const planned = this.#planned.get(nodeId);
     if (planned === undefined) return bytes;
     for (const key of planned.incoming) bytes += this.#leaderStats.shardBytes(key);
@@ -187,7 +187,7 @@ export class Loads {
    * `peer_recovery` deletes no files.
    */
   leavingBytes(nodeId: string): number {
-    const base = this.#viewLoad(nodeId);
+    const base = this.#view.load(nodeId);
     let bytes = 0;
     for (const key of base.leaving) bytes += this.#leaderStats.shardBytes(key);
     for (const key of this.#planned.get(nodeId)?.leaving ?? none) {
@@ -205,7 +205,7 @@ export class Loads {
   /** Returns true if the node has a copy of the shard, or will get one. */
   holds(nodeId: string, key: string): boolean {
     return (
-      this.#viewLoad(nodeId).held.has(key) || this.#planned.get(nodeId)?.keys.has(key) === true
+      this.#view.load(nodeId).held.has(key) || this.#planned.get(nodeId)?.keys.has(key) === true
     );
   }
 
@@ -227,6 +227,12 @@ export class Loads {
     if (!placement.empty) this.#addRecovery(planned, key);
     else if (placement.primary) planned.initialPrimaries += 1;
     this.#addCopy(placement, 1);
+  }
+
+  move(copy: Departure, toNodeId: string): void {
+    const { indexName, key, primary } = copy;
+    this.leave(copy);
+    this.place({ nodeId: toNodeId, indexName, key, primary, empty: false });
   }
 
   /**
@@ -283,10 +289,6 @@ export class Loads {
     addTo(planned.indexPrimaries, indexName, sign);
   }
 
-  #viewLoad(nodeId: string): NodeLoad {
-    return this.#view.load(nodeId);
-  }
-
   #plannedOf(nodeId: string): LoadChange {
     let planned = this.#planned.get(nodeId);
     if (planned === undefined) {
@@ -311,7 +313,7 @@ export class Loads {
 
 const none: ReadonlySet<string> = new Set();
 
-export function addTo(counts: Map<string, number>, name: string, by: number): void {
+export function addTo<Name>(counts: Map<Name, number>, name: Name, by: number): void {
   counts.set(name, (counts.get(name) ?? 0) + by);
 }
 

@@ -354,6 +354,6 @@ export class NodeReservations {
   }
 }
 
-function indexNameOf(key: string): string {
+export function indexNameOf(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }
