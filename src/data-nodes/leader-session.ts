@@ -246,7 +246,6 @@ export class LeaderSession {
       }
       yield stats;
     }
-    return undefined;
   }
 
   close(): void {

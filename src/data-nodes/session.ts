@@ -34,7 +34,7 @@ export interface Session extends Pick<
   /** The leader's data about each data node (liveness, reported shards), by node ID. */
   readonly trackers: Map<string, NodeTracker>;
   /** Nodes with work for the next iteration. */
-  readonly agenda: NodeAgenda<NodeTracker>;
+  readonly agenda: NodeAgenda;
   readonly readiness: Readiness;
   readonly sizes: ShardSizes;
   readonly workloads: WorkloadTracker;

@@ -24,6 +24,7 @@ import { type PendingMoves, noMoves, UnplannedChanges } from "./pending-moves.js
 import type { Session } from "../session.js";
 import type { Placement } from "../../placement/view/loads.js";
 import type { Command } from "../../state/commands.js";
+import { isSameDisk } from "../health/node-tracker.js";
 
 interface PlanRequest {
   readonly sinceMs: number;
@@ -331,7 +332,7 @@ export class Allocator {
   }
 }
 
-function isCreation(change: StateDelta["changes"][number]): boolean {
+function isCreation(change: Change): boolean {
   return change.kind === "index" && change.before === undefined;
 }
 
@@ -340,7 +341,7 @@ function changesIndexSettings(change: Change): boolean {
   return change.after !== undefined && change.after.settings !== change.before.settings;
 }
 
-function affectsCopies({ kind }: StateDelta["changes"][number]): boolean {
+function affectsCopies({ kind }: Change): boolean {
   return kind === "shard" || kind === "index" || kind === "tombstone";
 }
 
@@ -447,10 +448,7 @@ class PlanFeeder {
   #addNodeStats(items: FeedItem[], changed: ReadonlySet<string>): void {
     for (const [nodeId, tracker] of this.#session.trackers) {
       const { disk, plannedStats: planned } = tracker;
-      const isSameDisk =
-        planned.disk?.usedBytes === disk?.usedBytes &&
-        planned.disk?.totalBytes === disk?.totalBytes;
-      if (isSameDisk && !changed.has(nodeId)) continue;
+      if (isSameDisk(planned.disk, disk) && !changed.has(nodeId)) continue;
       tracker.plannedStats = { ...planned, disk };
       items.push({ kind: "stats", nodeId, disk, cpuLoad: planned.cpuLoad });
     }

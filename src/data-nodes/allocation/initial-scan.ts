@@ -4,6 +4,7 @@
  * state would delay heartbeats and writes for seconds.
  */
 import { ClusterView } from "../../placement/view/cluster-view.js";
+import type { LeaderStats } from "../../placement/view/leader-stats.js";
 import { assert } from "../../base/assert.js";
 import {
   type ClusterState,
@@ -123,11 +124,7 @@ export class UnfencedNodeDelays {
   }
 
   /** Returns the monotonic time until which this assignment must wait, or 0 if it need not wait. */
-  untilMs(place: {
-    readonly nodeId: string;
-    readonly indexName: string;
-    readonly allocationId: string;
-  }): number {
+  untilMs(place: Parameters<LeaderStats["unfencedUntilMs"]>[0]): number {
     const { nodeId, indexName, allocationId } = place;
     const isDelayed =
       this.#allocations.has(allocationId) || this.#nodeIndexKeys.has(`${nodeId}/${indexName}`);

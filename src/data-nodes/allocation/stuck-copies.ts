@@ -4,7 +4,7 @@
  * stopped.
  */
 import { bestOf } from "../../placement/assignment/placement.js";
-import { decideCopy, decideRemain } from "../../placement/rules/decider.js";
+import { decideCopy, decideStay } from "../../placement/rules/decider.js";
 import type { CopyQuestion } from "../../placement/rules/decision.js";
 import { Loads } from "../../placement/view/loads.js";
 import type { ShardCopy } from "../../state/model/model.js";
@@ -54,20 +54,17 @@ export class StuckCopies {
       const found = bestOf(question);
       if (found.kind === "none" && found.decision.verdict === "no") yield question;
     }
-    return undefined;
   }
 
   *#allKeys(): Generator<string, undefined> {
     const { view, hasStuckMoves } = this.#deps;
     yield* view.unassigned;
     for (const { nodeId } of view.dataNodes) if (hasStuckMoves()) yield* view.load(nodeId).held;
-    return undefined;
   }
 }
 
 function needsNode(question: CopyQuestion): boolean {
-  const { copy, view } = question;
+  const { copy } = question;
   if (copy.state === "UNASSIGNED") return decideCopy(question).verdict === "yes";
-  const node = copy.state === "STARTED" ? view.state.nodes.get(copy.nodeId) : undefined;
-  return node !== undefined && decideRemain({ ...question, node }).verdict === "no";
+  return copy.state === "STARTED" && decideStay(question)?.verdict === "no";
 }

@@ -5,6 +5,7 @@
  * removed the block manually.
  */
 import type { DiskStats } from "../../placement/view/leader-stats.js";
+import { indexNameOf } from "../../placement/view/pending-shards.js";
 import { diskStage } from "../../placement/rules/capacity.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { IndexRecord } from "../../state/model/model.js";
@@ -52,7 +53,7 @@ export class DiskGuard {
       if (disk === undefined || diskStage(disk, view.state.settings) !== "flood") continue;
       const why = `the disk of ${nodeId} is above the flood stage: ${usageText(disk)}`;
       for (const key of view.load(nodeId).held) {
-        const name = key.slice(0, key.lastIndexOf("/"));
+        const name = indexNameOf(key);
         if (this.#blocked.has(name)) continue;
         if (!this.#propose(name, { value: "true", why, nowMs })) return;
       }

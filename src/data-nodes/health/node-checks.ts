@@ -6,7 +6,8 @@
 import { shardKey } from "../../placement/view/cluster-view.js";
 import { diskStage } from "../../placement/rules/capacity.js";
 import type { ReportedStats } from "../../placement/view/leader-stats.js";
-import type { Change } from "../../state/changes.js";
+import { addTo } from "../../placement/view/loads.js";
+import { type Change, isBookkeeping } from "../../state/changes.js";
 import { hasCapability, type IndexRecord } from "../../state/model/model.js";
 import { DeletedIndices, type DeletedIndicesDeps } from "../restore/deleted-indices.js";
 import { SettingsExpiry } from "../settings-expiry.js";
@@ -80,6 +81,7 @@ export class NodeChecks {
   }
 
   noteChange(change: Change): void {
+    if (isBookkeeping(change)) return;
     switch (change.kind) {
       case "index":
         this.#diskGuard.noteIndex(change.name, change.after);
@@ -103,13 +105,7 @@ export class NodeChecks {
       case "shard":
         this.#noteRecovered(change);
         return;
-      case "cluster":
-      case "backups":
-      case "purges":
       case "absence":
-      case "token":
-      case "template":
-      case "move":
         return;
     }
   }
@@ -252,10 +248,7 @@ function discountFor(trackers: readonly NodeTracker[], stalledMs: number, nowMs:
 
 export function countVersions(trackers: Iterable<NodeTracker>): Map<string, number> {
   const counts = new Map<string, number>();
-  for (const { record } of trackers) {
-    const { version } = record.attributes;
-    counts.set(version, (counts.get(version) ?? 0) + 1);
-  }
+  for (const { record } of trackers) addTo(counts, record.attributes.version, 1);
   return counts;
 }
 

@@ -5,7 +5,7 @@
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
 import { ownValue } from "../../base/own-value.js";
-import type { Change } from "../../state/changes.js";
+import { type Change, isBookkeeping } from "../../state/changes.js";
 import { isFailedByPrimary } from "../../state/nodes/shards-by-node.js";
 import {
   formerPrimaries,
@@ -40,16 +40,11 @@ export class NodeRoster {
    * with lookup tables). `version` is that of the cluster state with the change.
    */
   note(change: Change, version: number): void {
+    if (isBookkeeping(change)) return;
     switch (change.kind) {
-      case "cluster":
-      case "backups":
-      case "purges":
       case "absence":
       case "settings":
       case "intent":
-      case "token":
-      case "template":
-      case "move":
         return;
       case "index":
         this.#markIndex(change);

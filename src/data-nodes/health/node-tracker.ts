@@ -13,7 +13,7 @@ import type {
 import type { DiskStage } from "../../placement/rules/capacity.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { hasCapability, type NodeRecord } from "../../state/model/model.js";
-import type { ShardRequest, ReportedShard } from "../requests/data-node.js";
+import type { Mutable, ShardRequest, ReportedShard } from "../requests/data-node.js";
 import type { DataNodeClient } from "../requests/data-node-calls.js";
 import { HeldShards, type Report } from "./held-shards.js";
 import { limits } from "../limits.js";
@@ -47,7 +47,7 @@ export interface AppliedReport {
  * clock.
  */
 export class NodeTracker {
-  readonly #agenda: NodeAgenda<NodeTracker>;
+  readonly #agenda: NodeAgenda;
   record: NodeRecord;
   readonly client: DataNodeClient;
   liveness: Liveness;
@@ -129,12 +129,7 @@ export class NodeTracker {
   /** Number of consecutive failures of started copies, by shard, and the time of the last one. */
   readonly #failures = new Map<string, { readonly times: number; readonly atMs: number }>();
 
-  constructor(
-    record: NodeRecord,
-    client: DataNodeClient,
-    nowMs: number,
-    agenda: NodeAgenda<NodeTracker>,
-  ) {
+  constructor(record: NodeRecord, client: DataNodeClient, nowMs: number, agenda: NodeAgenda) {
     this.record = record;
     this.client = client;
     this.#agenda = agenda;
@@ -212,9 +207,7 @@ export class NodeTracker {
 
   requestReport(nowMs: number): void {
     this.wantsReport = true;
-    const atMs = Math.max(nowMs, this.heldAtMs + this.#reportGapMs);
-    this.nextProbeAtMs = Math.min(this.nextProbeAtMs, atMs);
-    this.#agenda.changed.add(this);
+    this.probeAt(Math.max(nowMs, this.heldAtMs + this.#reportGapMs));
   }
 
   /** Requests a full report, after which all shards are checked, not only the marked ones. */
@@ -388,7 +381,6 @@ export class NodeTracker {
     yield* returning;
     yield* superseded;
     yield* this.held?.keys() ?? [];
-    return undefined;
   }
 }
 
@@ -400,7 +392,7 @@ function isSameCpuLoad(one: NodeCpuLoad | undefined, other: NodeCpuLoad | undefi
   );
 }
 
-function isSameDisk(one: DiskStats | undefined, other: DiskStats | undefined): boolean {
+export function isSameDisk(one: DiskStats | undefined, other: DiskStats | undefined): boolean {
   return one?.totalBytes === other?.totalBytes && one?.usedBytes === other?.usedBytes;
 }
 
@@ -409,7 +401,7 @@ function isSameDisk(one: DiskStats | undefined, other: DiskStats | undefined): b
  * short peak. Unknown for the first minute, so that a new leader does not start with such moves.
  */
 export class MeanNodeLoad {
-  #mean: { -readonly [K in keyof NodeCpuLoad]: NodeCpuLoad[K] } | undefined;
+  #mean: Mutable<NodeCpuLoad> | undefined;
   #sinceMs = 0;
   #atMs = 0;
 
@@ -471,11 +463,11 @@ export class RecoveryGrowth {
  * Nodes with work for the next iteration. An entry may be a tracker that was replaced since, so
  * callers must check that it is current.
  */
-export class NodeAgenda<Tracker> {
+export class NodeAgenda {
   /** Nodes with marked shards, in the order in which they were marked. */
-  readonly marked: Set<Tracker> = new Set<Tracker>();
+  readonly marked: Set<NodeTracker> = new Set<NodeTracker>();
   /** Nodes that may have become ready, or that may need a probe at another time. */
-  readonly changed: Set<Tracker> = new Set<Tracker>();
+  readonly changed: Set<NodeTracker> = new Set<NodeTracker>();
 }
 
 /**

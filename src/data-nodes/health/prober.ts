@@ -6,7 +6,7 @@
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { TimerHandle } from "../../base/clock.js";
 import { hasCapability, type IndexRecord } from "../../state/model/model.js";
-import type { NodeResponse, ReportedShard } from "../requests/data-node.js";
+import type { Mutable, NodeResponse, ReportedShard } from "../requests/data-node.js";
 import type { CallFailure } from "../requests/data-node-calls.js";
 import { CoordinationCalls } from "./coordination-calls.js";
 import { limits } from "../limits.js";
@@ -313,10 +313,8 @@ export class Prober {
   }
 }
 
-type MutableShard = { -readonly [K in keyof ReportedShard]: ReportedShard[K] };
-
 /** Replaces reported names and IDs by the equal texts in the state, which saves memory. */
-function internNames({ state }: ClusterView, shards: readonly MutableShard[]): void {
+function internNames({ state }: ClusterView, shards: readonly Mutable<ReportedShard>[]): void {
   let index: IndexRecord | undefined;
   for (const shard of shards) {
     if (shard.indexName !== index?.name) index = state.indices.get(shard.indexName);

@@ -14,6 +14,7 @@ import type {
   ShardWorkload,
   Workloads,
 } from "../../placement/view/leader-stats.js";
+import { addTo } from "../../placement/view/loads.js";
 import type { Change } from "../../state/changes.js";
 import {
   type CopyRole,
@@ -265,7 +266,7 @@ export class WorkloadTracker {
     for (const { nodeId, state, allocationId } of after.copies) {
       const isKnown = before?.copies.some((copy) => copy.allocationId === allocationId) === true;
       if (state === "UNASSIGNED" || isKnown) continue;
-      this.#newCopies.set(nodeId, (this.#newCopies.get(nodeId) ?? 0) + 1);
+      addTo(this.#newCopies, nodeId, 1);
     }
   }
 

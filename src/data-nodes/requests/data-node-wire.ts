@@ -28,6 +28,7 @@ import type { UpdateShardResponse__Output } from "../../generated/quidditch/data
 import {
   type CreateCopyRequest,
   isSameCondition,
+  type Mutable,
   type NodeResponse,
   type ShardRequest,
   type ShardRequestAuthority,
@@ -324,8 +325,6 @@ function phaseOf(state: string): ReportedShard["phase"] {
       return "unknown";
   }
 }
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
  * Number of entries of the previous report, from the expected position on, in which the reader

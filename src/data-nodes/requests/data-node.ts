@@ -10,6 +10,8 @@ import type {
 } from "../../placement/view/leader-stats.js";
 import type { RecoverySource, ShardRef } from "../../state/model/model.js";
 
+export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
 /** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
 export interface ReportedShard extends ShardRef {
   readonly allocationId: string;

@@ -15,6 +15,7 @@ import type { Proposer } from "../leadership.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Change } from "../../state/changes.js";
+import type { Command } from "../../state/commands.js";
 
 export interface CleanedItems {
   readonly superseded: (ShardRef & { readonly allocationId: string })[];
@@ -115,11 +116,7 @@ export class ShardEvents {
     return batches;
   }
 
-  #propose(
-    keys: readonly string[],
-    command: Parameters<Proposer["propose"]>[0],
-    onSettled?: () => void,
-  ): void {
+  #propose(keys: readonly string[], command: Command, onSettled?: () => void): void {
     for (const key of keys) this.#proposedKeys.add(key);
     const settle = (applied: boolean): void => {
       for (const key of keys) this.#proposedKeys.delete(key);

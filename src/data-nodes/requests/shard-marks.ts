@@ -15,9 +15,9 @@
  * - The record of the node. Its status affects copies that are not active, and its list of dangling
  *   shards affects only the shards in that list.
  * - Time, the age of the report, failed requests, and the addresses of other nodes. These inputs
- * only   matter if the result contains an action, or if a copy is not active. Such a shard is open:
- * it   is due again with each report, and whenever a proposal about a started, failed or deleted
- * copy   may have been lost.
+ *   only matter if the result contains an action, or if a copy is not active. Such a shard is open:
+ *   it is due again with each report, and whenever a proposal about a started, failed or deleted
+ *   copy may have been lost.
  *
  * A periodic review checks all shards and logs those that should have been marked.
  */

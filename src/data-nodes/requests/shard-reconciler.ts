@@ -171,7 +171,7 @@ function reconcileReturned(
   if (entry?.phase === "initializing") return { recovering: true, opening: true };
   const problem = entry === undefined ? absentCopyDetails.returned : entry.failure;
   if (problem === "" || copy.reason === "copy_missing") return {};
-  return { failed: missingCopyFailure(place, copy, problem) };
+  return failed(place, copy, "copy_missing", problem);
 }
 
 function reconcileInitializing(
@@ -186,7 +186,7 @@ function reconcileInitializing(
   // The source "stale" means that an operator has chosen outdated files on this node.
   if (copy.source === "stale" && !hasCapability(context.node, "peer_recovery")) {
     const detail = "the node cannot open the files of another copy";
-    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+    return failed(place, copy, "allocation_failed", detail);
   }
   if (entry === undefined) return reconcileUncreated(context, place, copy);
   if (!hasCapability(context.node, "peer_recovery")) {
@@ -195,13 +195,9 @@ function reconcileInitializing(
     if (entry.allocationId !== allocationId) return createIfPossible(context, place, copy);
     return { started: { ...ref, allocationId, primaryTerm: 0 } };
   }
-  if (entry.failure !== "") {
-    const reason = "allocation_failed" as const;
-    return { failed: { ...ref, allocationId, reason, detail: entry.failure } };
-  }
+  if (entry.failure !== "") return failed(place, copy, "allocation_failed", entry.failure);
   const detail = copy.source === "peer" ? stallOf(context, shard, allocationId) : undefined;
-  if (detail !== undefined)
-    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+  if (detail !== undefined) return failed(place, copy, "allocation_failed", detail);
   if (entry.phase === "started" && entry.primaryTerm === shard.primaryTerm) {
     return { started: { ...ref, allocationId, primaryTerm: entry.primaryTerm } };
   }
@@ -220,19 +216,17 @@ function reconcileUncreated(
   copy: InitializingCopy,
 ): Reconciled {
   const { index, shard } = place;
-  const ref = shardRefOf(index, shard);
-  const { allocationId } = copy;
   // Without a source, no request could be sent, and the copy would keep its recovery slot.
   if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
     const detail = "the primary was lost before the recovery";
-    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+    return failed(place, copy, "allocation_failed", detail);
   }
   if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
   // The copy fails only after the state lists the old files as dangling, so that these files are
   // never mistaken for the new copy.
   const detail = "the node has files of another index with this name";
   return isNameListed(context.node, index.name)
-    ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
+    ? failed(place, copy, "allocation_failed", detail)
     : {};
 }
 
@@ -262,11 +256,11 @@ function reconcileActive(
   const isFresh = context.held.requestedAtVersion >= place.shard.version;
   if (entry === undefined) {
     if (!isFresh) return { stale: true };
-    return { failed: missingCopyFailure(place, copy, absentCopyDetails.active) };
+    return failed(place, copy, "copy_missing", absentCopyDetails.active);
   }
   if (entry.failure !== "") {
     if (!isFresh) return { stale: true };
-    return { failed: missingCopyFailure(place, copy, entry.failure) };
+    return failed(place, copy, "copy_missing", entry.failure);
   }
   const shardRequest = updateIfNeeded(context, place, { copy, entry });
   // After a quick restart, the state has the copy as active while the node still opens it. In an
@@ -448,19 +442,13 @@ function cleanedCopies(
   return held.isSince(shard.version, key) ? { cleaned: gone } : { stale: true };
 }
 
-function missingCopyFailure(
-  place: IndexAndShard,
-  copy: ShardCopy,
+function failed(
+  { index, shard }: IndexAndShard,
+  { allocationId }: ShardCopy,
+  reason: ShardFailedItem["reason"],
   detail: string,
-): ShardFailedItem {
-  return {
-    indexName: place.index.name,
-    indexUuid: place.index.uuid,
-    shard: place.shard.number,
-    allocationId: copy.allocationId,
-    reason: "copy_missing",
-    detail,
-  };
+): Reconciled {
+  return { failed: { ...shardRefOf(index, shard), allocationId, reason, detail } };
 }
 
 function peerOf(state: ClusterState, shard: ShardRecord, copy: ShardCopy): Peer | undefined {

@@ -28,6 +28,7 @@ import type { Change } from "../../state/changes.js";
 import type { ReportingProcess, ShardStartedItem } from "../../state/commands/shard-reports.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { hasCapability, type DanglingShard } from "../../state/model/model.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ControllerOptions, Session } from "../session.js";
 import { type CleanedItems, NewShardStartGate, type ShardEvents } from "./shard-events.js";
 import type { HeldShards } from "../health/held-shards.js";
@@ -55,7 +56,7 @@ export class ShardRequestDriver {
     this.#session = session;
     this.#events = events;
     this.#contexts = new NodeContexts(session, maybeRequested);
-    this.#sender = new ShardRequestSender(session, { events, contexts: this.#contexts }, options);
+    this.#sender = new ShardRequestSender(session, events, this.#contexts, options);
     const { view, clock, wake, onLateReplicas: onLate } = session;
     const onReady = (items: readonly ShardStartedItem[]): void => {
       for (const item of items) events.started(item);
@@ -195,9 +196,7 @@ export class ShardRequestDriver {
     const place = this.#session.view.place(key);
     for (const allocationId of reconciled.cleaned ?? []) {
       if (place === undefined) continue;
-      const { index, shard } = place;
-      const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
-      cleaned.superseded.push({ ...ref, allocationId });
+      cleaned.superseded.push({ ...shardRefOf(place.index, place.shard), allocationId });
     }
     if (reconciled.shardRequest !== undefined) {
       this.#sender.submit(tracker, key, reconciled.shardRequest);

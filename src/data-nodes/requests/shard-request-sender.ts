@@ -20,11 +20,6 @@ interface SentShardRequest {
   readonly shardRequest: ShardRequest;
 }
 
-export interface ShardRequestSenderDeps {
-  readonly events: ShardEvents;
-  readonly contexts: NodeContexts;
-}
-
 /**
  * Queues and sends requests, and recomputes a request from the current state if it has waited. A
  * quorum must confirm this leader before each deletion, and before any request after a sign that
@@ -40,7 +35,8 @@ export class ShardRequestSender {
 
   constructor(
     session: Session,
-    { events, contexts }: ShardRequestSenderDeps,
+    events: ShardEvents,
+    contexts: NodeContexts,
     { requestsQueuedCountMax = limits.requestsQueuedCountMax }: ControllerOptions,
   ) {
     this.#session = session;

@@ -178,11 +178,7 @@ function isPrimaryKnownByName(
 function correctedShard(
   shard: ShardRecord,
   held: readonly NodeCopy[],
-  {
-    version,
-    nowMs,
-    isComplete,
-  }: { readonly version: number; readonly nowMs: number; readonly isComplete: boolean },
+  { version, nowMs, isComplete }: Circumstances & { readonly version: number },
 ): ShardRecord {
   const terms = held.map((one) => one.primaryTerm);
   const term = Math.max(shard.primaryTerm, ...terms);
@@ -483,7 +479,7 @@ function expectedNodes(
  * Requests a full report, and returns undefined if there is no response or it is from another node.
  */
 async function responseOf(
-  nodeId: NodeRecord["nodeId"],
+  nodeId: string,
   client: DataNodeClient,
   leader: Leadership,
   signal: AbortSignal,

@@ -15,7 +15,7 @@ const records = StateFixture.withNodes(nodesCount).state.nodes.sortedValues();
 
 /** Nodes to which things happen by chance, at times that are ticks. */
 class Crowd {
-  readonly agenda = new NodeAgenda<NodeTracker>();
+  readonly agenda = new NodeAgenda();
   readonly trackers: Map<string, NodeTracker> = new Map<string, NodeTracker>();
   nowMs = 0;
 
