@@ -33,6 +33,8 @@ export interface CertificateOptions {
   readonly fromDays?: number;
   readonly toDays?: number;
   readonly keys?: KeyPairKeyObjectResult;
+  /** Serial number in hexadecimal digits, two for each byte. Default: a random positive number. */
+  readonly serial?: string;
 }
 
 /** `cert` and `key` are in PEM format. */
@@ -59,7 +61,7 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
   const algorithm = sequence(hex(oid));
   const body = sequence(
     hex("a003020102"), // Version 3.
-    der(tags.integer, hex("40"), randomBytes(8)), // A positive serial number.
+    der(tags.integer, hex(options.serial ?? `40${randomBytes(8).toString("hex")}`)),
     algorithm,
     distinguishedName(issuer.name),
     sequence(generalizedTime(fromDays), generalizedTime(toDays)),
@@ -103,12 +105,12 @@ function extensions(
   ];
 }
 
-export function extension(oidHex: string, value: Buffer): Buffer {
+function extension(oidHex: string, value: Buffer): Buffer {
   return sequence(hex(oidHex), der(tags.octetString, value));
 }
 
 /** A name with only a common name (CN). */
-export function distinguishedName(name: string): Buffer {
+function distinguishedName(name: string): Buffer {
   const commonName = sequence(hex("0603550403"), der(utf8StringTag, Buffer.from(name)));
   return sequence(der(tags.set, commonName));
 }
@@ -127,12 +129,12 @@ function keyId(key: KeyObject): Buffer {
   return createHash("sha1").update(publicKeyInfo(key)).digest();
 }
 
-export function sequence(...contents: readonly Uint8Array[]): Buffer {
+function sequence(...contents: readonly Uint8Array[]): Buffer {
   return der(tags.sequence, ...contents);
 }
 
 /** Encodes tag, length and content. A length of 128 or more is written as 0x82 and two bytes. */
-export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
+function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   const { length } = content;
   const lengthBytes = length < 128 ? [length] : [0x82, length >> 8, length & 0xff];
@@ -143,7 +145,7 @@ function hex(digits: string): Buffer {
   return Buffer.from(digits, "hex");
 }
 
-export function pem(bytes: Buffer): string {
+function pem(bytes: Buffer): string {
   const lines = bytes.toString("base64").match(/.{1,64}/g) ?? [];
   return ["-----BEGIN CERTIFICATE-----", ...lines, "-----END CERTIFICATE-----", ""].join("\n");
 }

@@ -16,7 +16,7 @@ import { KubeClient } from "../../../../src/kubernetes/client/client.js";
 import { podAccess } from "../../../../src/kubernetes/client/credentials.js";
 import type { KubeBody } from "../../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../../src/host/system-clock.js";
-import { makeTestCertificate } from "../../../support/test-certificate.js";
+import { newCertificate } from "../../../support/security/tls/certificate-maker.js";
 import { intermediateCa, masterCertificate } from "../../../support/security/tls/master-files.js";
 
 type Handler = (request: IncomingMessage, response: ServerResponse, body: string) => void;
@@ -139,7 +139,7 @@ describe("a call to the Kubernetes API", () => {
 
 describe("the Kubernetes client's authentication", () => {
   it("verifies the server certificate, and reads the token file again after a 401", async () => {
-    const { key, cert } = makeTestCertificate();
+    const { key, cert } = newCertificate({ name: "test" });
     const handler = reader((request, response) => {
       const isValid = request.headers.authorization === "Bearer second";
       response.writeHead(isValid ? 200 : 401).end("{}");

@@ -7,10 +7,10 @@ import { expect, it } from "vitest";
 import { systemClock } from "../../../../src/host/system-clock.js";
 import { dialerOfClient } from "../../../../src/security/tls/dialer.js";
 import type { TlsFiles } from "../../../../src/security/tls/tls-files.js";
-import { makeTestCertificate } from "../../../support/test-certificate.js";
+import { newCertificate } from "../../../support/security/tls/certificate-maker.js";
 
-/** Has the serial number 1, and is valid for 127.0.0.1. */
-const certificate = new X509Certificate(makeTestCertificate().cert);
+/** Valid for 127.0.0.1. */
+const certificate = new X509Certificate(newCertificate({ name: "test", serial: "01" }).cert);
 
 it.each([
   ["accepted for the address that it names", "127.0.0.1", "2", undefined],
