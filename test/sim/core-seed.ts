@@ -27,10 +27,10 @@ function electInBothHalves(): void {
   cluster.member(1).settle();
   for (const message of cluster.inFlight.splice(0)) cluster.deliver(message);
   for (const old of [2, 3]) {
-    cluster.setLink(1, old, "cut");
+    cluster.cutLink(1, old);
     for (const next of [4, 5]) {
-      cluster.setLink(old, next, "cut");
-      cluster.setLink(next, old, "cut");
+      cluster.cutLink(old, next);
+      cluster.cutLink(next, old);
     }
   }
   cluster.settle();

@@ -51,8 +51,12 @@ export function limitedCall<T>(
       },
       (error: unknown) => {
         cleanUp();
-        reject(error instanceof Error ? error : new Error(String(error)));
+        reject(errorOf(error));
       },
     );
   });
+}
+
+export function errorOf(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

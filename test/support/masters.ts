@@ -2,6 +2,7 @@
  * Master processes and a gRPC client for each, for end-to-end tests that stop and restart masters.
  * Module variables hold the cluster of the current test, so only one cluster can exist at a time.
  */
+import { assertDefined } from "../../src/base/assert.js";
 import { MasterClient } from "./master-client.js";
 import { memberStatus, type MemberStatus } from "./member-status.js";
 import { ProcessCluster } from "./process-cluster.js";
@@ -28,9 +29,7 @@ export async function prepareMasters(size = 3): Promise<ProcessCluster> {
 
 /** Returns the client of master `i`. Masters are numbered from 0. */
 export function client(i: number): MasterClient {
-  const found = clients[i];
-  if (found === undefined) throw new Error(`there is no client ${String(i)}`);
-  return found;
+  return assertDefined(clients[i], `there is a client ${String(i)}`);
 }
 
 /** Waits until master `i` knows a leader, and returns the number of that leader. */

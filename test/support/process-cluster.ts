@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { assertDefined } from "../../src/base/assert.js";
 import { devnodeProgram, freePorts, ManagedProcess, masterProgram } from "./processes.js";
 
 const portsPerMaster = 3;
@@ -87,15 +88,11 @@ export class ProcessCluster {
   }
 
   master(i: number): ManagedProcess {
-    const master = this.masters[i];
-    if (master === undefined) throw new Error(`there is no master ${String(i)}`);
-    return master;
+    return assertDefined(this.masters[i], `there is a master ${String(i)}`);
   }
 
   config(i: number): MasterProcessConfig {
-    const config = this.configs[i];
-    if (config === undefined) throw new Error(`there is no master ${String(i)}`);
-    return config;
+    return assertDefined(this.configs[i], `there is a master ${String(i)}`);
   }
 
   grpcAddress(i: number): string {

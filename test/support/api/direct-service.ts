@@ -20,6 +20,7 @@ import { StateResponses } from "../../../src/api/operations/cluster-state.js";
 import { Watches } from "../../../src/api/grpc/watch.js";
 import { heartbeatForwardMs } from "../../../src/api/limits.js";
 import { Reader } from "../../../src/api/read-policy.js";
+import { errorOf } from "../limited-call.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { inlineWhatIf } from "./inline-what-if.js";
 import { fromStatus } from "../../../src/api/grpc/call.js";
@@ -131,7 +132,7 @@ function leaderLinkOf(deps: DirectServiceDeps): LeaderLink {
 }
 
 function asServiceError(thrown: unknown): Error {
-  const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+  const error = errorOf(thrown);
   const metadata =
     "metadata" in error && error.metadata instanceof Metadata ? error.metadata : new Metadata();
   return Object.assign(error, { details: error.message, metadata });

@@ -10,11 +10,9 @@ import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { type ClusterState, isActive } from "../../../src/state/model/model.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
-import { indexCreate } from "../state/commands.js";
+import { anyTier, indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 import { clientOf, type Leader } from "./simulated-admin.js";
-
-export { type Leader, serviceOf } from "./simulated-admin.js";
 
 /** Fakes the shell command that restarts a node. On failure, resolves with an error text. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
@@ -138,15 +136,11 @@ export class RolloutFixture {
 
   /** Creates an index that waits 60 s (the default) before it rebuilds a lost node's copies. */
   async createIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
-    const tiering = { defaultTier: "", tierRules: {} };
-    const settings = { numberOfShards, numberOfReplicas, tiering, delayedTimeoutMs: 60_000 };
-    await this.propose(indexCreate(name, settings));
+    await this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
   }
 
-  async propose(command: Command): Promise<void> {
-    const options = { deadlineMs: undefined, origin: "test" };
-    const { result } = await this.cluster.plane.propose(command, options);
-    if (!result.ok) throw new Error(result.message);
+  propose(command: Command): Promise<void> {
+    return this.cluster.propose(command);
   }
 
   /** Waits until the cluster is green, and its state has not changed for 5 s. */

@@ -7,6 +7,7 @@
 import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { LogFields } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -21,6 +22,7 @@ import { createDisk, type Disk } from "../../../src/storage/disk.js";
 import { dataPaths, type DataPaths } from "../../../src/storage/data-directory.js";
 import { openInlineWal } from "../../../src/storage/wal/wal.js";
 import type { PeerProbeResponse } from "../../../src/net/peers/types.js";
+import { drawText } from "../../sim/seeded.js";
 import {
   adminWithTimeouts,
   planeWithTimeouts,
@@ -275,8 +277,8 @@ export class SimCluster {
         logger: recordingLogger((fields) => this.events.push({ ...fields, at })),
         soon: loop.soon,
         newId: () => this.#random.uint32() + 1,
-        newUuid: () => this.#randomText(22),
-        newClusterUuid: () => `cluster-${this.#randomText(8)}`,
+        newUuid: () => drawText(this.#random, 22),
+        newClusterUuid: () => `cluster-${drawText(this.#random, 8)}`,
         onFatal: (error) => {
           this.fatal.push(error);
         },
@@ -352,9 +354,7 @@ export class SimCluster {
       this.#creditMs -= 1;
       this.clock.advanceSync(1);
     }
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
+    await setImmediate();
   }
 
   #runningAt(at: number): RunningMember {
@@ -384,11 +384,6 @@ export class SimCluster {
       diskLowBytes: 512 * 1024,
       snapshot: this.#options.snapshot ?? rareSnapshots,
     };
-  }
-
-  #randomText(length: number): string {
-    const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
-    return Array.from({ length }, () => letters.charAt(this.#random.below(64))).join("");
   }
 }
 

@@ -166,10 +166,7 @@ export class AllocationDriver {
 
   /** Completes the recovery of an initializing copy. */
   start(copy: CopyRef): void {
-    const { allocationId } = this.cluster.copy(copy.name, copy.slot, copy.shard);
-    const { primaryTerm } = this.cluster.shard(copy.name, copy.shard);
-    const item = { ...this.cluster.ref(copy.name, copy.shard), allocationId, primaryTerm };
-    this.apply({ kind: "shard.started", items: [item] });
+    this.apply(this.cluster.startCommand(copy.name, copy.slot, copy.shard));
   }
 
   /**

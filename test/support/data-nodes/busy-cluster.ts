@@ -3,9 +3,9 @@
  * copy's workload with random errors. Tests judge the balance by the true workloads.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
-import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
 import { isActive, type MoveRecord } from "../../../src/state/model/model.js";
+import { keyOf } from "./fake-data-node.js";
 import { LeaderFixture } from "./leader-fixture.js";
 
 export const minuteMs = 60_000;
@@ -183,8 +183,4 @@ export class BusyCluster {
     }
     return [...sums.values()];
   }
-}
-
-function keyOf({ indexName, shard }: Pick<ReportedShard, "indexName" | "shard">): string {
-  return shardKey(indexName, shard);
 }

@@ -320,6 +320,6 @@ function basicReportOf({
   return { ...emptyReport, indexName, shard };
 }
 
-function keyOf(shard: { readonly indexName: string; readonly shard: number }): string {
+export function keyOf(shard: { readonly indexName: string; readonly shard: number }): string {
   return shardKey(shard.indexName, shard.shard);
 }

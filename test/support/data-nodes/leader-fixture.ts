@@ -2,6 +2,7 @@
  * A leader in memory: the real controller, which manages data nodes and shards, with fakes for
  * Raft (`plane`), the clock and the data nodes. Tests change nodes, advance time, and read state.
  */
+import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
 import { InlinePlanner } from "./inline-planner.js";
@@ -20,12 +21,12 @@ import {
   type ShardCopy,
 } from "../../../src/state/model/model.js";
 import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
-import { indexCreate, nodeRegister } from "../state/commands.js";
+import { anyTier, indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { assertValidLogCall } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
-import { FakeDataNode } from "./fake-data-node.js";
+import { FakeDataNode, keyOf } from "./fake-data-node.js";
 
 export class LeaderFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
@@ -110,19 +111,17 @@ export class LeaderFixture {
     const node = new FakeDataNode(nodeId, 9_400 + this.#nodes.size, capable);
     this.#nodes.set(nodeId, node);
     node.wait = (ms) => pause(this.clock, ms);
-    node.onRecovery = ({ indexName, shard, allocationId }) => {
+    node.onRecovery = (shard) => {
       this.clock.after(this.recoveryMs, () => {
-        const key = `${indexName}/${String(shard)}`;
-        if (node.condition === "up" && allocationId !== "") node.completeRecovery(key);
+        if (node.condition === "up" && shard.allocationId !== "")
+          node.completeRecovery(keyOf(shard));
       });
     };
     return node;
   }
 
   node(nodeId: string): FakeDataNode {
-    const node = this.#nodes.get(nodeId);
-    if (node === undefined) throw new Error(`no node ${nodeId}`);
-    return node;
+    return assertDefined(this.#nodes.get(nodeId), `there is a node ${nodeId}`);
   }
 
   /** Registers the node, as its process does at startup. */
@@ -195,6 +194,3 @@ export class LeaderFixture {
     return ids.map((id) => started.filter((copy) => copy.nodeId === id).length);
   }
 }
-
-/** Lets an index use nodes of every storage tier. */
-const anyTier = { defaultTier: "", tierRules: {} };

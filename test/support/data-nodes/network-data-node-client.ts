@@ -12,25 +12,22 @@ import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-nod
 import { nodeResponseOf } from "./node-response.js";
 import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import type { NodeNetwork } from "../devnode/node-network.js";
-import { limitedCall } from "../limited-call.js";
+import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 
 /** `address` is the node's `host:port`. Calls never reject: a failure is part of the result. */
 export function createNetworkDataNodeClient(
   address: string,
   deps: { readonly network: Pick<NodeNetwork, "callNode">; readonly clock: Clock },
 ): DataNodeClient {
+  const callNode = nodeCallerOver(deps.network, deps.clock);
   return clientOver({
     call: async <M extends keyof DataNodeExchanges>(
       method: M,
       request: DataNodeExchanges[M]["request"],
       limits: CallLimits,
     ) => {
-      const { deadlineMs } = limits;
       try {
-        const received = await limitedCall(deps.clock, limits, (signal) =>
-          deps.network.callNode({ to: address, method, request, deadlineMs, signal }),
-        );
+        const received = await callNode(address, method, request, limits);
         const response =
           method === "GetNodeStats" ? nodeResponseOf(received as DataNodeStats__Output) : received;
         return { ok: true, value: response as DataNodeExchanges[M]["response"] };

@@ -6,7 +6,7 @@ import { emptyReport, type ReportedShard } from "../../../src/data-nodes/request
 import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
 import type { NodeContext } from "../../../src/data-nodes/requests/keep-or-delete.js";
 import type { IndexSettings } from "../../../src/state/model/model.js";
-import { indexCreate, nodeRegister } from "../state/commands.js";
+import { anyTier, indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
 /** Returns a cluster of older Go data nodes (g1, g2, …), which have no optional features. */
@@ -24,7 +24,7 @@ export function createIndex(
   name: string,
   settings: Partial<IndexSettings> = {},
 ): void {
-  cluster.ok(indexCreate(name, { tiering: { defaultTier: "", tierRules: {} }, ...settings }));
+  cluster.ok(indexCreate(name, { tiering: anyTier, ...settings }));
 }
 
 /** Creates an index of one shard, started on the node. */

@@ -28,13 +28,12 @@ import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnod
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import { limitedCall } from "../limited-call.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";
-import { indexCreate } from "../state/commands.js";
+import { anyTier, indexCreate } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import { MemoryFiles } from "./memory-files.js";
-import type { NetworkCall, NodeNetwork } from "./node-network.js";
+import { type NetworkCall, nodeCallerOver, type NodeNetwork } from "./node-network.js";
 import {
   createSimulatedNode,
   type ReachableNode,
@@ -181,7 +180,7 @@ export class DevNodeCluster {
       indexCreate(name, {
         numberOfShards: shards,
         numberOfReplicas: replicas,
-        tiering: { defaultTier: "", tierRules: {} },
+        tiering: anyTier,
         delayedTimeoutMs: 5_000,
       }),
     );
@@ -298,12 +297,9 @@ export class DevNodeCluster {
     };
     this.pendingWritesCount += 1;
     try {
-      const deadlineMs = writeDeadlineMs;
-      const call = { to: node.address, method: "PutDocument", request, deadlineMs };
-      const limits = { deadlineMs, signal: new AbortController().signal };
-      await limitedCall(this.clock, limits, (signal) =>
-        this.networkOf("client").callNode({ ...call, signal }),
-      );
+      const callNode = nodeCallerOver(this.networkOf("client"), this.clock);
+      const limits = { deadlineMs: writeDeadlineMs, signal: new AbortController().signal };
+      await callNode(node.address, "PutDocument", request, limits);
     } catch {
       return false;
     } finally {

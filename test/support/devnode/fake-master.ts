@@ -1,6 +1,7 @@
 /** A fake master's gRPC API. Records the calls of data nodes, and replies as a test specifies. */
 import { EventEmitter, once } from "node:events";
 
+import { promisify } from "node:util";
 import {
   Server,
   ServerCredentials,
@@ -45,16 +46,8 @@ export class FakeMaster {
   async start(): Promise<void> {
     const server = new Server();
     server.addService(wire.MasterService.service, this.#handlers());
-    this.#port = await new Promise<number>((resolve, reject) => {
-      server.bindAsync(
-        `127.0.0.1:${this.#port}`,
-        ServerCredentials.createInsecure(),
-        (error, port) => {
-          if (error === null) resolve(port);
-          else reject(error);
-        },
-      );
-    });
+    const bind = promisify(server.bindAsync.bind(server));
+    this.#port = await bind(this.address, ServerCredentials.createInsecure());
     this.#server = server;
   }
 

@@ -15,7 +15,7 @@ import type { RecoverChunk__Output } from "../../../src/generated/quidditch/devn
 import type { RecoverRequest } from "../../../src/generated/quidditch/devnode/RecoverRequest.js";
 import type { ReplicateDocumentRequest } from "../../../src/generated/quidditch/devnode/ReplicateDocumentRequest.js";
 import type { ReplicateDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/ReplicateDocumentResponse.js";
-import { limitedCall } from "../limited-call.js";
+import { limitedCall, type Limits } from "../limited-call.js";
 
 export interface NetworkCall {
   /** `host:port` of the receiver. */
@@ -47,6 +47,23 @@ export interface StreamPart {
 
 /** Name of the simulation-only method that returns the next part of a `Recover` stream. */
 export const nextPartMethod = "RecoverNext";
+
+/** Calls a method of the data node at `to`, with a deadline and cancellation. */
+export type NodeCaller = (
+  to: string,
+  method: string,
+  request: object,
+  limits: Limits,
+) => Promise<object>;
+
+export function nodeCallerOver(network: Pick<NodeNetwork, "callNode">, clock: Clock): NodeCaller {
+  return (to, method, request, limits) => {
+    const { deadlineMs } = limits;
+    return limitedCall(clock, limits, (signal) =>
+      network.callNode({ to, method, request, deadlineMs, signal }),
+    );
+  };
+}
 
 /** The connection of a simulated data node to one master. */
 export class NetworkMasterLink implements MasterLink {
@@ -84,12 +101,10 @@ export class NetworkMasterLink implements MasterLink {
 
 /** The connections of a simulated data node to other data nodes. */
 export class NetworkPeerLinks implements PeerLinks {
-  readonly #network: NodeNetwork;
-  readonly #clock: Clock;
+  readonly #call: NodeCaller;
 
   constructor(network: NodeNetwork, clock: Clock) {
-    this.#network = network;
-    this.#clock = clock;
+    this.#call = nodeCallerOver(network, clock);
   }
 
   async replicate(
@@ -117,12 +132,5 @@ export class NetworkPeerLinks implements PeerLinks {
 
   close(): void {
     // There is no connection to close.
-  }
-
-  #call(to: string, method: string, request: object, limits: CallLimits): Promise<object> {
-    const { deadlineMs } = limits;
-    return limitedCall(this.#clock, limits, (signal) =>
-      this.#network.callNode({ to, method, request, deadlineMs, signal }),
-    );
   }
 }

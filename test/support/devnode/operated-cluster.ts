@@ -3,9 +3,9 @@ import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { runSimulatedAdmin } from "../cli/simulated-admin.js";
-import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
-import { indexCreate } from "../state/commands.js";
+import { runSimulatedAdmin, serviceOf } from "../cli/simulated-admin.js";
+import { inBackground } from "../cli/simulated-rollout.js";
+import { anyTier, indexCreate } from "../state/commands.js";
 import { settledProbe } from "../virtual-clock.js";
 import { reportAsOpening } from "./opening-copies.js";
 import { DevNodeCluster } from "./dev-node-cluster.js";
@@ -86,8 +86,7 @@ export class OperatedCluster {
 
   /** Creates an index without waiting for its copies. */
   requestIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
-    const tiering = { defaultTier: "", tierRules: {} };
-    return this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
+    return this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
   }
 
   async createIndex(name: string, shardsCount: number, replicasCount: number): Promise<void> {

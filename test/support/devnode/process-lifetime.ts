@@ -6,6 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 import { CallError } from "../../../src/node-library/call-error.js";
+import { errorOf } from "../limited-call.js";
 
 export class ProcessLifetime {
   /** A clock whose timers are cancelled when the process ends. */
@@ -83,8 +84,4 @@ export class ProcessLifetime {
     this.#timers.add(handle);
     return handle;
   }
-}
-
-function errorOf(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

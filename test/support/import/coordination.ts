@@ -3,6 +3,7 @@
  * node is the REST front end of the older Go implementation. The real program and the stub both
  * count documents by reading the routing table and searching each shard.
  */
+import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 
 import { MasterClient } from "../master-client.js";
@@ -53,9 +54,7 @@ async function startStub(port: number, masterAddress: string): Promise<Coordinat
       },
     );
   });
-  await new Promise<void>((resolve) => {
-    server.listen(port, "127.0.0.1", resolve);
-  });
+  await once(server.listen(port, "127.0.0.1"), "listening");
   return {
     port,
     close: async () => {

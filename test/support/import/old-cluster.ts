@@ -12,6 +12,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 
 import type { ClusterStateResponse__Output } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
@@ -195,12 +196,8 @@ async function startRecorded(folder: string): Promise<OldCluster> {
       reply(null, { acknowledged: true });
     },
   });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
-      if (error === null) resolve(bound);
-      else reject(error);
-    });
-  });
+  const bind = promisify(server.bindAsync.bind(server));
+  const port = await bind("127.0.0.1:0", ServerCredentials.createInsecure());
   const master = `127.0.0.1:${String(port)}`;
   const processes = new Map(
     nodeIds.map((name) => {

@@ -4,6 +4,7 @@
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
+import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
 import type { MasterError } from "../../../src/base/errors.js";
 import { startCustomResources } from "../../../src/kubernetes/objects/custom-resources.js";
@@ -88,9 +89,10 @@ export class KubectlHarness {
   }
 
   index(name: string): IndexObject {
-    const object = this.get(name, "quidditchindices");
-    if (object === undefined) throw new Error(`no object ${name}`);
-    return object as IndexObject;
+    return assertDefined(
+      this.get(name, "quidditchindices"),
+      `there is an object ${name}`,
+    ) as IndexObject;
   }
 
   status(name: string): IndexStatus {

@@ -134,15 +134,13 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     call: (plane: PlaneWithTimeouts) => Promise<T>,
   ): Promise<T | undefined> {
     const { onKilled } = this.#process(at);
-    let listener = (): void => undefined;
-    const killed = new Promise<undefined>((resolve) => {
-      listener = () => {
-        resolve(undefined);
-      };
-    });
+    const killed = Promise.withResolvers<undefined>();
+    const listener = (): void => {
+      killed.resolve(undefined);
+    };
     onKilled.add(listener);
     try {
-      return await Promise.race([call(this.plane(at)), killed]);
+      return await Promise.race([call(this.plane(at)), killed.promise]);
     } finally {
       onKilled.delete(listener);
     }

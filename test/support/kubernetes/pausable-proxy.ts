@@ -2,6 +2,7 @@
  * A TCP proxy to a local port that simulates a network partition. After `cut`, connections stay
  * open but carry no data. After `heal`, the delayed data arrives.
  */
+import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export class PausableProxy {
@@ -19,9 +20,7 @@ export class PausableProxy {
 
   static async open(targetPort: number): Promise<PausableProxy> {
     const proxy = new PausableProxy(targetPort);
-    await new Promise<void>((resolve) => {
-      proxy.#server.listen(0, "127.0.0.1", resolve);
-    });
+    await once(proxy.#server.listen(0, "127.0.0.1"), "listening");
     return proxy;
   }
 

@@ -14,6 +14,7 @@ import { parse } from "yaml";
 import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeAccess } from "../../../src/kubernetes/client/credentials.js";
 import { systemClock } from "../../../src/host/system-clock.js";
+import { systemPath } from "../processes.js";
 import { crdTexts } from "./resources.js";
 
 const scriptPath = fileURLToPath(new URL("apiserver.sh", import.meta.url));
@@ -189,7 +190,7 @@ export class RealServer {
     const flagsVariable = target === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
     await run(scriptPath, [verb, this.#folder, ...(target === undefined ? [] : [target])], {
       env: {
-        PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+        PATH: systemPath,
         QUIDDITCH_API_SERVER: serverExecutable,
         // When this test process exits, apiserver.sh kills etcd and the API server.
         OWNER: String(process.pid),

@@ -1,4 +1,5 @@
 /** A proxy for a real Kubernetes API server. It records all requests and can reject some. */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Agent, request as sendRequest } from "node:https";
@@ -32,9 +33,7 @@ export class RejectingProxy {
 
   static async open(access: KubeAccess): Promise<RejectingProxy> {
     const proxy = new RejectingProxy(access);
-    await new Promise<void>((resolve) => {
-      proxy.#server.listen(0, "127.0.0.1", resolve);
-    });
+    await once(proxy.#server.listen(0, "127.0.0.1"), "listening");
     return proxy;
   }
 

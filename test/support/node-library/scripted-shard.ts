@@ -10,6 +10,7 @@ import { Router } from "../../../src/node-library/routing/router.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
+import { settledProbe } from "../virtual-clock.js";
 import { LibraryNode, type LibraryNodeOptions } from "./library-node.js";
 import { contentOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
@@ -49,8 +50,7 @@ export class ScriptedShard {
   static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
     const [seed, devNodesCount] = [1, 0]; // The constructor adds `LibraryNode`s instead.
     const cluster = await DevNodeCluster.withNodes(seed, devNodesCount);
-    const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
-    await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
+    await cluster.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
     for (const node of shard.nodes) shard.start(node);
     await cluster.clock.advance(1000);
@@ -89,10 +89,8 @@ export class ScriptedShard {
 
   /** Advances the virtual time until the promise settles. */
   async resultOf<Result>(promise: Promise<Result>): Promise<Result> {
-    let isDone = false;
-    const result = promise.finally(() => (isDone = true));
-    await this.until(() => isDone);
-    return result;
+    await this.until(settledProbe(promise));
+    return promise;
   }
 
   write(operations: readonly Operation[]): Promise<Outcome[]> {

@@ -4,17 +4,14 @@ import type { ReplicationLinks } from "../../../src/node-library/replication/mes
 import type { Routing } from "../../../src/node-library/routing/routing.js";
 import { type ClusterState, isActive, primaryOf } from "../../../src/state/model/model.js";
 import { addressOf } from "../../../src/state/nodes/node-attributes.js";
-import type { NodeNetwork } from "../devnode/node-network.js";
-import { limitedCall } from "../limited-call.js";
+import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 
 /** Returns the client with which a node or router calls data nodes over `network`. */
 export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks {
+  const callNode = nodeCallerOver(network, clock);
   return {
-    call: (to, method, request, limits) => {
-      const call = { to, method, request: request as object, deadlineMs: limits.deadlineMs };
-      const send = (signal: AbortSignal): Promise<object> => network.callNode({ ...call, signal });
-      return limitedCall(clock, limits, send) as Promise<never>;
-    },
+    call: (to, method, request, limits) =>
+      callNode(to, method, request as object, limits) as Promise<never>,
     close: () => undefined,
   };
 }

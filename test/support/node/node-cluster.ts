@@ -1,6 +1,7 @@
 /** A cluster of real processes on loopback: masters, and data nodes that run quidditch-node. */
 import { join } from "node:path";
 
+import { assertDefined } from "../../../src/base/assert.js";
 import { ProcessCluster } from "../process-cluster.js";
 import { eventually, freePorts, type ManagedProcess } from "../processes.js";
 
@@ -83,9 +84,7 @@ export class NodeCluster {
   }
 
   node(position = 0): StartedNode {
-    const node = this.nodes[position];
-    if (node === undefined) throw new Error(`there is no node ${position}`);
-    return node;
+    return assertDefined(this.nodes[position], `there is a node ${position}`);
   }
 
   /** Starts a data node and adds it to `nodes`, without waiting until it is ready. */

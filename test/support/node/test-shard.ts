@@ -1,7 +1,4 @@
 /** One shard copy in the SQLite storage engine, without a data node, for write and search tests. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { parseJson } from "../../../src/base/exact-number.js";
@@ -13,6 +10,7 @@ import type { ShardRequest, ShardResult } from "../../../src/sqlite-node/queries
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
+import { scratchDirectory } from "../storage/scratch.js";
 
 /** Tests have no cluster state, so {@link TestShard.search} puts the mapping's JSON in `uuid`. */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
@@ -21,15 +19,6 @@ function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
 
 export function testEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
   return createSqliteEngine({ mappingOf, ...options });
-}
-
-/** Returns a folder that is deleted after the test. */
-export function testFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "sqlite-"));
-  onTestFinished(() => {
-    rmSync(folder, { recursive: true });
-  });
-  return folder;
 }
 
 /** Number of operations for which a deleted document's tombstone ("marker") is kept. */
@@ -41,7 +30,7 @@ export class TestShard {
   #nextSequence = 0;
 
   /** Opens a store in `folder`, and closes it after the test. */
-  static async open(engine: SqliteEngine, folder: string = testFolder()): Promise<TestShard> {
+  static async open(engine: SqliteEngine, folder: string = scratchDirectory()): Promise<TestShard> {
     const store = await engine.open(folder);
     onTestFinished(() => store.close());
     return new TestShard(store);

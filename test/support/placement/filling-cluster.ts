@@ -5,7 +5,7 @@
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
 import { AllocationDriver } from "../data-nodes/allocation-driver.js";
-import { indexCreate, nodeOffline } from "../state/commands.js";
+import { anyTier, indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 import { type RegistrationOptions, register } from "./rule-inputs.js";
 
@@ -39,8 +39,7 @@ export class FillingCluster {
 
   /** Creates an index and places its copies. Returns the keys of its shards. */
   addIndex(name: string, numberOfShards: number, numberOfReplicas: number): string[] {
-    const tiering = { defaultTier: "", tierRules: {} };
-    this.allocator.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
+    this.allocator.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
     this.allocator.settle();
     return Array.from({ length: numberOfShards }, (_, shard) => shardKey(name, shard));
   }

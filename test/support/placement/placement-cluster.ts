@@ -72,10 +72,7 @@ export class PlacementCluster {
       for (const { number } of index.shards) {
         for (const copy of this.fixture.shard(index.name, number).copies) {
           if (copy.state !== "INITIALIZING") continue;
-          const { primaryTerm } = this.fixture.shard(index.name, number);
-          const { allocationId } = copy;
-          const ref = this.fixture.ref(index.name, number);
-          this.ok({ kind: "shard.started", items: [{ ...ref, allocationId, primaryTerm }] });
+          this.ok(this.fixture.startCommand(index.name, copy.slot, number));
           if (copy.source !== "peer") continue;
           const disk = this.disks.get(copy.nodeId);
           const bytes = this.sizes.get(shardKey(index.name, number)) ?? 0;

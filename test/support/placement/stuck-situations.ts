@@ -6,6 +6,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import { isRelocationTarget, type NodeIntentKind } from "../../../src/state/model/model.js";
 import { pick } from "../../sim/seeded.js";
 import {
+  anyTier,
   failedItem,
   indexCreate,
   intentSet,
@@ -72,9 +73,8 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
 }
 
 function addIndexThatUsesCapacity(cluster: PlacementCluster, random: Random): void {
-  const tiering = { defaultTier: "", tierRules: {} };
   const numberOfShards = 1 + random.below(4);
-  cluster.ok(indexCreate("fill", { numberOfShards, tiering }));
+  cluster.ok(indexCreate("fill", { numberOfShards, tiering: anyTier }));
   cluster.settle();
 }
 

@@ -196,8 +196,8 @@ export class Chaos {
     const isOneWay = this.#random.below(3) === 0;
     for (const id of this.#ids) {
       if (id === from || this.#random.below(2) === 0) continue;
-      this.cluster.setLink(from, id, "cut");
-      if (!isOneWay) this.cluster.setLink(id, from, "cut");
+      this.cluster.cutLink(from, id);
+      if (!isOneWay) this.cluster.cutLink(id, from);
     }
   }
 
@@ -256,8 +256,8 @@ export class Chaos {
     if (leader === undefined) return;
     for (const id of this.#ids) {
       if (id === leader.id) continue;
-      this.cluster.setLink(leader.id, id, "cut");
-      this.cluster.setLink(id, leader.id, "cut");
+      this.cluster.cutLink(leader.id, id);
+      this.cluster.cutLink(id, leader.id);
     }
     this.#proposeSeveral(leader);
     const others = this.cluster.live.filter(({ id }) => id !== leader.id);

@@ -83,10 +83,9 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  setLink(from: MemberId, to: MemberId, state: "cut" | "healed"): void {
-    const key = `${String(from)}>${String(to)}`;
-    if (state === "cut") this.#cutLinks.add(key);
-    else this.#cutLinks.delete(key);
+  /** Cuts only this direction. */
+  cutLink(from: MemberId, to: MemberId): void {
+    this.#cutLinks.add(`${String(from)}>${String(to)}`);
   }
 
   healAll(): void {

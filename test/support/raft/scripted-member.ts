@@ -4,7 +4,7 @@
  * entries and messages. Most methods return the messages that the member sends in response.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/base/random.js";
 import { checkState } from "../../../src/raft/invariants.js";
 import { defaultRaftConfig } from "../../../src/raft/limits.js";
 import { emptyMembership } from "../../../src/raft/membership.js";
@@ -306,8 +306,4 @@ export function appendTexts(messages: readonly Message[], to: MemberId): readonl
 function showAppend({ prevLogIndex, prevLogTerm, entries, commit }: AppendMessage): string {
   const terms = entries.map(({ term }) => term).join(" ");
   return `${String(prevLogIndex)}/${String(prevLogTerm)} [${terms}] ${String(commit)}`;
-}
-
-export function seeded(seed: number): Random {
-  return createRandom(seed);
 }

@@ -92,8 +92,8 @@ class Transcript {
       this.#cluster.inFlight.push(...messages);
     },
     cut: ([a, b]) => {
-      this.#cluster.setLink(Number(a), Number(b), "cut");
-      this.#cluster.setLink(Number(b), Number(a), "cut");
+      this.#cluster.cutLink(Number(a), Number(b));
+      this.#cluster.cutLink(Number(b), Number(a));
     },
     heal: () => {
       this.#cluster.healAll();

@@ -13,6 +13,9 @@ import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js"
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
 import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
 
+/** Lets an index use nodes of every storage tier. */
+export const anyTier: IndexSettings["tiering"] = { defaultTier: "", tierRules: {} };
+
 /** Returns index settings with the defaults that the server uses. */
 export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSettings {
   return {

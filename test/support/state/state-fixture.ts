@@ -146,10 +146,15 @@ export class StateFixture {
 
   /** Reports an initializing copy as started, in the current primary term. */
   start(name: string, slot: number, shard = 0): void {
+    this.ok(this.startCommand(name, slot, shard));
+  }
+
+  /** Builds the command of {@link start}. Does not apply it. */
+  startCommand(name: string, slot: number, shard = 0): Command {
     const { allocationId } = this.copy(name, slot, shard);
     const { primaryTerm } = this.shard(name, shard);
     const item = { ...this.ref(name, shard), allocationId, primaryTerm };
-    this.ok({ kind: "shard.started", items: [item] });
+    return { kind: "shard.started", items: [item] };
   }
 
   /** Builds a `shard.assign` command for the current version of a shard. Does not apply it. */

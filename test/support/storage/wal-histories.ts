@@ -12,6 +12,7 @@ import {
 } from "../../../src/storage/wal/record.js";
 import { scanLog } from "../../../src/storage/wal/scan.js";
 import type { WalBatch } from "../../../src/storage/wal/types.js";
+import { pick } from "../../sim/seeded.js";
 import type { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";
 import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js";
@@ -133,8 +134,7 @@ export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): v
 export type Damage = (disk: MemoryDisk, random: Random) => void;
 
 function randomSegment(disk: MemoryDisk, random: Random): string {
-  const paths = segmentPaths(disk);
-  return assertDefined(paths[random.below(paths.length)], "a log has segments");
+  return pick(random, segmentPaths(disk));
 }
 
 function randomSectorOffset(disk: MemoryDisk, path: string, random: Random): number {

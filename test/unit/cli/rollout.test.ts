@@ -7,12 +7,12 @@ import { pause } from "../../../src/host/pause.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
+import { serviceOf } from "../../support/cli/simulated-admin.js";
 import {
   inBackground,
   type ClusterLayout,
   type Restart,
   RolloutFixture,
-  serviceOf,
   SimulatedRollout,
 } from "../../support/cli/simulated-rollout.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";

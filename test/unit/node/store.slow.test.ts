@@ -20,7 +20,8 @@ import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
 import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
 import { applyBatch } from "../../../src/sqlite-node/sqlite/writing.js";
 import { casesCount } from "../../support/cases.js";
-import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
+import { testEngine, TestShard } from "../../support/node/test-shard.js";
+import { scratchDirectory } from "../../support/storage/scratch.js";
 
 const engine = testEngine();
 afterAll(() => engine.stop());
@@ -34,7 +35,7 @@ const each = (sourceOf: (id: string) => object | undefined): Record<string, obje
 async function filledStore(
   moreIds: readonly string[] = [],
 ): Promise<{ folder: string; path: string }> {
-  const folder = testFolder();
+  const folder = scratchDirectory();
   const shard = await TestShard.open(engine, folder);
   await shard.put({ ...each((id) => ({ text: `Zebra ${id}`, size: id.length })), gone: undefined });
   await shard.put(Object.fromEntries(moreIds.map((id) => [id, { text: "Zebra", id, size: 9 }])));
@@ -130,7 +131,7 @@ describe("a damaged shard store", () => {
   });
 
   it("fails to open if writes were lost from its corrupt write-ahead log", async () => {
-    const [running, folder] = [testFolder(), testFolder()];
+    const [running, folder] = [scratchDirectory(), scratchDirectory()];
     const shard = await TestShard.open(engine, running);
     for (const id of ["first", "second", "third"]) await shard.put({ [id]: {} });
     cpSync(running, folder, { recursive: true });
@@ -164,7 +165,7 @@ describe("a damaged shard store", () => {
   });
 
   it("is checked in several steps if its SQLite indexes are large", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
     const connection = new Connection(join(folder, databaseName));
@@ -189,7 +190,7 @@ describe("a damaged shard store", () => {
 
 describe("the files of a shard store", () => {
   it("contain every acknowledged write after kill -9", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     const support = (name: string): string =>
       fileURLToPath(new URL(`../../support/${name}`, import.meta.url));
     const args = [
@@ -223,7 +224,7 @@ describe("the files of a shard store", () => {
   });
 
   it("do not keep the space of overwritten or deleted documents", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     const sizeAfter = async (
       rounds: number,
       sourceOf: () => object | undefined,
@@ -246,7 +247,7 @@ describe("the files of a shard store", () => {
   it("are closed while the store is idle", async () => {
     const idling = testEngine({ idleMs: 20 });
     onTestFinished(() => idling.stop());
-    const folder = testFolder();
+    const folder = scratchDirectory();
     const shard = await TestShard.open(idling, folder);
     for (const id of ["a", "b"]) {
       await shard.put({ [id]: {} });
@@ -278,13 +279,13 @@ describe("the files of a shard store", () => {
   });
 
   it("are created again after an interrupted creation", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     writeFileSync(join(folder, "draft.db"), "incomplete");
     expect(await (await TestShard.open(engine, folder)).store.progress()).toBe("");
   });
 
   it("are refused, but not reported as damaged, if they have another format version", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     new DatabaseSync(join(folder, "shard-v2.db")).close();
     const error = await engine.open(folder).catch((thrown: unknown) => thrown);
     expect(String(error)).toMatch(/^Error: .*cannot read the format of shard-v2.db/);

@@ -7,7 +7,8 @@ import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
 import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
 import { search } from "../../../src/sqlite-node/sqlite/searching.js";
 import { indexAll } from "../../../src/sqlite-node/sqlite/writing.js";
-import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
+import { testEngine, TestShard } from "../../support/node/test-shard.js";
+import { scratchDirectory } from "../../support/storage/scratch.js";
 
 const engine = testEngine();
 afterAll(() => engine.stop());
@@ -15,7 +16,7 @@ afterAll(() => engine.stop());
 const red = { match: { color: "red" } };
 
 async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection }> {
-  const folder = testFolder();
+  const folder = scratchDirectory();
   const shard = await TestShard.open(engine, folder);
   const reader = new Connection(join(folder, databaseName));
   onTestFinished(() => {
@@ -26,7 +27,7 @@ async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection
 
 describe("documents that are stored but not yet indexed", () => {
   it("are found by the next search, also after a restart", async () => {
-    const folder = testFolder();
+    const folder = scratchDirectory();
     const first = await TestShard.open(engine, folder);
     await first.put({ a: { color: "red" } });
     expect(await first.find(red)).toEqual(["a"]);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { ListDataNodesResponse__Output as Nodes } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
-import { serviceOf } from "../../support/cli/simulated-rollout.js";
+import { serviceOf } from "../../support/cli/simulated-admin.js";
 import { BusyCluster } from "../../support/data-nodes/busy-cluster.js";
 import { intentSet } from "../../support/state/commands.js";
 

@@ -32,8 +32,8 @@ function campaign(cluster: RaftCoreCluster, id: MemberId): void {
 }
 
 function cut(cluster: RaftCoreCluster, a: MemberId, b: MemberId): void {
-  cluster.setLink(a, b, "cut");
-  cluster.setLink(b, a, "cut");
+  cluster.cutLink(a, b);
+  cluster.cutLink(b, a);
 }
 
 function isolate(cluster: RaftCoreCluster, id: MemberId): void {
@@ -340,7 +340,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
   it("causes no new election if it can send but not receive", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
-    for (const id of [1, 2]) cluster.setLink(id, 3, "cut");
+    for (const id of [1, 2]) cluster.cutLink(id, 3);
     tick(cluster, 100);
     expect(viewOf(cluster, 1)).toMatchObject({ role: "leader", term: 1 });
     expect(viewOf(cluster, 3).term).toBe(1);

@@ -270,8 +270,8 @@ describe("a learner", () => {
     made.leader?.node.propose([new Uint8Array(3)]);
     for (let tick = 0; tick < 2; tick += 1) made.tickAll();
     expect([made.member(1).applied, made.member(2).applied]).toEqual([2, 2]);
-    made.setLink(1, 2, "cut");
-    made.setLink(2, 1, "cut");
+    made.cutLink(1, 2);
+    made.cutLink(2, 1);
     for (let tick = 0; tick < 60; tick += 1) made.tickAll();
     made.member(2).node.stepLocal({ kind: "hup" });
     made.settle();
@@ -311,7 +311,7 @@ describe("a removed member", () => {
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
     // Member 3 never learns that it was removed, so it keeps campaigning.
-    made.setLink(1, 3, "cut");
+    made.cutLink(1, 3);
     made.leader?.node.proposeMembership(parseChange("r3"));
     for (let tick = 0; tick < 100; tick += 1) made.tickAll();
     expect(made.leader?.id).toBe(1);

@@ -4,8 +4,9 @@
  * member. The messages of the others are scripted. Clusters are in cluster.test.ts.
  */
 import { describe, expect, it } from "vitest";
+import { createRandom } from "../../../src/base/random.js";
 import type { MemberId, Role } from "../../../src/raft/types.js";
-import { ScriptedMember, ofKind, seeded } from "../../support/raft/scripted-member.js";
+import { ScriptedMember, ofKind } from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A member of three brought into a role in term 1 (a pre-candidate in term 0). */
@@ -114,7 +115,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
   );
 
   it("is uniformly distributed between 1 and 2 times the configured value", () => {
-    const solo = new ScriptedMember({ random: seeded(3) });
+    const solo = new ScriptedMember({ random: createRandom(3) });
     const seen = new Map<number, number>();
     for (let round = 0; round < 1000; round += 1) {
       solo.receiveAppend(2, { term: solo.term + 1 });
@@ -133,7 +134,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
     for (let round = 0; round < roundCount; round += 1) {
       const ids = [1, 2, 3, 4, 5];
       const solos = ids.map(
-        (id) => new ScriptedMember({ id, voters: ids, random: seeded(round * 10 + id) }),
+        (id) => new ScriptedMember({ id, voters: ids, random: createRandom(round * 10 + id) }),
       );
       let campaigns = 0;
       while (campaigns === 0) {

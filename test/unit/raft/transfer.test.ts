@@ -34,8 +34,8 @@ function cluster(
 function isolate(of: RaftCoreCluster, id: MemberId): void {
   for (const other of of.members.keys()) {
     if (other === id) continue;
-    of.setLink(id, other, "cut");
-    of.setLink(other, id, "cut");
+    of.cutLink(id, other);
+    of.cutLink(other, id);
   }
 }
 

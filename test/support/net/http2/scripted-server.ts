@@ -5,6 +5,7 @@
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/net/http2/frames.js";
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
 import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
@@ -139,9 +140,7 @@ export class ScriptedServer {
 
   /** The newest connection. */
   get connection(): ScriptedConnection {
-    const connection = this.connections.at(-1);
-    if (connection === undefined) throw new Error("no client has connected");
-    return connection;
+    return assertDefined(this.connections.at(-1), "a client has connected");
   }
 }
 

@@ -11,7 +11,7 @@ import type { ClusterPeers, PeerHandlers } from "../../../../src/net/peers/types
 import type { ConnectionSecurity } from "../../../../src/net/protocol/security.js";
 import { recordingLogger } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
-import { VirtualClock } from "../../virtual-clock.js";
+import { settledProbe, VirtualClock } from "../../virtual-clock.js";
 
 /** A member, with records of the events that it received. */
 export interface Peer {
@@ -179,13 +179,10 @@ export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
 
 /** Advances the receiver's clock until `call` settles, because a timer batches its responses. */
 export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
-  let isSettled = false;
-  const result = call.finally(() => {
-    isSettled = true;
-  });
+  const isSettled = settledProbe(call);
   await eventually("the call settles", () => {
     receiver.clock.advanceSync(confirmationDelayMs);
-    return isSettled ? true : undefined;
+    return isSettled() ? true : undefined;
   });
-  return result;
+  return call;
 }
