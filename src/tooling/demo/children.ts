@@ -87,7 +87,8 @@ export class Children {
     for (const group of groups) {
       await stopAll(this.#running().filter((child) => group.includes(child.plan.id)));
     }
-    this.#stopWatchdog();
+    killWatchdog(this.#watchdog);
+    this.#watchdog = undefined;
   }
 
   #running(): Child[] {
@@ -111,11 +112,6 @@ export class Children {
     this.#watchdog.stdin?.once("error", () => undefined);
     this.#watchdog.unref();
     killWatchdog(previous);
-  }
-
-  #stopWatchdog(): void {
-    killWatchdog(this.#watchdog);
-    this.#watchdog = undefined;
   }
 }
 

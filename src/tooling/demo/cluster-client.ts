@@ -99,19 +99,10 @@ function factsOf(state: ClusterStateResponse__Output): ClusterFacts {
 }
 
 function shardsOf(state: ClusterStateResponse__Output): ShardView[] {
-  const indices = Object.entries(state.routing_table?.indices ?? {});
-  return indices
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([indexName, table]) =>
-      Object.values(table.shards)
-        .sort((a, b) => a.shard_id - b.shard_id)
-        .map((shard) => ({
-          indexName,
-          shard: shard.shard_id,
-          copies: shard.copies.map(copyOf),
-        })),
-    )
-    .filter((shard) => shard.indexName === demoIndex);
+  const shards = state.routing_table?.indices[demoIndex]?.shards ?? {};
+  return Object.values(shards)
+    .sort((a, b) => a.shard_id - b.shard_id)
+    .map((one) => ({ indexName: demoIndex, shard: one.shard_id, copies: one.copies.map(copyOf) }));
 }
 
 const states: Readonly<Record<string, CopyView["state"]>> = {

@@ -100,10 +100,10 @@ class Demo {
     this.#options = options;
     this.#placement = placement;
     const isRaft = placement.plan.mode === "raft";
-    this.#apiServer = isRaft ? undefined : new ApiServer(apiServerDirectory(placement));
+    this.#apiServer = isRaft ? undefined : new ApiServer(join(placement.directory, "kubernetes"));
     this.#tls = tls;
     this.#replicas = Math.min(1, options.nodes - 1);
-    this.#client = new ClusterClient(this.#masterAddresses(), tls?.security);
+    this.#client = new ClusterClient(placement.plan.masters.map(addressOf), tls?.security);
     const [port] = documentPortsOf(placement.plan);
     this.#documents = port === undefined ? undefined : new DocumentClient(host, port, tls?.guest);
     this.#children = new Children((id, how) => {
@@ -112,15 +112,12 @@ class Demo {
   }
 
   async run(): Promise<number> {
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      process.once(signal, () => {
+    // `disconnect` means that the parent process has ended, and cannot forward a signal.
+    for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) {
+      process.once(event, () => {
         this.#stopping.abort();
       });
     }
-    // `disconnect` means that the parent process has ended, and cannot forward a signal.
-    process.once("disconnect", () => {
-      this.#stopping.abort();
-    });
     const { directory, reused } = this.#placement;
     console.log(`data and logs are in ${directory}${reused ? " (from an earlier demo)" : ""}`);
     if (this.#documents === undefined) console.log(devnodeNotice);
@@ -221,7 +218,7 @@ class Demo {
   #processView(one: { readonly id: string; readonly grpcPort: number }): ProcessView {
     return {
       id: one.id,
-      address: `${host}:${one.grpcPort}`,
+      address: addressOf(one),
       pid: this.#children.pidOf(one.id),
       running: this.#children.isRunning(one.id),
     };
@@ -257,10 +254,6 @@ class Demo {
     }
   }
 
-  #masterAddresses(): string[] {
-    return this.#placement.plan.masters.map((master) => `${host}:${master.grpcPort}`);
-  }
-
   #isOver(): boolean {
     return this.#stopping.signal.aborted || this.#failure !== undefined;
   }
@@ -271,16 +264,16 @@ class Demo {
   }
 }
 
+function addressOf({ grpcPort }: { readonly grpcPort: number }): string {
+  return `${host}:${grpcPort}`;
+}
+
 function canCreateIndex(view: ClusterView): boolean {
   return view.leaderId !== "" && view.nodes.every((node) => isHealthy(view, node.id));
 }
 
 function isHealthy(view: ClusterView, id: string): boolean {
   return view.registered.some((node) => node.id === id && node.status === "HEALTHY");
-}
-
-function apiServerDirectory({ directory }: Placement): string {
-  return join(directory, "kubernetes");
 }
 
 interface ChildrenOptions {
@@ -311,7 +304,7 @@ function childrenOf(placement: Placement, { configFile, tls }: ChildrenOptions):
         ...["--grpc-port", String(grpcPort)],
         // With a simulated disk, the allocation does not depend on the free space of this machine.
         ...(httpPort === undefined ? ["--disk-bytes", "100gb"] : ["--http-port", String(httpPort)]),
-        ...["--master", plan.masters.map((master) => `${host}:${master.grpcPort}`).join(",")],
+        ...["--master", plan.masters.map(addressOf).join(",")],
       ]),
     ),
   ];

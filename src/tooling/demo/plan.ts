@@ -11,6 +11,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { createServer, type Server } from "node:net";
 
+import { isJsonObject } from "../../base/canonical-json.js";
 import { errorText, exitCode, FatalError } from "../../base/errors.js";
 
 export interface MasterPlan {
@@ -138,11 +139,11 @@ async function fits(plan: DemoPlan, requested: DemoArguments, ports: Ports): Pro
 }
 
 export function parsePlan(value: unknown): DemoPlan | undefined {
-  if (!isRecord(value) || !Array.isArray(value["masters"]) || !Array.isArray(value["nodes"])) {
+  if (!isJsonObject(value) || !Array.isArray(value["masters"]) || !Array.isArray(value["nodes"])) {
     return undefined;
   }
-  const masters = value["masters"].map((one: unknown) => parseMaster(one));
-  const nodes = value["nodes"].map((one: unknown) => parseNode(one));
+  const masters = value["masters"].map(parseMaster);
+  const nodes = value["nodes"].map(parseNode);
   if (!masters.every((one) => one !== undefined)) return undefined;
   if (!nodes.every((one) => one !== undefined)) return undefined;
   // Plans of earlier releases have no `mode`.
@@ -151,7 +152,7 @@ export function parsePlan(value: unknown): DemoPlan | undefined {
 }
 
 function parseMaster(value: unknown): MasterPlan | undefined {
-  if (!isRecord(value)) return undefined;
+  if (!isJsonObject(value)) return undefined;
   const { id, raftPort, grpcPort, httpPort } = value;
   if (typeof id !== "string") return undefined;
   if (!isPort(raftPort) || !isPort(grpcPort) || !isPort(httpPort)) return undefined;
@@ -159,15 +160,11 @@ function parseMaster(value: unknown): MasterPlan | undefined {
 }
 
 function parseNode(value: unknown): NodePlan | undefined {
-  if (!isRecord(value)) return undefined;
+  if (!isJsonObject(value)) return undefined;
   const { id, grpcPort, httpPort } = value;
   if (typeof id !== "string" || !isPort(grpcPort)) return undefined;
   if (httpPort === undefined) return { id, grpcPort };
   return isPort(httpPort) ? { id, grpcPort, httpPort } : undefined;
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
 }
 
 function isPort(value: unknown): value is number {
@@ -228,45 +225,30 @@ export function parseDemoArguments(
   return { once: values.once, directory, mode, masters, nodes, tls: values.tls, restartMs };
 }
 
-interface FlagValues {
-  readonly once: boolean;
-  readonly dir: string;
-  readonly mode: string;
-  readonly masters: string;
-  readonly nodes: string;
-  readonly tls: boolean;
-  readonly restart: string;
-  readonly help: boolean;
-}
+const flags = {
+  once: { type: "boolean", default: false },
+  dir: { type: "string", default: ".quidditch/demo" },
+  mode: { type: "string", default: "raft" },
+  masters: { type: "string", default: "3" },
+  nodes: { type: "string", default: "3" },
+  tls: { type: "boolean", default: false },
+  restart: { type: "string", default: "10" },
+  help: { type: "boolean", short: "h", default: false },
+} as const;
+
+type FlagValues = ReturnType<typeof parseArgs<{ options: typeof flags }>>["values"];
 
 function parseFlags(args: readonly string[]): FlagValues {
   try {
-    return parseArgs({
-      args: [...args],
-      allowPositionals: false,
-      options: {
-        once: { type: "boolean", default: false },
-        dir: { type: "string", default: ".quidditch/demo" },
-        mode: { type: "string", default: "raft" },
-        masters: { type: "string", default: "3" },
-        nodes: { type: "string", default: "3" },
-        tls: { type: "boolean", default: false },
-        restart: { type: "string", default: "10" },
-        help: { type: "boolean", short: "h", default: false },
-      },
-    }).values;
+    return parseArgs({ args: [...args], options: flags, allowPositionals: false }).values;
   } catch (error) {
     throw new FatalError(exitCode.usage, errorText(error));
   }
 }
 
 function modeIn(text: string): DemoMode {
-  const mode = new Map<string, DemoMode>([
-    ["raft", "raft"],
-    ["kubernetes", "kubernetes"],
-    ["k8s", "kubernetes"],
-  ]).get(text);
-  if (mode !== undefined) return mode;
+  if (text === "raft") return "raft";
+  if (text === "kubernetes" || text === "k8s") return "kubernetes";
   throw new FatalError(exitCode.usage, `--mode '${text}': must be raft or kubernetes`);
 }
 

@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { configurationFiles, projectText } from "./installed-files.js";
-import { type Manifest, setTimes, stage } from "./stage.js";
+import { configurationFiles } from "./installed-files.js";
+import { filesBelow, type Manifest, setTimes, stage } from "./stage.js";
 
 export interface DebianTarget {
   readonly root: string;
@@ -50,12 +50,10 @@ export function debianFileName({ manifest, arch }: DebianTarget): string {
 export function makeDebianPackage(path: string, folder: string, target: DebianTarget): void {
   const { root, manifest, seconds, isCompressed } = target;
   const units = readdirSync(join(folder, "usr/lib/systemd/system")).sort();
+  const sources = join(root, "src/tooling/packaging/debian");
   const scripts = ["preinst", "postinst", "prerm", "postrm"].map((name) => ({
     path: `DEBIAN/${name}`,
-    text: projectText(root, `src/tooling/packaging/debian/${name}`).replaceAll(
-      "@UNITS@",
-      units.join(" "),
-    ),
+    text: readFileSync(join(sources, name), "utf8").replaceAll("@UNITS@", units.join(" ")),
     executable: true,
   }));
   stage(folder, [
@@ -65,7 +63,7 @@ export function makeDebianPackage(path: string, folder: string, target: DebianTa
     },
     {
       path: "usr/share/lintian/overrides/quidditch-master",
-      from: join(root, "src/tooling/packaging/debian/lintian-overrides"),
+      from: join(sources, "lintian-overrides"),
     },
   ]);
   const sums = md5Sums(folder);
@@ -134,14 +132,4 @@ function md5Sums(folder: string): string {
       return `${sum}  ${path}\n`;
     });
   return lines.join("");
-}
-
-function filesBelow(folder: string, below = ""): readonly string[] {
-  return readdirSync(join(folder, below), { withFileTypes: true })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((entry) => {
-      const path = join(below, entry.name);
-      if (entry.isDirectory()) return filesBelow(folder, path);
-      return entry.isFile() ? [path] : [];
-    });
 }

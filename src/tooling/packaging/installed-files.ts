@@ -20,7 +20,7 @@ import {
   productionPackages,
   runtimeFiles,
 } from "./production-packages.js";
-import type { Manifest, StagedFile } from "./stage.js";
+import { filesBelow, type Manifest, type StagedFile } from "./stage.js";
 import { flagHelps as daemonFlags } from "../../config/args.js";
 import type { FlagHelp } from "../../config/command-line.js";
 import { flagHelps as devnodeFlags } from "../../devnode/options.js";
@@ -97,10 +97,8 @@ function withDependencies(
 
 function isListed(path: string, patterns: readonly string[]): boolean {
   const has = (pattern: string): boolean => matchesGlob(path, pattern.replace(/\/$/, "/**"));
-  const [leftOut, listed] = [true, false].map((negated) =>
-    patterns.filter((one) => one.startsWith("!") === negated).map((one) => one.replace("!", "")),
-  );
-  return (listed ?? []).some(has) && !(leftOut ?? []).some(has);
+  const leftOut = patterns.filter((one) => one.startsWith("!")).map((one) => one.slice(1));
+  return patterns.some((one) => !one.startsWith("!") && has(one)) && !leftOut.some(has);
 }
 
 function shellFiles(): readonly StagedFile[] {
@@ -140,39 +138,14 @@ function documentFiles(root: string): readonly string[] {
   ];
 }
 
-function filesBelow(root: string, folder: string): readonly string[] {
-  return readdirSync(join(root, folder), { withFileTypes: true })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((entry) => {
-      const path = `${folder}/${entry.name}`;
-      return entry.isDirectory() ? filesBelow(root, path) : [path];
-    });
-}
-
-export function projectText(root: string, path: string): string {
-  return readFileSync(join(root, path), "utf8");
-}
-
 function masterPage(version: string): string {
   return page(version, "quidditch-master", "control plane of a Quidditch search cluster", [
-    ".SH SYNOPSIS",
-    ".B quidditch\\-master",
-    "[flags]",
-    ".br",
-    ".B quidditch\\-master health",
-    "[flags]",
-    ".br",
-    ".B quidditch\\-master config check",
-    "[flags]",
+    ...daemonSynopsis("quidditch-master"),
     ".SH DESCRIPTION",
     "Runs a master until it receives a signal. Each setting can also come from an environment",
     "variable or the configuration file.",
-    ".TP",
-    ".B health",
-    "Exits with status 0 if a running master is ready.",
-    ".TP",
-    ".B config check",
-    "Shows the configuration and its errors, then exits.",
+    ...entry("health", "Exits with status 0 if a running master is ready."),
+    ...entry("config check", "Shows the configuration and its errors, then exits."),
     ".SH FLAGS",
     ...daemonFlags.ofDaemon.flatMap(flagLines),
     ".SH FLAGS OF HEALTH",
@@ -193,24 +166,12 @@ function masterPage(version: string): string {
 
 function nodePage(version: string): string {
   return page(version, "quidditch-node", "data node of a Quidditch search cluster", [
-    ".SH SYNOPSIS",
-    ".B quidditch\\-node",
-    "[flags]",
-    ".br",
-    ".B quidditch\\-node health",
-    "[flags]",
-    ".br",
-    ".B quidditch\\-node config check",
-    "[flags]",
+    ...daemonSynopsis("quidditch-node"),
     ".SH DESCRIPTION",
     "Stores, replicates and searches documents until it receives a signal. Each setting can also",
     "come from an environment variable or the configuration file.",
-    ".TP",
-    ".B health",
-    "Exits with status 0 if a running node is ready.",
-    ".TP",
-    ".B config check",
-    "Shows the configuration and its errors, then exits.",
+    ...entry("health", "Exits with status 0 if a running node is ready."),
+    ...entry("config check", "Shows the configuration and its errors, then exits."),
     ".SH FLAGS",
     ...nodeFlags.flatMap(flagLines),
     ".SH EXIT STATUS",
@@ -225,6 +186,11 @@ function nodePage(version: string): string {
     ...entry("/var/lib/quidditch/node", "Data directory."),
     ...entry("/usr/share/doc/quidditch-master", "Documentation."),
   ]);
+}
+
+function daemonSynopsis(program: string): readonly string[] {
+  const form = (command: string): string[] => [`.B ${literal(program + command)}`, "[flags]"];
+  return [".SH SYNOPSIS", ...form(""), ".br", ...form(" health"), ".br", ...form(" config check")];
 }
 
 function devnodePage(version: string): string {

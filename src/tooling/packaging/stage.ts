@@ -37,6 +37,17 @@ export function stage(folder: string, files: readonly StagedFile[]): void {
   }
 }
 
+/** Lists the regular files in a stable order, with paths relative to `folder`. */
+export function filesBelow(folder: string, below = ""): readonly string[] {
+  return readdirSync(join(folder, below), { withFileTypes: true })
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap((entry) => {
+      const path = join(below, entry.name);
+      if (entry.isDirectory()) return filesBelow(folder, path);
+      return entry.isFile() ? [path] : [];
+    });
+}
+
 export function setTimes(folder: string, seconds: number): void {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
