@@ -1,10 +1,5 @@
 /** The calls with which reference nodes serve and copy documents, as interfaces. */
-import type { GetDocumentRequest__Output } from "../generated/quidditch/devnode/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../generated/quidditch/devnode/GetDocumentResponse.js";
-import type { ListDocumentsRequest__Output } from "../generated/quidditch/devnode/ListDocumentsRequest.js";
-import type { ListDocumentsResponse } from "../generated/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentRequest__Output } from "../generated/quidditch/devnode/PutDocumentRequest.js";
-import type { PutDocumentResponse } from "../generated/quidditch/devnode/PutDocumentResponse.js";
+import type { DocumentServiceHandlers } from "../generated/quidditch/devnode/DocumentService.js";
 import type {
   RecoverChunk,
   RecoverChunk__Output,
@@ -13,15 +8,9 @@ import type {
   RecoverRequest,
   RecoverRequest__Output,
 } from "../generated/quidditch/devnode/RecoverRequest.js";
-import type {
-  ReplicateDocumentRequest,
-  ReplicateDocumentRequest__Output,
-} from "../generated/quidditch/devnode/ReplicateDocumentRequest.js";
-import type {
-  ReplicateDocumentResponse,
-  ReplicateDocumentResponse__Output,
-} from "../generated/quidditch/devnode/ReplicateDocumentResponse.js";
-import type { CallLimits, NodeBehaviour, UnaryCall } from "../node-library/network/calls.js";
+import type { ReplicateDocumentRequest } from "../generated/quidditch/devnode/ReplicateDocumentRequest.js";
+import type { ReplicateDocumentResponse__Output } from "../generated/quidditch/devnode/ReplicateDocumentResponse.js";
+import type { CallLimits, NodeBehaviour, UnaryCalls } from "../node-library/network/calls.js";
 
 export interface PeerLinks {
   replicate(
@@ -40,15 +29,10 @@ export interface PeerLinks {
 
 export type StreamCall<Req, Res> = (request: Req) => Iterable<Res>;
 
+type UnaryMethod = "PutDocument" | "GetDocument" | "ListDocuments" | "ReplicateDocument";
+
 /** DocumentService: the calls of clients that write documents, and of other data nodes. */
-export interface DocumentCalls {
-  readonly PutDocument: UnaryCall<PutDocumentRequest__Output, PutDocumentResponse>;
-  readonly GetDocument: UnaryCall<GetDocumentRequest__Output, GetDocumentResponse>;
-  readonly ListDocuments: UnaryCall<ListDocumentsRequest__Output, ListDocumentsResponse>;
-  readonly ReplicateDocument: UnaryCall<
-    ReplicateDocumentRequest__Output,
-    ReplicateDocumentResponse
-  >;
+export interface DocumentCalls extends UnaryCalls<DocumentServiceHandlers, UnaryMethod> {
   readonly Recover: StreamCall<RecoverRequest__Output, RecoverChunk>;
 }
 

@@ -8,7 +8,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../base/clock.js";
 import { pause } from "../host/pause.js";
 import type { SetFaultsRequest__Output } from "../generated/quidditch/devnode/SetFaultsRequest.js";
-import { CallError } from "../node-library/call-error.js";
+import { CallError, invalid } from "../node-library/call-error.js";
 
 export type CrashStep = (typeof crashSteps)[number];
 
@@ -150,5 +150,5 @@ function crashStepIn(text: string): CrashStep {
   const step = crashSteps.find((one) => one === text);
   if (step !== undefined) return step;
   const expected = `must be one of ${crashSteps.join(", ")}`;
-  throw new CallError(status.INVALID_ARGUMENT, `crash_at '${text}': ${expected}`);
+  throw invalid(`crash_at '${text}': ${expected}`);
 }

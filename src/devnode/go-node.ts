@@ -21,16 +21,19 @@ import type { ShardStats } from "../generated/quidditch/data/ShardStats.js";
 import { Mutex } from "../node-library/async.js";
 import { CallError, invalid } from "../node-library/call-error.js";
 import type { NodeFiles } from "../node-library/files.js";
-import type { DataCalls } from "../node-library/network/calls.js";
+import type { DataCalls, WireShardName } from "../node-library/network/calls.js";
 import type { DevNodeBehaviour, DocumentCalls } from "./document-calls.js";
 import { checkDocument, DocumentLog } from "./document-log.js";
 import type { FaultGate } from "./faults.js";
 import type { DevNodeOptions } from "./options.js";
 
-interface GoShard {
+interface ShardSpec {
   readonly indexName: string;
   readonly shard: number;
   readonly isPrimary: boolean;
+}
+
+interface GoShard extends ShardSpec {
   readonly log: DocumentLog;
   /** Number of writes since the shard was opened. */
   docsCount: number;
@@ -96,19 +99,19 @@ class GoNode implements DevNodeBehaviour {
         await this.#requestMutex.run(() => this.#delete(request.index_name, request.shard_id));
         return acknowledged;
       },
-      GetShardInfo: (request) => infoOf(this.#get(request.index_name, request.shard_id)),
-      GetShardStats: (request) => statsOf(this.#get(request.index_name, request.shard_id)),
+      GetShardInfo: (request) => infoOf(this.#get(request)),
+      GetShardStats: (request) => statsOf(this.#get(request)),
       RefreshShard: (request) => {
-        this.#get(request.index_name, request.shard_id);
+        this.#get(request);
         return acknowledged;
       },
       FlushShard: (request) => {
-        this.#get(request.index_name, request.shard_id);
+        this.#get(request);
         return acknowledged;
       },
       GetNodeStats: (request) => this.#nodeStats(request.include_shards),
       Search: (request) => {
-        const { log } = this.#get(request.index_name, request.shard_id);
+        const { log } = this.#get(request);
         return { hits: { total: { value: log.all().length } } };
       },
       UpdateShard: () => unknownMethod("UpdateShard"),
@@ -119,7 +122,7 @@ class GoNode implements DevNodeBehaviour {
     return {
       PutDocument: async (request) => {
         checkDocument(request.document_id, request.body);
-        const shard = this.#get(request.index_name, request.shard_id);
+        const shard = this.#get(request);
         const sequence = shard.log.lastSequence + 1;
         const { document_id: id, body } = request;
         await shard.log.put({ id, body, term: 0, sequence });
@@ -127,12 +130,12 @@ class GoNode implements DevNodeBehaviour {
         return { sequence, primary_term: 0 };
       },
       GetDocument: (request) => {
-        const shard = this.#get(request.index_name, request.shard_id);
+        const shard = this.#get(request);
         const found = shard.log.get(request.document_id);
         return found === undefined ? { found: false } : { found: true, body: found.body };
       },
       ListDocuments: (request) => {
-        const shard = this.#get(request.index_name, request.shard_id);
+        const shard = this.#get(request);
         return { document_ids: shard.log.all().map((document) => document.id) };
       },
       ReplicateDocument: () => unknownMethod("ReplicateDocument"),
@@ -161,7 +164,7 @@ class GoNode implements DevNodeBehaviour {
     await Promise.all([...this.#shards.values()].map((shard) => shard.log.close()));
   }
 
-  async #create(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
+  async #create(spec: ShardSpec): Promise<void> {
     const key = keyOf(spec.indexName, spec.shard);
     const { maxShards } = this.#deps.options;
     if (this.#shards.has(key)) throw cannotCreate(`shard ${key} already exists`);
@@ -185,7 +188,7 @@ class GoNode implements DevNodeBehaviour {
     await shard.log.close();
   }
 
-  async #open(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
+  async #open(spec: ShardSpec): Promise<void> {
     const path = this.#path(spec.indexName, spec.shard);
     await this.#deps.files.makeDirectory(path);
     const log = await DocumentLog.open(this.#deps.files, join(path, "documents.log"));
@@ -193,8 +196,8 @@ class GoNode implements DevNodeBehaviour {
     this.#shards.set(keyOf(spec.indexName, spec.shard), { ...spec, log, docsCount: 0 });
   }
 
-  #get(indexName: string, number: number): GoShard {
-    const key = keyOf(indexName, number);
+  #get(name: WireShardName): GoShard {
+    const key = keyOf(name.index_name, name.shard_id);
     const shard = this.#shards.get(key);
     if (shard !== undefined) return shard;
     throw new CallError(status.NOT_FOUND, `shard not found: shard ${key} not found`);

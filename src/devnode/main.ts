@@ -25,12 +25,7 @@ async function main(args: readonly string[]): Promise<void> {
   }
   const stop = (signal: NodeJS.Signals): void => {
     logger.info({ event: "stopping", signal }, "The process is stopping");
-    running.stop().then(
-      () => process.exit(exitCode.clean),
-      (error: unknown) => {
-        fail(error);
-      },
-    );
+    running.stop().then(() => process.exit(exitCode.clean), fail);
   };
   process.once("SIGTERM", stop);
   process.once("SIGINT", stop);

@@ -1,7 +1,7 @@
 /** Options of a data node, and the parser for the command line of quidditch-devnode. */
 import { parseArgs } from "node:util";
 
-import { exitCode, FatalError } from "../base/errors.js";
+import { errorText, exitCode, FatalError } from "../base/errors.js";
 import type { NodeOptions } from "../node-library/node-options.js";
 import type { SimulatedHardware } from "./simulated-hardware.js";
 import { fleetCountMax } from "./limits.js";
@@ -20,7 +20,9 @@ export interface FleetPlan {
   readonly zones: readonly string[];
 }
 
-export type NodeLogLevel = "debug" | "info" | "warn" | "error";
+/** The least severe first. */
+export const logLevels = ["debug", "info", "warn", "error"] as const;
+export type NodeLogLevel = (typeof logLevels)[number];
 
 export type Invocation =
   | { readonly kind: "serve"; readonly options: DevNodeOptions; readonly logLevel: NodeLogLevel }
@@ -118,7 +120,7 @@ export function parseCommandLine(args: readonly string[]): Invocation {
   const values = parseFlags(args);
   if (values.help) return { kind: "help" };
   const options = optionsIn(values);
-  const logLevel = oneOf("--log-level", values["log-level"], ["debug", "info", "warn", "error"]);
+  const logLevel = oneOf("--log-level", values["log-level"], logLevels);
   const fleet = fleetIn(values);
   if (fleet === undefined) return { kind: "serve", options, logLevel };
   if (options.grpcPort + fleet.count - 1 <= portMax) {
@@ -189,7 +191,7 @@ function parseFlags(args: readonly string[]): Values {
   try {
     return parseArgs({ args: [...args], options: flags, allowPositionals: false }).values;
   } catch (error) {
-    throw new FatalError(exitCode.usage, error instanceof Error ? error.message : String(error));
+    throw new FatalError(exitCode.usage, errorText(error));
   }
 }
 

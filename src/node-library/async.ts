@@ -1,4 +1,4 @@
-/** The mutex, the deferred promise and the system clock that data nodes use. */
+/** The mutex and the system clock that data nodes use. */
 import type { Clock } from "../base/clock.js";
 
 /**
@@ -10,10 +10,7 @@ export class Mutex {
 
   run<T>(step: () => Promise<T>): Promise<T> {
     const result = this.#last.then(step);
-    this.#last = result.then(
-      () => undefined,
-      () => undefined,
-    );
+    this.#last = ended(result);
     return result;
   }
 
@@ -22,18 +19,12 @@ export class Mutex {
   }
 }
 
-/** Only the first call of `resolve` has an effect. */
-export interface Deferred<T> {
-  readonly promise: Promise<T>;
-  readonly resolve: (value: T) => void;
-}
-
-export function createDeferred<T>(): Deferred<T> {
-  let resolve: (value: T) => void = () => undefined;
-  const promise = new Promise<T>((resolvePromise) => {
-    resolve = resolvePromise;
-  });
-  return { promise, resolve };
+/** Resolves when a step has succeeded or failed. */
+export function ended(step: Promise<unknown>): Promise<void> {
+  return step.then(
+    () => undefined,
+    () => undefined,
+  );
 }
 
 /** The timers of this clock do not keep the process alive: the node's listening socket does. */

@@ -55,8 +55,6 @@ export function isRejection(thrown: unknown): boolean {
 }
 
 export class DiskFullError extends CallError {
-  override readonly name = "CallError";
-
   constructor(message: string) {
     super(status.RESOURCE_EXHAUSTED, message);
   }

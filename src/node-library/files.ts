@@ -94,7 +94,7 @@ export const diskFiles: NodeFiles = {
   open: async (path) => {
     return new DiskFile(await open(path, constants.O_RDWR | constants.O_CREAT, 0o600));
   },
-  rename: (from, to) => rename(from, to),
+  rename,
   remove: (path) => rm(path, { recursive: true, force: true }),
   syncDirectory,
 };

@@ -13,7 +13,7 @@ import type { Logger } from "../base/log.js";
 import type { RegisterNodeRequest } from "../generated/quidditch/master/RegisterNodeRequest.js";
 import { openLevel } from "../storage/level-key-value.js";
 import { acquireProcessLock, type ProcessLock } from "../storage/process-lock.js";
-import { createDeferred, nodeClock } from "./async.js";
+import { nodeClock } from "./async.js";
 import { textOf } from "./call-error.js";
 import { diskFiles } from "./files.js";
 import { type HostLoad, hostLoadOf } from "./host-load.js";
@@ -142,7 +142,7 @@ class RunningNode implements NodeHandle {
   readonly port: number;
   readonly #parts: Parts;
   readonly #stopping = new AbortController();
-  readonly #registered = createDeferred<boolean>();
+  readonly #registered = Promise.withResolvers<boolean>();
   readonly #membership: Promise<void>;
   #wasRegistered = false;
   #ended: Promise<void> | undefined;
@@ -236,7 +236,7 @@ class RunningNode implements NodeHandle {
 }
 
 async function shutdown(server: Server): Promise<void> {
-  const { promise, resolve } = createDeferred<undefined>();
+  const { promise, resolve } = Promise.withResolvers<undefined>();
   const timer = setTimeout(() => {
     server.forceShutdown();
     resolve(undefined);

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Logger } from "../base/log.js";
 import { type AssembledNode, assembleNode } from "../node-library/assembly.js";
-import { createDeferred, nodeClock as clock } from "../node-library/async.js";
+import { nodeClock as clock } from "../node-library/async.js";
 import type { DataCalls } from "../node-library/network/calls.js";
 import { ClientAccess } from "./cluster/client-access.js";
 import { Forwarder } from "./cluster/forwarder.js";
@@ -45,7 +45,7 @@ interface Phase {
 export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Promise<RunningNode> {
   const { log, onFatal } = deps;
   const phase: Phase = { isRegistered: false, isStopping: false, coordinationCallMs: undefined };
-  const mappings = createDeferred<Mappings>();
+  const mappings = Promise.withResolvers<Mappings>();
   const engine = createSqliteEngine({
     mappingOf: async (index) => (await mappings.promise).of(index),
     searchMsMax,
@@ -58,7 +58,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
       linger: () => sleep(phase.coordinationCallMs === undefined ? 0 : coordinationLingerMs),
     },
   );
-  const clientDeps = clientDepsOf(node, { log, phase, version: config.node.version ?? "" });
+  const clientDeps = clientDepsOf(node, log, phase, config.node.version ?? "");
   const onCoordinationCall = (): void => {
     phase.coordinationCallMs = clock.monotonicMs();
   };
@@ -100,14 +100,7 @@ function withCoordinationAge(calls: DataCalls, phase: Phase): DataCalls {
   };
 }
 
-function clientDepsOf(
-  node: AssembledNode,
-  {
-    log,
-    phase,
-    version,
-  }: { readonly log: Logger; readonly phase: Phase; readonly version: string },
-): HttpDeps {
+function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: string): HttpDeps {
   const { router, view, barrier, masters } = node;
   const notReady = (): string | undefined => {
     if (phase.isStopping) return "the node is stopping";

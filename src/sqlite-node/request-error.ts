@@ -11,6 +11,14 @@ export class RequestError extends Error {
   }
 }
 
+export function invalidValue(reason: string): RequestError {
+  return new RequestError("illegal_argument_exception", reason);
+}
+
+export function mapperError(reason: string): RequestError {
+  return new RequestError("mapper_parsing_exception", reason);
+}
+
 /** Returns the start of a value from a request, for an error message. */
 export function preview(value: unknown): string {
   const text = typeof value === "string" ? value : JSON.stringify(value ?? null);

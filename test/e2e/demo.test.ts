@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { createDeferred } from "../../src/node-library/async.js";
 import { documentPortsOf } from "../../src/tooling/demo/plan.js";
 import { isLongRun } from "../support/cases.js";
 import { type DebianPackage, debianPackages } from "../support/debian-packages.js";
@@ -45,7 +44,7 @@ describe("the demo cluster", () => {
       await Promise.all(indices.map((index) => createIndex(first, index)));
 
       const startMs = performance.now();
-      const loss = createDeferred<undefined>();
+      const loss = Promise.withResolvers<undefined>();
       const loads = Object.entries(clients).map(([index, load]) =>
         load({ urls, index, word, documents: lastThirdAfter(packages, loss.promise) }),
       );

@@ -3,7 +3,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import { CallError } from "../call-error.js";
+import { CallError, invalid } from "../call-error.js";
 import type { ControlledCopy, ShardRecord } from "./controlled-copy.js";
 
 /**
@@ -51,10 +51,10 @@ export function nothingToOpen({ indexName, shard }: ShardRecord): CallError {
 /** Throws for an invalid UUID or shard number, which must not become part of a path. */
 export function folderName(indexUuid: string, shard: number): string {
   if (!/^[A-Za-z0-9_-]{1,64}$/.test(indexUuid)) {
-    throw new CallError(status.INVALID_ARGUMENT, `'${indexUuid}' is not an index uuid`);
+    throw invalid(`'${indexUuid}' is not an index uuid`);
   }
   if (!Number.isInteger(shard) || shard < 0) {
-    throw new CallError(status.INVALID_ARGUMENT, `${shard} is not a shard number`);
+    throw invalid(`${shard} is not a shard number`);
   }
   return `i-${indexUuid}.${shard}`;
 }

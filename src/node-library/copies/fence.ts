@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 
 import { exitCode, FatalError } from "../../base/errors.js";
-import { CallError } from "../call-error.js";
+import { CallError, invalid } from "../call-error.js";
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../files.js";
 
 /** The UUID is empty until the node has accepted its first leader. */
@@ -61,7 +61,7 @@ export class Fence {
   async admit(request: FenceRecord): Promise<void> {
     const { clusterUuid, epoch } = this.#record;
     if (request.clusterUuid === "") {
-      throw new CallError(status.INVALID_ARGUMENT, "the order lacks the cluster UUID");
+      throw invalid("the order lacks the cluster UUID");
     }
     if (clusterUuid !== "" && request.clusterUuid !== clusterUuid) {
       throw new CallError(

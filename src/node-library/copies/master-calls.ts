@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../call-error.js";
-import type { DataCalls } from "../network/calls.js";
+import type { DataCalls, WireShardName } from "../network/calls.js";
 import { type CopyRegistry, namedCopy } from "./copy-registry.js";
 import type { Fence } from "./fence.js";
 import type { StatsCollector } from "./node-stats.js";
@@ -26,8 +26,14 @@ interface Parts<Copy extends ControlledCopy> {
 
 export function dataCallsOf<Copy extends ControlledCopy>(parts: Parts<Copy>): DataCalls {
   const { registry, shardRequests, stats, fence } = parts;
-  const named = (request: { readonly index_name: string; readonly shard_id: number }): Copy =>
+  const named = (request: WireShardName): Copy =>
     namedCopy(registry.all(), request.index_name, request.shard_id);
+  // Refresh and flush only check that the copy exists: acknowledged writes are always synced and
+  // visible.
+  const acknowledge = (request: WireShardName): { acknowledged: boolean } => {
+    named(request);
+    return { acknowledged: true };
+  };
   return {
     CreateShard: async (request) => {
       await shardRequests.create(request);
@@ -43,16 +49,8 @@ export function dataCallsOf<Copy extends ControlledCopy>(parts: Parts<Copy>): Da
     },
     GetShardInfo: (request) => stats.shardInfo(named(request)),
     GetShardStats: (request) => stats.shardStats(named(request)),
-    // Refresh and flush only check that the copy exists: acknowledged writes are always synced
-    // and visible.
-    RefreshShard: (request) => {
-      named(request);
-      return { acknowledged: true };
-    },
-    FlushShard: (request) => {
-      named(request);
-      return { acknowledged: true };
-    },
+    RefreshShard: acknowledge,
+    FlushShard: acknowledge,
     Search: () => {
       throw new CallError(status.UNIMPLEMENTED, "this node does not serve Search");
     },

@@ -225,9 +225,7 @@ function diskPercent(totals: Totals): number {
   return diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100;
 }
 
-function stateOf(
-  copy: ControlledCopy,
-): "SHARD_STATE_INITIALIZING" | "SHARD_STATE_STARTED" | "SHARD_STATE_CLOSED" {
+function stateOf(copy: ControlledCopy): NonNullable<ShardStats["state"]> {
   if (!copy.readable) return "SHARD_STATE_CLOSED";
   return copy.isFilled ? "SHARD_STATE_STARTED" : "SHARD_STATE_INITIALIZING";
 }

@@ -6,6 +6,7 @@
 import { status } from "@grpc/grpc-js";
 
 import type { ReportShardFailedRequest } from "../../generated/quidditch/master/ReportShardFailedRequest.js";
+import type { ReportShardStartedRequest } from "../../generated/quidditch/master/ReportShardStartedRequest.js";
 import { CallError } from "../call-error.js";
 import { failReplicaBudgetMs } from "../limits.js";
 import type { Masters } from "../network/masters.js";
@@ -70,14 +71,7 @@ export class Reports {
     mustBeAcknowledged(response);
   }
 
-  #copyFields(copy: ControlledCopy): {
-    node_id: string;
-    process_uuid: string;
-    index_name: string;
-    index_uuid: string;
-    shard_id: number;
-    allocation_id: string;
-  } {
+  #copyFields(copy: ControlledCopy): Omit<ReportShardStartedRequest, "primary_term"> {
     const { indexName, indexUuid, shard, allocationId } = copy.record;
     return {
       node_id: this.#reporter.nodeId,

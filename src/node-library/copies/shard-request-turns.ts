@@ -1,4 +1,5 @@
 /** Decides when an order of the masters may run. */
+import { ended } from "../async.js";
 
 /**
  * Runs steps for different shards concurrently, and those for one shard in order. A step for the
@@ -28,11 +29,4 @@ export class ShardRequestTurns {
   async idle(): Promise<void> {
     await Promise.all([this.#alone, ...this.#shards.values()]);
   }
-}
-
-function ended(step: Promise<unknown>): Promise<void> {
-  return step.then(
-    () => undefined,
-    () => undefined,
-  );
 }

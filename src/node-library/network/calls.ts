@@ -2,24 +2,8 @@
  * The gRPC calls between a data node and the masters as interfaces. Tests replace gRPC with a
  * simulated network. A failed call throws an error with a gRPC status (call-error.ts).
  */
-import type { CreateShardRequest__Output } from "../../generated/quidditch/data/CreateShardRequest.js";
-import type { CreateShardResponse } from "../../generated/quidditch/data/CreateShardResponse.js";
-import type { DataNodeStats } from "../../generated/quidditch/data/DataNodeStats.js";
-import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
-import type { DeleteShardResponse } from "../../generated/quidditch/data/DeleteShardResponse.js";
-import type { FlushShardRequest__Output } from "../../generated/quidditch/data/FlushShardRequest.js";
-import type { FlushShardResponse } from "../../generated/quidditch/data/FlushShardResponse.js";
-import type { GetNodeStatsRequest__Output } from "../../generated/quidditch/data/GetNodeStatsRequest.js";
-import type { GetShardInfoRequest__Output } from "../../generated/quidditch/data/GetShardInfoRequest.js";
-import type { GetShardStatsRequest__Output } from "../../generated/quidditch/data/GetShardStatsRequest.js";
-import type { RefreshShardRequest__Output } from "../../generated/quidditch/data/RefreshShardRequest.js";
-import type { RefreshShardResponse } from "../../generated/quidditch/data/RefreshShardResponse.js";
-import type { SearchRequest__Output } from "../../generated/quidditch/data/SearchRequest.js";
-import type { SearchResponse } from "../../generated/quidditch/data/SearchResponse.js";
-import type { ShardInfo } from "../../generated/quidditch/data/ShardInfo.js";
-import type { ShardStats } from "../../generated/quidditch/data/ShardStats.js";
-import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
-import type { UpdateShardResponse } from "../../generated/quidditch/data/UpdateShardResponse.js";
+import type { handleUnaryCall } from "@grpc/grpc-js";
+import type { DataServiceHandlers } from "../../generated/quidditch/data/DataService.js";
 import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import type { MethodName, MethodWith, RequestOf, ResponseOf } from "../../net/protocol/methods.js";
 
@@ -50,18 +34,23 @@ export interface MasterLink {
 
 export type UnaryCall<Req, Res> = (request: Req) => Res | Promise<Res>;
 
-/** DataService: the calls of the masters, and of clients that search. */
-export interface DataCalls {
-  readonly CreateShard: UnaryCall<CreateShardRequest__Output, CreateShardResponse>;
-  readonly UpdateShard: UnaryCall<UpdateShardRequest__Output, UpdateShardResponse>;
-  readonly DeleteShard: UnaryCall<DeleteShardRequest__Output, DeleteShardResponse>;
-  readonly GetShardInfo: UnaryCall<GetShardInfoRequest__Output, ShardInfo>;
-  readonly GetShardStats: UnaryCall<GetShardStatsRequest__Output, ShardStats>;
-  readonly RefreshShard: UnaryCall<RefreshShardRequest__Output, RefreshShardResponse>;
-  readonly FlushShard: UnaryCall<FlushShardRequest__Output, FlushShardResponse>;
-  readonly GetNodeStats: UnaryCall<GetNodeStatsRequest__Output, DataNodeStats>;
-  readonly Search: UnaryCall<SearchRequest__Output, SearchResponse>;
+/** The unary methods of a generated service, as functions from the request to the response. */
+export type UnaryCalls<Handlers, Names extends keyof Handlers> = {
+  readonly [Name in Names]: Handlers[Name] extends handleUnaryCall<infer Req, infer Res>
+    ? UnaryCall<Req, Res>
+    : never;
+};
+
+export interface WireShardName {
+  readonly index_name: string;
+  readonly shard_id: number;
 }
+
+type CopyMethod = "CreateShard" | "UpdateShard" | "DeleteShard" | "RefreshShard" | "FlushShard";
+type StatsMethod = "GetShardInfo" | "GetShardStats" | "GetNodeStats";
+
+/** DataService: the calls of the masters, and of clients that search. */
+export type DataCalls = UnaryCalls<DataServiceHandlers, CopyMethod | StatsMethod | "Search">;
 
 /** The part of a data node that processes calls. */
 export interface NodeBehaviour {

@@ -4,7 +4,7 @@
  */
 import type { handleUnaryCall, sendUnaryData, Server } from "@grpc/grpc-js";
 
-import { exitCode, FatalError } from "../../base/errors.js";
+import { errorText, exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
@@ -27,7 +27,7 @@ import {
   requestBytesMax,
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
-import type { DataCalls, UnaryCall } from "./calls.js";
+import type { DataCalls, UnaryCall, WireShardName } from "./calls.js";
 
 export type Admit = GrpcServerOptions["admit"];
 
@@ -89,7 +89,7 @@ export async function openPort(
       },
     };
   } catch (thrown) {
-    const why = thrown instanceof Error ? thrown.message : String(thrown);
+    const why = errorText(thrown);
     const text = `cannot listen on ${hostPortText({ host, port })}: ${why}; choose another --grpc-port`;
     throw new FatalError(exitCode.config, text);
   }
@@ -98,11 +98,6 @@ export async function openPort(
 /** Lets tests delay or reject a call before its handler runs. */
 export interface Gate {
   pass(): Promise<void>;
-}
-
-interface ShardName {
-  readonly index_name: string;
-  readonly shard_id: number;
 }
 
 /**
@@ -115,7 +110,7 @@ export function addDataService(
   data: DataCalls,
 ): void {
   const logged =
-    <Req extends ShardName, Res>(
+    <Req extends WireShardName, Res>(
       event: string,
       handler: UnaryCall<Req, Res>,
     ): UnaryCall<Req, Res> =>

@@ -1,9 +1,7 @@
 /** The messages of proto/replication.proto, and their conversion to the types of an engine. */
-import { status } from "@grpc/grpc-js";
-
 import type { ProtoGrpcType } from "../../generated/replication.js";
 import { loadProtos } from "../../net/protocol/load.js";
-import { CallError } from "../call-error.js";
+import { invalid } from "../call-error.js";
 import type { LogRecord, StoredDocument } from "../engine.js";
 import type { CallLimits } from "../network/calls.js";
 import type { History, LogPoint } from "./history.js";
@@ -114,5 +112,5 @@ export function bufferOf(bytes: Uint8Array): Buffer {
 
 export function required<Value>(value: Value | null, name: string): Value {
   if (value !== null) return value;
-  throw new CallError(status.INVALID_ARGUMENT, `the message lacks the ${name}`);
+  throw invalid(`the message lacks the ${name}`);
 }

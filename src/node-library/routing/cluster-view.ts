@@ -89,10 +89,6 @@ export class ClusterView implements Routing {
     return this.#indices.get(name)?.aliases.get(alias)?.is_hidden === true;
   }
 
-  activeCopiesCount(indexName: string, shard: number): number {
-    return this.activeNodeIds(indexName, shard).length;
-  }
-
   activeNodeIds(indexName: string, shard: number): readonly string[] {
     return this.#shards.get(indexName)?.[shard]?.activeNodeIds ?? [];
   }

@@ -4,7 +4,7 @@
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { fieldNameLengthMax, keywordBytesMax } from "../limits.js";
-import { preview, RequestError } from "../request-error.js";
+import { invalidValue, mapperError, preview } from "../request-error.js";
 import { isScalar, kindOfType, valueOf } from "./values.js";
 import type { FieldRule, Kind, Scalar, Value } from "./values.js";
 
@@ -57,10 +57,10 @@ function checkedName(prefix: string, key: string): string {
   const name = prefix + key;
   if (name.length > fieldNameLengthMax) {
     const reason = `field name [${preview(name)}] is longer than ${fieldNameLengthMax} characters`;
-    throw new RequestError("mapper_parsing_exception", reason);
+    throw mapperError(reason);
   }
   if (/(^|\.)\s*(\.|$)/.test(key)) {
-    throw new RequestError("mapper_parsing_exception", `field name [${name}] has an empty part`);
+    throw mapperError(`field name [${name}] has an empty part`);
   }
   return name;
 }
@@ -81,8 +81,7 @@ function indexedValueOf(name: string, given: unknown, rule: FieldRule): Value | 
   const value = isScalar(present) ? valueOf(present, rule) : undefined;
   if (typeof value === "string" && rule.type === "keyword") return keywordOf(name, value, rule);
   if (value !== undefined || (rule.ignore_malformed === true && isScalar(present))) return value;
-  throw new RequestError(
-    "mapper_parsing_exception",
+  throw mapperError(
     `failed to parse field [${name}] of type [${rule.type}]: invalid value [${preview(present)}]`,
   );
 }
@@ -90,8 +89,7 @@ function indexedValueOf(name: string, given: unknown, rule: FieldRule): Value | 
 function keywordOf(name: string, value: string, rule: FieldRule): string | undefined {
   if (value.length > (rule.ignore_above ?? Infinity)) return undefined;
   if (Buffer.byteLength(value) <= keywordBytesMax) return value;
-  throw new RequestError(
-    "illegal_argument_exception",
+  throw invalidValue(
     `keyword field [${name}] has a value of more than ${keywordBytesMax} bytes; set [ignore_above]`,
   );
 }

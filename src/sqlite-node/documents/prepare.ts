@@ -6,7 +6,7 @@ import { faultText, findJsonFault } from "../../base/json-fault.js";
 import { ownValue } from "../../base/own-value.js";
 import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
 import { documentFieldsMax, sourceBytesMax, sourceLevelsMax } from "../limits.js";
-import { RequestError } from "../request-error.js";
+import { invalidValue, mapperError, RequestError } from "../request-error.js";
 import { bodyOf, sourceOf, textOf } from "./body.js";
 import { fieldValuesOf, type Treatment } from "./fields.js";
 import type { Field, Mapping } from "./mapping.js";
@@ -30,7 +30,7 @@ export function preparerFor(mapping: Mapping): Prepare {
 function prepare({ source, mergeInto }: Proposal, mapping: Mapping): Prepared {
   if (mapping.writeProblem !== undefined) {
     const reason = `the mapping has ${mapping.writeProblem}, which is not supported; create the index without it`;
-    throw new RequestError("illegal_argument_exception", reason);
+    throw invalidValue(reason);
   }
   const given = parseSource(source);
   if (mergeInto === undefined) {
@@ -46,21 +46,20 @@ function prepare({ source, mergeInto }: Proposal, mapping: Mapping): Prepared {
 
 function checkSize({ length }: Uint8Array): void {
   if (length <= sourceBytesMax) return;
-  const reason = `the document has ${length} bytes, and the maximum is ${sourceBytesMax}`;
-  throw new RequestError("illegal_argument_exception", reason);
+  throw invalidValue(`the document has ${length} bytes, and the maximum is ${sourceBytesMax}`);
 }
 
 function parseSource(source: Uint8Array): JsonObject {
   checkSize(source);
-  if (!isUtf8(source)) throw parsingError("failed to parse: the document is not valid UTF-8");
+  if (!isUtf8(source)) throw mapperError("failed to parse: the document is not valid UTF-8");
   const text = textOf(source);
   const fault = findJsonFault(text, sourceLevelsMax);
-  if (fault !== undefined) throw parsingError(`failed to parse: ${faultText(fault)}`);
+  if (fault !== undefined) throw mapperError(`failed to parse: ${faultText(fault)}`);
   const value = parseJson(text);
-  if (!isJsonObject(value)) throw parsingError("failed to parse: a document must be a JSON object");
+  if (!isJsonObject(value)) throw mapperError("failed to parse: a document must be a JSON object");
   const metadata = Object.keys(value).find((key) => metadataFields.has(key));
   if (metadata === undefined) return value;
-  throw parsingError(
+  throw mapperError(
     `Field [${metadata}] is a metadata field and cannot be added inside a document`,
   );
 }
@@ -96,8 +95,7 @@ function treatmentsOf(source: JsonObject, mapping: Mapping): Map<string, Treatme
   const names = new Set<string>();
   fieldValuesOf(source, (name, value) => {
     if (names.add(name).size > documentFieldsMax) {
-      const reason = `the document has more than ${documentFieldsMax} fields`;
-      throw new RequestError("illegal_argument_exception", reason);
+      throw invalidValue(`the document has more than ${documentFieldsMax} fields`);
     }
     const treatment = treatmentOf(name, value, mapping.sourceField(name));
     if (treatment !== undefined) treatments.set(name, treatment);
@@ -110,18 +108,14 @@ function treatmentOf(name: string, value: unknown, field: Field): Treatment | un
   if (field.is === "indexed") return field.rule;
   if (field.is === "stored") return "stored";
   if (field.is === "object" && isScalar(value)) {
-    throw parsingError(`field [${name}] is mapped as an object, but has a concrete value`);
+    throw mapperError(`field [${name}] is mapped as an object, but has a concrete value`);
   }
   if (field.is !== "forbidden") return undefined;
   const { parent, isStrict } = field;
-  if (!isStrict) throw parsingError(`cannot add field [${name}]: [${parent}] is not an object`);
+  if (!isStrict) throw mapperError(`cannot add field [${name}]: [${parent}] is not an object`);
   const [key, within] = parent === "" ? [name, "_doc"] : [name.slice(parent.length + 1), parent];
   throw new RequestError(
     "strict_dynamic_mapping_exception",
     `mapping set to strict, dynamic introduction of [${key}] within [${within}] is not allowed`,
   );
-}
-
-function parsingError(reason: string): RequestError {
-  return new RequestError("mapper_parsing_exception", reason);
 }

@@ -2,6 +2,7 @@
  * The calls of DataService for single documents. A call waits for the primary of its shard, on
  * whichever node that is, because Go coordination nodes repeat no call.
  */
+import { illegalArgument } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { BulkIndexRequest__Output as BulkIndexRequest } from "../../generated/quidditch/data/BulkIndexRequest.js";
 import type { BulkIndexResponse } from "../../generated/quidditch/data/BulkIndexResponse.js";
@@ -14,7 +15,7 @@ import type { IndexDocumentResponse } from "../../generated/quidditch/data/Index
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { errorOfFailure, illegalArgument, itemError } from "../requests/errors.js";
+import { errorOfFailure, itemError } from "../requests/errors.js";
 import { applyWrites, type Write, type WriteDeps, type Written } from "../requests/writes.js";
 import { sourceOfStruct, structOfSource } from "./struct.js";
 

@@ -1,5 +1,5 @@
 /** The calls of DataService that search one shard. */
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { CountRequest__Output as CountRequest } from "../../generated/quidditch/data/CountRequest.js";
 import type { CountResponse } from "../../generated/quidditch/data/CountResponse.js";
 import type { SearchRequest__Output as SearchRequest } from "../../generated/quidditch/data/SearchRequest.js";
@@ -8,7 +8,7 @@ import type { SearchHit } from "../../generated/quidditch/data/SearchHit.js";
 import { wire } from "../../net/protocol/load.js";
 import { coordinationMessageBytesMax, hitsMax } from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
-import { illegalArgument, unsupported } from "../requests/errors.js";
+import { unsupported } from "../requests/errors.js";
 import { requestOf, sortOfTexts } from "../requests/options.js";
 import { searchShard } from "../requests/searches.js";
 import type { WriteDeps } from "../requests/writes.js";

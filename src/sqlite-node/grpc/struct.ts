@@ -1,9 +1,9 @@
 /** Converts between JSON and google.protobuf.Struct, whose numbers are doubles. */
+import { illegalArgument } from "../../api/rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Struct, Struct__Output } from "../../generated/google/protobuf/Struct.js";
 import type { Value, Value__Output } from "../../generated/google/protobuf/Value.js";
 import { sourceLevelsMax, structLevelsMax } from "../limits.js";
-import { illegalArgument } from "../requests/errors.js";
 
 /** @throws RestError if JSON cannot represent the document. */
 export function sourceOfStruct(struct: Struct__Output | null): Buffer {
@@ -27,7 +27,10 @@ function jsonOf(value: Value__Output, level: number): unknown {
   return number ?? value.stringValue ?? value.boolValue ?? null;
 }
 
-/** An object or array below `structLevelsMax` levels becomes a string with its JSON text. */
+/**
+ * An object or array below `structLevelsMax` levels becomes a string with its JSON text. Half of a
+ * surrogate pair is replaced, because Go rejects a message with such a string.
+ */
 export function structOfSource(source: string): Struct {
   return structOf(JSON.parse(source) as JsonObject, 1);
 }
@@ -35,22 +38,17 @@ export function structOfSource(source: string): Struct {
 function structOf(object: JsonObject, level: number): Struct {
   return {
     fields: Object.fromEntries(
-      Object.entries(object).map(([key, one]) => [wellFormed(key), valueOf(one, level)]),
+      Object.entries(object).map(([key, one]) => [key.toWellFormed(), valueOf(one, level)]),
     ),
   };
 }
 
 function valueOf(json: unknown, level: number): Value {
-  if (typeof json === "string") return { stringValue: wellFormed(json) };
+  if (typeof json === "string") return { stringValue: json.toWellFormed() };
   if (typeof json === "number") return { numberValue: json };
   if (typeof json === "boolean") return { boolValue: json };
   if (json === null) return { nullValue: "NULL_VALUE" };
   if (level >= structLevelsMax) return { stringValue: JSON.stringify(json) };
   if (isJsonObject(json)) return { structValue: structOf(json, level + 1) };
   return { listValue: { values: (json as unknown[]).map((one) => valueOf(one, level + 1)) } };
-}
-
-/** JSON can contain half of a surrogate pair. Go rejects a message with such a string. */
-function wellFormed(text: string): string {
-  return text.replaceAll(/\p{Surrogate}/gu, "\ufffd");
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { createUnzip } from "node:zlib";
 
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, parseError, RestError } from "../../api/rest/errors.js";
 import { heldBytesMax } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 
@@ -63,7 +63,7 @@ export function readBytes(request: IncomingMessage, limits: BodyLimits): Promise
       resolve(Buffer.concat(chunks.splice(0)));
     });
     request.once("close", () => {
-      if (!request.complete) reject(new RestError(400, "parse_exception", "the body is cut off"));
+      if (!request.complete) reject(parseError("the body is cut off"));
     });
     if (request.destroyed) request.emit("close");
   });
@@ -89,14 +89,13 @@ function fromUtf16(bytes: Buffer): Buffer {
   try {
     return Buffer.from(decoder.decode(bytes));
   } catch {
-    throw new RestError(400, "parse_exception", "the body is not valid UTF-16");
+    throw parseError("the body is not valid UTF-16");
   }
 }
 
 async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): Promise<Buffer> {
   if (!["gzip", "x-gzip", "deflate"].includes(coding.toLowerCase())) {
-    const text = `Content-Encoding [${coding}] is not supported; use gzip or deflate`;
-    throw new RestError(400, "illegal_argument_exception", text);
+    throw illegalArgument(`Content-Encoding [${coding}] is not supported; use gzip or deflate`);
   }
   const chunks: Buffer[] = [];
   const unzip = createUnzip();
@@ -110,12 +109,12 @@ async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): P
     }
   } catch (error) {
     if (error instanceof RestError) throw error;
-    throw new RestError(400, "parse_exception", `the body is not valid ${coding}`);
+    throw parseError(`the body is not valid ${coding}`);
   }
   // zlib ignores the input after the end of its stream.
   if (unzip.bytesWritten === sent.length) return Buffer.concat(chunks);
   const text = `the body has data after the end of its ${coding} stream; compress it as one stream`;
-  throw new RestError(400, "parse_exception", text);
+  throw parseError(text);
 }
 
 function tooLarge(bytesMax: number): RestError {

@@ -2,12 +2,12 @@
  * `_bulk`. An invalid action line rejects the whole request, because the meaning of the next line
  * is unknown. An invalid document rejects only its own item.
  */
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { mapSteps, type Steps } from "../../base/steps.js";
 import { actionBytesMax, bodyBytesMax, bulkBytesMax, bulkItemsMax } from "../limits.js";
-import { illegalArgument, invalidRequest, itemError } from "../requests/errors.js";
+import { itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import type { NotWritten, Write, Written } from "../requests/writes.js";
 import { causeOf } from "./errors.js";

@@ -1,5 +1,5 @@
 /** The routes that read documents by their IDs. */
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, invalidRequest, parseError, RestError } from "../../api/rest/errors.js";
 import type { Query } from "../../api/rest/parameters.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
@@ -10,13 +10,7 @@ import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
 import { bodyBytesMax, multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
 import { withoutDefaults } from "../queries/syntax.js";
-import {
-  blockedIndexOf,
-  errorOfFailure,
-  illegalArgument,
-  invalidRequest,
-  itemError,
-} from "../requests/errors.js";
+import { blockedIndexOf, errorOfFailure, itemError } from "../requests/errors.js";
 import { runSliced } from "../requests/sliced.js";
 import { errorBodyOf } from "./errors.js";
 import {
@@ -124,10 +118,6 @@ function commonFilterOf(query: Query): SourceFilter {
   return filterOfQuery(query) ?? wholeSource;
 }
 
-function itemSyntaxError(reason: string): RestError {
-  return new RestError(400, "parse_exception", reason);
-}
-
 /** @param failures By shard. Without them, each part would wait for an unavailable shard again. */
 async function readPart(
   { router, clock }: RouteDeps,
@@ -199,12 +189,12 @@ function wantedOf(request: RouteRequest): Wanted[] {
   return documents.map((given, at) => {
     if (!isJsonObject(given)) throw illegalArgument("[docs] must contain objects");
     const document = withoutDefaults(given, itemDefaults);
-    requireKeys(document, ["_index", "_id", "_source"], itemSyntaxError);
+    requireKeys(document, ["_index", "_id", "_source"], parseError);
     const name = scalarTextOf(document["_index"] ?? index);
-    if (name === undefined) throw itemSyntaxError(`[_index] of doc ${at} must be a string`);
+    if (name === undefined) throw parseError(`[_index] of doc ${at} must be a string`);
     const id = scalarTextOf(document["_id"]);
     if (name === "") throw invalidRequest(`index is missing for doc ${at}`);
     if (id === undefined) throw invalidRequest(`id is missing for doc ${at}`);
-    return { name, id, filter: filterOfBody(document["_source"], itemSyntaxError) ?? common };
+    return { name, id, filter: filterOfBody(document["_source"], parseError) ?? common };
   });
 }

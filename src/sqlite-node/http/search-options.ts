@@ -1,11 +1,11 @@
 /** Parses the body and the parameters of `_search`. The shards parse its query and sort keys. */
+import { illegalArgument, invalidRequest } from "../../api/rest/errors.js";
 import { durationMsOf } from "../../api/rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { trackedHitsCount } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";
 import { withoutDefaults } from "../queries/syntax.js";
 import { preview } from "../request-error.js";
-import { illegalArgument, invalidRequest } from "../requests/errors.js";
 import {
   countInBodyOf,
   countOf,
@@ -64,7 +64,6 @@ export interface SearchOptions {
   readonly trackedCount: number | undefined;
   readonly isTotalNumber: boolean;
   readonly isSortedByScore: boolean;
-  readonly hasSortValues: boolean;
   readonly hasVersions: boolean;
   readonly hasSequences: boolean;
 }
@@ -108,7 +107,6 @@ export function searchOptionsOf({ body: bytes, query }: RouteRequest): SearchOpt
     filter,
     isTotalNumber,
     isSortedByScore,
-    hasSortValues: !isSortedByScore,
     trackedCount,
     hasVersions: switchOf("version", given["version"]) === true,
     hasSequences: switchOf("seq_no_primary_term", given["seq_no_primary_term"]) === true,

@@ -120,7 +120,7 @@ async function countCopies(
   for (const index of await names.select(request.index || "_all", request.query)) {
     counts.total += index.shardsCount * (index.replicasCount + 1);
     for (let shard = 0; shard < index.shardsCount; shard += 1) {
-      counts.successful += view.activeCopiesCount(index.name, shard);
+      counts.successful += view.activeNodeIds(index.name, shard).length;
     }
   }
   return { text: JSON.stringify({ _shards: counts }) };
@@ -174,14 +174,14 @@ function* hitTexts(hits: readonly FoundHit[], options: SearchOptions): Steps<str
 }
 
 function* hitText(hit: FoundHit, options: SearchOptions): Steps<string> {
-  const { filter, hasVersions, hasSequences, hasSortValues } = options;
+  const { filter, hasVersions, hasSequences, isSortedByScore } = options;
   const fields = {
     _index: hit.indexName,
     _id: hit.id,
     ...(hasVersions && { _version: hit.version }),
     ...(hasSequences && { _seq_no: hit.sequence, _primary_term: hit.term }),
     _score: hit.score,
-    ...(hasSortValues && { sort: hit.sort }),
+    ...(!isSortedByScore && { sort: hit.sort }),
   };
   return withRawMember(
     fields,

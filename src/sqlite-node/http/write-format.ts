@@ -1,11 +1,10 @@
 /** The options and results that single writes and bulk requests share. */
-import { RestError } from "../../api/rest/errors.js";
+import { invalidRequest, RestError } from "../../api/rest/errors.js";
 import { durationMsOf, type Query } from "../../api/rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";
 import { withoutDefaults } from "../queries/syntax.js";
-import { invalidRequest } from "../requests/errors.js";
 import type { WriteOptions, Written } from "../requests/writes.js";
 import { type countOf, objectOf, requireKeys, wordOf } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";

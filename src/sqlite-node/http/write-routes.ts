@@ -1,8 +1,8 @@
 /** The routes that write one document. */
+import { invalidRequest } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Operation } from "../../node-library/documents.js";
 import { bodyBytesMax } from "../limits.js";
-import { invalidRequest } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import { countOf, requiredBody, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";

@@ -5,19 +5,11 @@ import { isSupportedDateFormat } from "../documents/dates.js";
 import type { Mapping } from "../documents/mapping.js";
 import { numberOf, type Scalar } from "../documents/values.js";
 import { clausesMax, matchedLengthMax, queryLevelsMax } from "../limits.js";
-import { preview } from "../request-error.js";
+import { invalidValue, preview } from "../request-error.js";
 import { atLeast, bestOf, type Clause, type Comparison } from "./clause.js";
 import { matchClause, prefixClause, rangeClause, targetsOf, termsClause } from "./field-clauses.js";
 import type { MatchOptions, Target } from "./field-clauses.js";
-import {
-  asContent,
-  choiceOf,
-  invalidValue,
-  listOf,
-  onlyMemberOf,
-  optionsOf,
-  scalarOf,
-} from "./syntax.js";
+import { asContent, choiceOf, listOf, onlyMemberOf, optionsOf, scalarOf } from "./syntax.js";
 import { shouldCountOf, syntaxError, tooManyClauses } from "./syntax.js";
 
 interface Context {

@@ -6,7 +6,7 @@ import type { Mapping } from "../documents/mapping.js";
 import { integerBounds, isScalar, kindOfType, numberOf, valueOf } from "../documents/values.js";
 import type { FieldRule, FieldType, Value } from "../documents/values.js";
 import { sortKeysMax } from "../limits.js";
-import { preview, RequestError } from "../request-error.js";
+import { invalidValue, preview, RequestError } from "../request-error.js";
 import type { IndexedField } from "./clause.js";
 import { fieldError, targetsOf } from "./field-clauses.js";
 import type { ShardRequest, SortValue } from "./messages.js";
@@ -35,7 +35,7 @@ export function parseSort(
   const list = listOf(sort).flatMap((element): [string, unknown][] => {
     if (typeof element === "string") return [[element, {}]];
     if (isJsonObject(element)) return Object.entries(element);
-    throw new RequestError("illegal_argument_exception", "[sort] must have names and objects");
+    throw invalidValue("[sort] must have names and objects");
   });
   if (list.length > sortKeysMax) throw syntaxError(`[sort] has more than ${sortKeysMax} keys`);
   return list.map(([name, given]) => {
@@ -95,8 +95,7 @@ function sortFieldOf(
     return { by: { name, kind: kindOfType[type] }, rule: { type } };
   }
   if (target.field.kind !== "text") return { by: target.field, rule: target.rule };
-  const reason = `cannot sort by the text field [${name}]; use a keyword field instead`;
-  throw new RequestError("illegal_argument_exception", reason);
+  throw invalidValue(`cannot sort by the text field [${name}]; use a keyword field instead`);
 }
 
 /** Returns the sort value of a document that lacks the field. */
@@ -112,8 +111,7 @@ export function missingValueOf({ rule, isDescending, isMissingFirst }: SortKey):
 /** @throws RequestError */
 export function parseSearchAfter(given: unknown, keys: readonly SortKey[]): (Value | null)[] {
   if (!Array.isArray(given) || given.length !== keys.length || keys.length === 0) {
-    const reason = "[search_after] must be an array with one value for each key of [sort]";
-    throw new RequestError("illegal_argument_exception", reason);
+    throw invalidValue("[search_after] must be an array with one value for each key of [sort]");
   }
   return keys.map(({ rule }, position) => {
     const value = afterValueOf(given[position], rule);

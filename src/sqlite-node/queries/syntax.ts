@@ -3,7 +3,7 @@ import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { ownValue } from "../../base/own-value.js";
 import { isScalar, type Scalar } from "../documents/values.js";
 import { clausesMax } from "../limits.js";
-import { preview, RequestError } from "../request-error.js";
+import { invalidValue, preview, RequestError } from "../request-error.js";
 
 export function tooManyClauses(): RequestError {
   const reason = `the query has more than ${clausesMax} clauses and words`;
@@ -12,10 +12,6 @@ export function tooManyClauses(): RequestError {
 
 export function syntaxError(reason: string): RequestError {
   return new RequestError("parsing_exception", reason);
-}
-
-export function invalidValue(reason: string): RequestError {
-  return new RequestError("illegal_argument_exception", reason);
 }
 
 /** Gives the errors in the syntax of a part the type that OpenSearch has for `bool` and `sort`. */

@@ -1,18 +1,9 @@
 /** The errors of requests for documents, with OpenSearch's types and statuses. */
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import { noSuchIndex } from "../../api/opensearch/requests/index-expressions.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import type { Failure } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
-
-export function illegalArgument(reason: string): RestError {
-  return new RestError(400, "illegal_argument_exception", reason);
-}
-
-export function invalidRequest(problem: string): RestError {
-  const reason = `Validation Failed: 1: ${problem};`;
-  return new RestError(400, "action_request_validation_exception", reason);
-}
 
 export function unsupported(what: string, advice = "remove it from the request"): RestError {
   return illegalArgument(`${what} is not supported by quidditch-node; ${advice}`);

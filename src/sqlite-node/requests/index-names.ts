@@ -1,6 +1,6 @@
 /** Finds the indices that a request names, and checks that the request may use them. */
 import { resolveNames } from "../../api/opensearch/dates/date-math.js";
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import {
   expandWildcardsOf,
   isHidden,
@@ -15,7 +15,7 @@ import { globOf } from "../../base/glob.js";
 import { runToEnd } from "../../base/steps.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { ClusterView, IndexView } from "../../node-library/routing/cluster-view.js";
-import { closedIndex, illegalArgument, unsupported } from "./errors.js";
+import { closedIndex, unsupported } from "./errors.js";
 
 export interface SearchedIndex {
   readonly index: IndexView;

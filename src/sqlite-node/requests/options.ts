@@ -1,7 +1,7 @@
 /** Parses JSON bodies and the options in bodies and parameters. Each function throws a RestError. */
 import { isUtf8 } from "node:buffer";
 
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, parseError, RestError } from "../../api/rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { isJsonNumber, parseJson } from "../../base/exact-number.js";
 import {
@@ -13,7 +13,6 @@ import {
 } from "../../base/json-fault.js";
 import { bodyTokensMax, pathIndexLengthMax, sourceLevelsMax } from "../limits.js";
 import { preview } from "../request-error.js";
-import { illegalArgument } from "./errors.js";
 
 export function parsingError(reason: string): RestError {
   return new RestError(400, "parsing_exception", reason);
@@ -21,7 +20,7 @@ export function parsingError(reason: string): RestError {
 
 export function requiredBody({ body }: { readonly body: Buffer }): Buffer {
   if (body.length > 0) return body;
-  throw new RestError(400, "parse_exception", "request body is required");
+  throw parseError("request body is required");
 }
 
 /**

@@ -1,12 +1,12 @@
 /** Runs a search on the primaries of some indices, and merges their hits. */
-import { RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { hitsMax, responseBytesMax, searchedShardsCountMax, searchWaitMs } from "../limits.js";
 import { decodeResult, encodeRequest, withIndex } from "../queries/messages.js";
 import type { Hit, ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
-import { errorOfFailure, illegalArgument } from "./errors.js";
+import { errorOfFailure } from "./errors.js";
 import { compareHits } from "./hit-order.js";
 import type { SearchedIndex } from "./index-names.js";
 import { forEachLimited } from "./limited.js";

@@ -119,7 +119,7 @@ function resultOf(
         : ([409, "version_conflict_engine_exception", conflictText(write, outcome)] as const);
     return { indexName, error: new RestError(status, type, `[${write.id}]: ${text}`, details) };
   }
-  const copiesCount = Math.max(1, view.activeCopiesCount(indexName, shard));
+  const copiesCount = Math.max(1, view.activeNodeIds(indexName, shard).length);
   const name = result === "unchanged" ? "noop" : result;
   return { index, result: name, sequence, term, version, copiesCount };
 }

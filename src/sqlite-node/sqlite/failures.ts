@@ -1,6 +1,7 @@
 /**
  * Classifies the errors of a worker thread, which lose their class on the way to the main thread.
  */
+import { errorText } from "../../base/errors.js";
 import { DamagedStoreError } from "../../node-library/engine.js";
 
 export interface Failure {
@@ -23,7 +24,7 @@ export function sqliteCodeOf(error: unknown): number | undefined {
 }
 
 export function failureOf(error: unknown, path: string): Failure {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorText(error);
   const code = sqliteCodeOf(error);
   const nodeCode = error instanceof Error && "code" in error ? error.code : undefined;
   const isDamage =

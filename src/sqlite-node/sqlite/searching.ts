@@ -12,7 +12,7 @@ import type { Hit, ShardRequest, ShardResult } from "../queries/messages.js";
 import { parseFilteredQuery } from "../queries/parse-query.js";
 import { parseSearchAfter, parseSort, type SortKey, sortValueOf } from "../queries/sort.js";
 import { sql, type FieldNumberOf, type Sql, type SqlValue } from "../queries/sql.js";
-import { RequestError } from "../request-error.js";
+import { invalidValue, RequestError } from "../request-error.js";
 import { DamagedStoreError } from "../../node-library/engine.js";
 import type { Connection } from "./connection.js";
 import { monotonicMs } from "./deadline.js";
@@ -76,7 +76,7 @@ function resultOf(connection: Connection, request: ShardRequest, mapping: Mappin
   const { query = { match_all: {} }, filters = [], searchAfter, size } = request;
   if (!Number.isInteger(size) || size < 0 || size > hitsMax) {
     const reason = `from + size must be from 0 to ${hitsMax}; use [search_after] to get more hits`;
-    throw new RequestError("illegal_argument_exception", reason);
+    throw invalidValue(reason);
   }
   const fields = new FieldNumbers(connection);
   const numberOf: FieldNumberOf = (field) => fields.find(field);
@@ -114,8 +114,7 @@ function hitsOf(
     if (includesSources) bytesCount += body.length;
     if (bytesCount > hitsBytesMax) break;
     if (bytesCount > resultBytesMax) {
-      const reason = `the hits have more than ${resultBytesMax} bytes; use a lower [size]`;
-      throw new RequestError("illegal_argument_exception", reason);
+      throw invalidValue(`the hits have more than ${resultBytesMax} bytes; use a lower [size]`);
     }
     hits.push({
       ...document,
@@ -138,8 +137,7 @@ function countOf(connection: Connection, clause: Clause, numberOf: FieldNumberOf
 
 function rowsOf(connection: Connection, { text, parameters }: Sql): SqlValue[][] {
   if (parameters.length > queryValuesMax) {
-    const reason = `the query has more than ${queryValuesMax} values`;
-    throw new RequestError("illegal_argument_exception", reason);
+    throw invalidValue(`the query has more than ${queryValuesMax} values`);
   }
   inTime();
   const statement = connection.statement(text);

@@ -1,6 +1,5 @@
 /** Crashes a data node's process or machine at a chosen call to its disk. */
 import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
-import { createDeferred } from "../../../src/node-library/async.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
 interface CrashPoint {
@@ -22,7 +21,7 @@ export async function crashAtCall(
   { at, kind, isAfter }: CrashPoint,
   work: (files: NodeFiles) => Promise<void>,
 ): Promise<CrashResult> {
-  const crashed = createDeferred<CrashResult>();
+  const crashed = Promise.withResolvers<CrashResult>();
   let callsCount = 0;
   const callOrCrash = async <T>(call: () => Promise<T>): Promise<T> => {
     callsCount += 1;

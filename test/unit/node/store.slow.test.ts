@@ -9,7 +9,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
-import { createDeferred } from "../../../src/node-library/async.js";
 import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
 import { encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
 import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
@@ -122,7 +121,7 @@ describe("a damaged shard store", () => {
     writeFileSync(path, bytes);
     const checking = testEngine({ checkIntervalMs: 1 });
     onTestFinished(() => checking.stop());
-    const reported = createDeferred<Error>();
+    const reported = Promise.withResolvers<Error>();
     const store = await checking.open(folder, reported.resolve);
     expect(await reported.promise).toBeInstanceOf(DamagedStoreError);
     await expect(store.read(ids, Infinity)).rejects.toThrow("the full-text index lacks a word");
