@@ -24,64 +24,59 @@ const notLoaded = { value: undefined, failure: undefined, atMs: 0 };
 /** A new value of `attempt` restarts the polling, for example with another token. */
 export function useOverview(attempt: number): Live<Overview> {
   const [live, setLive] = useState<Live<Overview>>(notLoaded);
-  useEffect(() => {
-    const aborter = new AbortController();
-    const { signal } = aborter;
-    const follow = async (): Promise<void> => {
-      let lastTag = "";
-      while (!signal.aborted) {
-        try {
-          const value = await fetchJson<Overview>(
-            `overview?after=${encodeURIComponent(lastTag)}`,
-            signal,
-          );
-          ({ tag: lastTag } = value);
-          setLive({ value, failure: undefined, atMs: Date.now() });
-        } catch (thrown) {
-          if (isAborted(signal)) return;
-          setLive((before) => ({ ...before, failure: errorOf(thrown) }));
-          if (isDenial(thrown)) return;
-          lastTag = "";
-          await pause(retryMs, signal);
-        }
+  useTask([attempt], async (signal) => {
+    let lastTag = "";
+    while (!signal.aborted) {
+      try {
+        const value = await fetchJson<Overview>(
+          `overview?after=${encodeURIComponent(lastTag)}`,
+          signal,
+        );
+        ({ tag: lastTag } = value);
+        setLive({ value, failure: undefined, atMs: Date.now() });
+      } catch (thrown) {
+        if (isAborted(signal)) return;
+        setLive((before) => ({ ...before, failure: errorOf(thrown) }));
+        if (isDenial(thrown)) return;
+        lastTag = "";
+        await pause(retryMs, signal);
       }
-    };
-    follow().catch(reportError);
-    return () => {
-      aborter.abort();
-    };
-  }, [attempt]);
+    }
+  });
   return live;
 }
 
 export function useList<T>(path: string, intervalMs: number = listIntervalMs): Live<T> {
   const [live, setLive] = useState<Live<T>>(notLoaded);
+  useTask([path, intervalMs], async (signal) => {
+    while (!signal.aborted) {
+      try {
+        const value = await fetchJson<T>(path, signal);
+        setLive({ value, failure: undefined, atMs: Date.now() });
+      } catch (thrown) {
+        if (isAborted(signal)) return;
+        // The data of a deleted index or node must not stay on the page.
+        setLive((before) => ({
+          ...(isNotFound(thrown) ? notLoaded : before),
+          failure: errorOf(thrown),
+        }));
+      }
+      await pause(intervalMs, signal);
+      if (document.hidden) await untilVisible(signal);
+    }
+  });
+  return live;
+}
+
+/** Starts `task` again whenever `inputs` change, and aborts the signal of its previous run. */
+function useTask(inputs: readonly unknown[], task: (signal: AbortSignal) => Promise<void>): void {
   useEffect(() => {
     const aborter = new AbortController();
-    const { signal } = aborter;
-    const follow = async (): Promise<void> => {
-      while (!signal.aborted) {
-        try {
-          const value = await fetchJson<T>(path, signal);
-          setLive({ value, failure: undefined, atMs: Date.now() });
-        } catch (thrown) {
-          if (isAborted(signal)) return;
-          // The data of a deleted index or node must not stay on the page.
-          setLive((before) => ({
-            ...(isNotFound(thrown) ? notLoaded : before),
-            failure: errorOf(thrown),
-          }));
-        }
-        await pause(intervalMs, signal);
-        if (document.hidden) await untilVisible(signal);
-      }
-    };
-    follow().catch(reportError);
+    task(aborter.signal).catch(reportError);
     return () => {
       aborter.abort();
     };
-  }, [path, intervalMs]);
-  return live;
+  }, inputs);
 }
 
 /** True if the master requires a login or has rejected it. */

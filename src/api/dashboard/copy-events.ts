@@ -39,7 +39,7 @@ export function* copyEventGroups(
   return undefined;
 }
 
-function oldestSeqOf({ lastMoveSeq }: ClusterState): number {
+export function oldestSeqOf({ lastMoveSeq }: ClusterState): number {
   return Math.max(1, lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
 }
 

@@ -27,11 +27,9 @@ import { nodeDetails } from "./node-details.js";
 import { LeadersSeen, OverviewFeed } from "./overview.js";
 import { PageFiles } from "./page-files.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
-import type { DataNodeRow, UnassignedGroup } from "./responses.js";
+import { type DataNodeRow, timelineKinds, type UnassignedGroup } from "./responses.js";
 import { timelinePage } from "./timeline.js";
 import { type CopiesByNode, countCopies, zoneMap } from "./zone-map.js";
-
-const timelineKinds = ["leader", "master", "node", "setting", "index", "copy"] as const;
 
 export class Dashboard {
   readonly deps: HttpDeps;

@@ -17,7 +17,6 @@ import {
 } from "../../state/model/model.js";
 import type {
   CopyCell,
-  Health,
   HistoryRow,
   IndexRow,
   MoveRow,
@@ -34,9 +33,10 @@ import {
 } from "./limits.js";
 import { type ListSelection, type Rows, SmallestValues } from "./paging.js";
 import { type KnownStats, shownStats, shownTotals } from "../rest/stats.js";
-import { limits as stateLimits } from "../../state/limits.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
+import { oldestSeqOf } from "./copy-events.js";
 
+export const healthWords = { GREEN: "green", YELLOW: "yellow", RED: "red" } as const;
 const healthRanks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
 
 export function* indexPage(
@@ -69,7 +69,7 @@ export function toIndexRow(index: IndexRecord, known: KnownStats): IndexRow {
   const { numberOfShards, numberOfReplicas } = index.settings;
   return {
     name: index.name,
-    health: status.toLowerCase() as Health,
+    health: healthWords[status],
     isOpen: index.state === "open",
     shardsCount: numberOfShards,
     activeCount: activeShards,
@@ -97,7 +97,7 @@ export function shardGrid(
   const statsOf = shownStats(index, known);
   const rows = shards.slice(from, from + gridShardsCount).map((shard): ShardColumn => ({
     number: shard.number,
-    health: shardHealth(shard).toLowerCase() as Health,
+    health: healthWords[shardHealth(shard)],
     docsCount: statsOf(shard.number)?.docsCount ?? null,
     bytes: statsOf(shard.number)?.bytes ?? null,
     copies: shard.copies.map((copy) => toCell(copy, shard)),
@@ -158,7 +158,7 @@ export function* historyPage(
   { from, find }: ListSelection,
 ): Generator<undefined, Rows<HistoryRow>> {
   const rows: HistoryRow[] = [];
-  const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
+  const oldest = oldestSeqOf(state);
   let count = 0;
   for (let seq = state.lastMoveSeq; seq >= oldest; seq -= 1) {
     const move = state.moves.get(moveKey(seq));

@@ -35,20 +35,17 @@ import {
   findingsPerKindMax,
 } from "./limits.js";
 import type { Clock } from "../../base/clock.js";
+import { hasSubjectUse } from "../../base/finding-kinds/subjects.js";
+import { healthWords } from "./lists.js";
 
 type Content = Omit<Overview, "tag" | "nowMs">;
 
 interface TaggedContent {
   readonly tag: string;
   readonly content: Content;
+  /** `content` as JSON. */
+  readonly text: string;
 }
-
-/** The kinds of findings whose subjects can be data nodes, and those that can be about indices. */
-const subjectKinds = {
-  node: /^(?:node_|old_node_|data_disk_|copying_delayed|copies_not_opened|unused_copies|dangling_)/,
-  index:
-    /^(?:ind(?:ex|ices)_|cop(?:y|ies)_(?!not_opened)|unused_copies|dangling_|too_few_|allocation_|setting_)/,
-};
 
 export class OverviewFeed {
   readonly #deps: HttpDeps;
@@ -57,8 +54,8 @@ export class OverviewFeed {
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;
   readonly #subscription: Subscription;
-  #cached:
-    { readonly text: string; readonly content: Content; readonly number: number } | undefined;
+  #cached: TaggedContent | undefined;
+  #tagsCount = 0;
   #building: Promise<TaggedContent> | undefined;
   #builtAtMs = -Infinity;
   #waitersCount = 0;
@@ -106,7 +103,7 @@ export class OverviewFeed {
   async findingsAbout(type: "node" | "index", name: string): Promise<Overview["findings"]> {
     await this.#updateFindings();
     const found = this.#report?.findings.filter(
-      ({ kind, subjects }) => subjects.includes(name) && subjectKinds[type].test(kind),
+      ({ kind, subjects }) => subjects.includes(name) && hasSubjectUse(kind, type),
     );
     return firstOfEachKind(found ?? []).findings;
   }
@@ -120,7 +117,7 @@ export class OverviewFeed {
     const nowMs = this.#deps.clock.monotonicMs();
     const latest = this.#cached;
     if (latest !== undefined && nowMs - this.#builtAtMs < responseTtlMs) {
-      return Promise.resolve(this.#tagged(latest));
+      return Promise.resolve(latest);
     }
     this.#building ??= this.#build(nowMs).finally(() => {
       this.#building = undefined;
@@ -134,21 +131,11 @@ export class OverviewFeed {
     this.#builtAtMs = startedMs;
     const content = await this.#collect();
     const text = JSON.stringify(content);
-    const before = this.#cached;
-    if (before?.text !== text) {
-      this.#cached = { text, content, number: (before?.number ?? 0) + 1 };
+    if (this.#cached?.text !== text) {
+      this.#tagsCount += 1;
+      this.#cached = { tag: `${this.#runId}-${String(this.#tagsCount)}`, content, text };
     }
-    return this.#tagged(this.#cached ?? { content, number: 0 });
-  }
-
-  #tagged({
-    number,
-    content,
-  }: {
-    readonly number: number;
-    readonly content: Content;
-  }): TaggedContent {
-    return { tag: `${this.#runId}-${String(number)}`, content };
+    return this.#cached;
   }
 
   async #collect(): Promise<Content> {
@@ -262,8 +249,6 @@ function toPending(operation: PendingOperation): Pending {
   return { kind, subject, text, owner, sinceMs, endsAtMs, cancelCommand: operation.cancel_command };
 }
 
-const healthWords = { GREEN: "green", YELLOW: "yellow", RED: "red" } as const;
-
 function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shards"] {
   const { activeShards, unassignedShards, relocatingShards, initializingShards } = health;
   // `initializingShards` includes the targets of moves, which are not additional copies.
@@ -284,7 +269,7 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
   // `seenBy` is absent in the member list that comes from the leader.
   const isOwnView = view.seenBy !== undefined;
   return sortedBy(view.members, ({ nodeId }) => nodeId).map((member) => {
-    const isLeader = leaderId === "" ? false : member.nodeId === leaderId;
+    const isLeader = leaderId !== "" && member.nodeId === leaderId;
     return {
       nodeId: member.nodeId,
       memberId: member.memberId,

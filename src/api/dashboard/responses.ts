@@ -1,7 +1,8 @@
 /**
  * Types of the responses for the dashboard page. The page is compiled for browsers and imports only
- * these types from the server. Times are in milliseconds since the Unix epoch. The page calculates
- * ages from `nowMs` in the same response, because the clock of the browser may be wrong.
+ * this file from the server, so this file may import only types. Times are in milliseconds since
+ * the Unix epoch. The page calculates ages from `nowMs` in the same response, because the clock of
+ * the browser may be wrong.
  */
 import type { Heading } from "../../base/finding.js";
 import type { TimedFinding } from "../findings-report.js";
@@ -155,6 +156,10 @@ export interface DataNodeRow {
   readonly primariesCount: number | null;
   readonly replicasCount: number | null;
   readonly intents: readonly Intent[];
+}
+
+export function isDown({ status }: DataNodeRow): boolean {
+  return status === "offline" || status === "stopped";
 }
 
 /** Indices are sorted by health, worst first, then by name. */
@@ -366,7 +371,8 @@ export interface Explanation {
   readonly problem: string;
 }
 
-export type TimelineKind = "leader" | "master" | "node" | "setting" | "index" | "copy";
+export const timelineKinds = ["leader", "master", "node", "setting", "index", "copy"] as const;
+export type TimelineKind = (typeof timelineKinds)[number];
 
 export interface TimelineRow {
   readonly atMs: number;

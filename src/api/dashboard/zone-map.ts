@@ -8,7 +8,14 @@ import type { ClusterState } from "../../state/model/model.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import { dataNodeRows, type NodeReports, orderedNodes, zoneLabelOf } from "./data-nodes.js";
 import { mapNodesMax, mapZonesMax } from "./limits.js";
-import type { CopyCounts, DataNodeRow, MapNode, Zone, ZoneMap } from "./responses.js";
+import {
+  type CopyCounts,
+  type DataNodeRow,
+  isDown,
+  type MapNode,
+  type Zone,
+  type ZoneMap,
+} from "./responses.js";
 
 type Counter = { -readonly [Name in keyof CopyCounts]: number };
 export type CopiesByNode = ReadonlyMap<string, CopyCounts>;
@@ -66,10 +73,6 @@ export function lostZones(rows: readonly DataNodeRow[]): string[] {
   const lost = new Set(rows.filter(isDown).map(({ zone }) => zone));
   for (const row of rows) if (row.zone === "" || !isDown(row)) lost.delete(row.zone);
   return sortedStrings(lost).slice(0, mapZonesMax);
-}
-
-function isDown({ status }: DataNodeRow): boolean {
-  return status === "offline" || status === "stopped";
 }
 
 function sumOf(counts: readonly CopyCounts[]): CopyCounts {

@@ -76,35 +76,26 @@ function useLoadHistory(totals: NodeTotals, nowMs: number | undefined): readonly
 
 type Values = readonly (number | null)[];
 
+/** A value is null if nothing was measured. */
+type Line = readonly [name: string, values: Values];
+
 interface TwoLineProps {
   readonly title: string;
+  /** Wall-clock time in milliseconds, ascending. */
   readonly timesMs: readonly number[];
-  readonly first: readonly [name: string, values: Values];
-  readonly second: readonly [name: string, values: Values];
+  readonly first: Line;
+  /** Drawn with dashes. */
+  readonly second: Line;
 }
 
 function LatencyChart(props: TwoLineProps): JSX.Element {
-  const { title, timesMs, first } = props;
-  const summary = summaryOf(first[1], ` ms for ${first[0]}`);
-  return (
-    <Chart title={title} unit=" ms" summary={summary} timesMs={timesMs} lines={linesOf(props)} />
-  );
+  const [name, values] = props.first;
+  return <Chart {...props} unit=" ms" summary={summaryOf(values, ` ms for ${name}`)} />;
 }
 
 function RateChart(props: TwoLineProps): JSX.Element {
-  const { title, timesMs, first } = props;
-  const summary = summaryOf(first[1], ` ${first[0]} a second`);
-  return (
-    <Chart title={title} unit="/s" summary={summary} timesMs={timesMs} lines={linesOf(props)} />
-  );
-}
-
-function linesOf({ first, second }: TwoLineProps): Line[] {
-  return [first, second].map(([name, values], position) => ({
-    name,
-    isDashed: position > 0,
-    values,
-  }));
+  const [name, values] = props.first;
+  return <Chart {...props} unit="/s" summary={summaryOf(values, ` ${name} a second`)} />;
 }
 
 function summaryOf(values: Values, unit: string): string {
@@ -114,27 +105,16 @@ function summaryOf(values: Values, unit: string): string {
   return `now ${number(last)}${unit}, at most ${number(Math.max(...known))}`;
 }
 
-interface Line {
-  readonly name: string;
-  readonly isDashed: boolean;
-  /** Null if nothing was measured. */
-  readonly values: readonly (number | null)[];
-}
-
 const heightPx = 150;
 
-function Chart(props: {
-  readonly title: string;
-  readonly unit: string;
-  readonly summary: string;
-  /** Wall-clock time in milliseconds, ascending. */
-  readonly timesMs: readonly number[];
-  readonly lines: readonly Line[];
-}): JSX.Element {
-  const { title, unit, summary, timesMs, lines } = props;
+function Chart(
+  props: TwoLineProps & { readonly unit: string; readonly summary: string },
+): JSX.Element {
+  const { title, unit, summary, timesMs, first, second } = props;
+  const lines = [first, second];
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
-  const names = lines.map((line) => `${line.name} ${String(line.isDashed)}`).join();
+  const names = lines.map(([name]) => name).join();
   useEffect(() => {
     const element = container.current;
     if (element === null) return undefined;
@@ -160,9 +140,9 @@ function Chart(props: {
   useEffect(() => {
     // The time axis needs at least two points.
     if (timesMs.length < 2) return;
-    const data = [timesMs.map((ms) => ms / 1_000), ...lines.map((line) => [...line.values])];
+    const data = [timesMs.map((ms) => ms / 1_000), ...lines.map(([, values]) => [...values])];
     plot.current?.setData(data as uPlot.AlignedData);
-  }, [timesMs, lines]);
+  }, [timesMs, first, second]);
   return (
     <figure>
       <figcaption>
@@ -202,14 +182,14 @@ function optionsOf(lines: readonly Line[], unit: string, element: HTMLElement): 
         value: (_plot, seconds: number | null) =>
           seconds === null ? "–" : timeText(seconds * 1_000),
       },
-      ...lines.map(({ name, isDashed }): uPlot.Series => ({
+      ...lines.map(([name], position): uPlot.Series => ({
         label: name,
-        stroke: colour(isDashed ? "--second" : "--accent"),
+        stroke: colour(position > 0 ? "--second" : "--accent"),
         width: 1.5,
         points: { size: 4 },
         value: (_plot, value: number | null) =>
           value === null ? "–" : `${value.toFixed(1)}${unit}`,
-        ...(isDashed && { dash: [5, 4] }),
+        ...(position > 0 && { dash: [5, 4] }),
       })),
     ],
   };

@@ -1,7 +1,7 @@
 /** The page of one data node: its state, findings, commands, copies, attributes and history. */
 import type { JSX } from "preact";
 
-import type { DataNodeRow, NodeCopy, NodeDetails } from "../../api/dashboard/responses.js";
+import { isDown, type NodeCopy, type NodeDetails } from "../../api/dashboard/responses.js";
 import { commandFor } from "../../base/text.js";
 import { HistorySection } from "../cluster/timeline.js";
 import { bytes, number } from "../format.js";
@@ -89,10 +89,6 @@ function CopiesAndAttributes(props: {
       </Section>
     </>
   );
-}
-
-function isDown({ status }: DataNodeRow): boolean {
-  return status === "offline" || status === "stopped";
 }
 
 /** The commands that fit the state of the node. */

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 
 import type { Health, Overview } from "../../api/dashboard/responses.js";
 import { capitalized, durationText } from "../../base/text.js";
+import { hasSubjectUse } from "../../base/finding-kinds/subjects.js";
 import { copies, counted, number, sentences } from "../format.js";
 import { Command, NodeLink, Status } from "../parts/widgets.js";
 
@@ -87,8 +88,9 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
   const { kind, severity, text, consequences, advice, commands, sinceMs, isOlder } = props.finding;
   const { health, text: word } = severities[severity];
   const age = durationText(props.nowMs - sinceMs);
-  const isAboutNodes = /^(node|data_disk|old_node)_/.test(kind) && kind !== "node_cannot_register";
-  const nodeIds = isAboutNodes ? props.finding.subjects.slice(0, linkedNodesMax) : [];
+  const nodeIds = hasSubjectUse(kind, "nodeLink")
+    ? props.finding.subjects.slice(0, linkedNodesMax)
+    : [];
   return (
     <li>
       {severity === "info" ? (

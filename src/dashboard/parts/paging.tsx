@@ -51,10 +51,6 @@ export function Find(props: {
   );
 }
 
-function isLong(page: Page<unknown> | undefined): boolean {
-  return page !== undefined && (page.count > page.size || page.from > 0);
-}
-
 /** Buttons to page through a list, shown only if it has several pages. */
 export function Pager(props: {
   readonly of: string;
@@ -63,7 +59,7 @@ export function Pager(props: {
 }): JSX.Element | null {
   const { of, page, onTurn } = props;
   const { from, size, count, rows } = page;
-  if (!isLong(page)) return null;
+  if (count <= size && from === 0) return null;
   return (
     <nav class="pager" aria-label={`Pages of ${of}`}>
       <button
