@@ -34,40 +34,34 @@ export function awaitState<T>(
     const wait: { settled: boolean; subscription?: Subscription; timer?: TimerHandle } = {
       settled: false,
     };
-    const settle = (outcome: () => void): void => {
+    const release = (): void => {
       if (wait.settled) return;
       wait.settled = true;
       wait.subscription?.close();
       wait.timer?.cancel();
       limits.signal.removeEventListener("abort", onAbort);
-      outcome();
     };
-    const end = (kind: "expired" | "gone" | "ended"): void => {
-      settle(() => {
-        resolve({ kind });
-      });
+    const end = (outcome: Awaited<T>): void => {
+      release();
+      resolve(outcome);
     };
     const onAbort = (): void => {
-      end("gone");
+      end({ kind: "gone" });
     };
     const evaluate = (state: ClusterState, delta?: StateDelta): void => {
       if (wait.settled) return;
       try {
         const value = check(state, delta);
-        if (value === undefined) return;
-        settle(() => {
-          resolve({ kind: "met", value });
-        });
+        if (value !== undefined) end({ kind: "met", value });
       } catch (thrown) {
-        settle(() => {
-          reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
-        });
+        release();
+        reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
       }
     };
     limits.signal.addEventListener("abort", onAbort, { once: true });
     if (limits.signal.aborted) onAbort();
     wait.timer = deps.clock.after(Math.max(0, limits.deadlineMs - deps.clock.monotonicMs()), () => {
-      end("expired");
+      end({ kind: "expired" });
     });
     wait.subscription = deps.controlPlane.watch(undefined, {
       onDelta: (delta) => {
@@ -77,11 +71,11 @@ export function awaitState<T>(
         evaluate(state);
       },
       onEnd: () => {
-        end("ended");
+        end({ kind: "ended" });
       },
     });
     evaluate(deps.controlPlane.local().state);
-    // If the wait ended before the subscription or the timer was stored, `settle` could not release
+    // If the wait ended before the subscription or the timer was stored, `release` has missed
     // them, so this is done here.
     if (!wait.settled) return;
     wait.subscription.close();

@@ -28,6 +28,13 @@ export interface CallContext {
   readonly changeFacts?: ChangeFacts | undefined;
 }
 
+/** Context for the reads of a part of this master, such as the dashboard. */
+export function readerContext(name: string, signal: CancelSignal, deadlineMs: number): CallContext {
+  const caller: Caller = { name, via: "plain", roles: ["reader"] };
+  const who = { peerHost: "", origin: name, caller, requestId: "" };
+  return { ...who, signal, deadlineMs, callerDeadlineMs: undefined };
+}
+
 export function withLimits(
   context: CallContext,
   limits: Partial<Pick<CallContext, "deadlineMs" | "signal">>,

@@ -7,7 +7,9 @@ import { type Finding, severityOf } from "../base/finding.js";
 import type { Finding as Message, Finding__Output } from "../generated/quidditch/master/Finding.js";
 import type { PendingOperation } from "./pending-operations.js";
 
-export interface TimedFinding extends Omit<Finding, "startedMs"> {
+type Content = Omit<Finding, "startedMs">;
+
+export interface TimedFinding extends Content {
   /** Wall clock time at which the problem began or was first seen. */
   readonly sinceMs: number;
   /** True if the problem may have begun before `sinceMs`. */
@@ -29,8 +31,6 @@ const messageSeverities = {
   warning: "SEVERITY_WARNING",
   critical: "SEVERITY_CRITICAL",
 } as const;
-
-type Content = Omit<Finding, "startedMs">;
 
 export function toMessage(finding: Finding): Message {
   return { ...contentMessage(finding), since_ms: Math.round(finding.startedMs ?? 0) };

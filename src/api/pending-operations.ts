@@ -1,7 +1,6 @@
 /** Lists the operations that have begun and not ended, from the cluster state. */
 import { counted } from "../base/counted.js";
 import { compareStrings } from "../base/sorted.js";
-import { commandFor, commandLine } from "../base/text.js";
 import type { WaitingMaster } from "../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../generated/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
@@ -9,6 +8,7 @@ import { type ClusterState, intentKey, type NodeIntent } from "../state/model/mo
 import { parseRollout, recordPrefix } from "../state/model/rollout-record.js";
 import { isTransientMark } from "../state/settings/transient-settings.js";
 import { lastChangeOf } from "../state/settings/settings-history.js";
+import { cancelCommand, settingCommand } from "./admin-commands.js";
 
 export type { PendingOperation };
 
@@ -64,7 +64,7 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
     owner: intent.owner,
     since_ms: intent.sinceMs,
     ends_at_ms: intent.expiresAtMs,
-    cancel_command: commandFor(isEmptying(intent) ? "node undrain" : "node include", nodeId),
+    cancel_command: cancelCommand(intent),
   };
 }
 
@@ -80,10 +80,7 @@ function expiringSettings({ settings, settingsHistory }: ClusterState): PendingO
       owner: change?.owner ?? "",
       since_ms: change?.atMs ?? 0,
       ends_at_ms: atMs,
-      cancel_command:
-        value === null
-          ? commandLine`settings unset ${key}`
-          : commandLine`settings set ${key}=${value}`,
+      cancel_command: settingCommand(key, value),
     };
   });
 }

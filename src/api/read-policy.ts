@@ -38,14 +38,7 @@ export class Reader {
 
   /** @throws MasterError from the control plane. */
   async read(mode: ReadMode, options: CallOptions): Promise<ReadView> {
-    switch (mode) {
-      case "local":
-        return this.#controlPlane.read("local", options);
-      case "linearizable":
-        return this.#controlPlane.read("linearizable", options);
-      case "default":
-        return this.#readOrStale(options);
-    }
+    return mode === "default" ? this.#readOrStale(options) : this.#controlPlane.read(mode, options);
   }
 
   async #readOrStale(options: CallOptions): Promise<ReadView> {

@@ -1,4 +1,4 @@
-/** Formats counts and lists of names for the texts that `status` shows. */
+/** Formats counts, shards and lists of names for findings and errors. */
 import { withThousands } from "../base/text.js";
 
 const namesMax = 5;
@@ -6,6 +6,10 @@ const namesMax = 5;
 /** Unlike `counted` in base/counted.ts, this function separates thousands: `1,200 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${withThousands(count)} ${count === 1 ? one : many}`;
+}
+
+export function shardText(indexName: string, shard: number): string {
+  return `shard [${indexName}][${String(shard)}]`;
 }
 
 /**

@@ -6,12 +6,11 @@
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import type { Caller } from "../../security/access/callers.js";
 import type { MembersView } from "../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
-import type { CallContext } from "../call-context.js";
+import { type CallContext, readerContext } from "../call-context.js";
 import {
   type KnownStats,
   listNodes,
@@ -30,9 +29,6 @@ import {
   movesListedMax,
   leaderLoadPercentMax,
 } from "./limits.js";
-
-/** Identity for calls to the leader. The routes have already authorized the viewer. */
-const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
 
 /** A value from the leader, and the wall clock time at which this master received it. */
 export interface Reported<T> {
@@ -157,16 +153,9 @@ export class DashboardStats {
     return memberAdmin?.members({ deadlineMs: clock.monotonicMs() + leaderBudgetMs, signal });
   }
 
+  /** The routes have already authorized the viewer. */
   #context(signal: AbortSignal): CallContext {
-    return {
-      peerHost: "",
-      origin: dashboard.name,
-      caller: dashboard,
-      requestId: "",
-      signal,
-      deadlineMs: this.#deps.clock.monotonicMs() + leaderBudgetMs,
-      callerDeadlineMs: undefined,
-    };
+    return readerContext("dashboard", signal, this.#deps.clock.monotonicMs() + leaderBudgetMs);
   }
 }
 

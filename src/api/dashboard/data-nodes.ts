@@ -17,6 +17,7 @@ import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./responses.js";
+import { dataNodesOf } from "../data-node-records.js";
 
 /** The leader's last reports. Both are empty if this master has received none. */
 export interface NodeReports {
@@ -33,9 +34,8 @@ export function* dataNodeRows(
   reports: NodeReports,
   isAwaited = (nodeId: string): boolean => reports.nodes.has(nodeId),
 ): Steps<DataNodeRow[]> {
-  const running = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   const stopped = allExpectedBack(state, isAwaited).map(asNodeRecord);
-  const rows = yield* mapSteps([...running, ...stopped], rowMaker(state, reports));
+  const rows = yield* mapSteps([...dataNodesOf(state), ...stopped], rowMaker(state, reports));
   return yield* sortSteps(rows, (a, b) => compareStrings(a.nodeId, b.nodeId));
 }
 

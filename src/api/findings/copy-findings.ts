@@ -13,6 +13,7 @@ import { lastChangeOf } from "../../state/settings/settings-history.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
 import { counted, listed } from "../words.js";
+import { dataNodesOf } from "../data-node-records.js";
 
 const enableKey = clusterSettings.allocationEnable.key;
 
@@ -89,15 +90,17 @@ export function explainCommand({ example }: CauseGroup): string {
 
 type CauseText = Pick<Finding, "kind" | "text" | "advice" | "commands">;
 
+const noDataNodesText: CauseText = {
+  kind: "no_data_nodes",
+  text: "There is no data node",
+  advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
+  commands: ["node list"],
+};
+
 const causeTexts: Readonly<
   Record<Exclude<Cause, "node_lost">, (group: CauseGroup, facts: ClusterFacts) => CauseText>
 > = {
-  no_data_nodes: () => ({
-    kind: "no_data_nodes",
-    text: "There is no data node",
-    advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
-    commands: ["node list"],
-  }),
+  no_data_nodes: () => noDataNodesText,
   allocation_disabled: (_, facts) => allocationDisabledText(facts),
   index_allocation_disabled: (group) => ({
     kind: "index_allocation_disabled",
@@ -166,17 +169,9 @@ export function copyFindings(facts: ClusterFacts): Finding[] {
 /** Warns that there is no data node even if no copy is missing yet. */
 function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
   if (missing.some(({ cause }) => cause === "no_data_nodes")) return [];
-  const hasNode = [...state.nodes.values()].some((node) => node.nodeType === "data");
-  if (hasNode) return [];
-  return [
-    newFinding("no_data_nodes", {
-      severity: "warning",
-      text: "There is no data node",
-      consequences: ["New indices cannot store documents"],
-      advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
-      commands: ["node list"],
-    }),
-  ];
+  if (dataNodesOf(state).length > 0) return [];
+  const consequences = ["New indices cannot store documents"];
+  return [newFinding("no_data_nodes", { ...noDataNodesText, severity: "warning", consequences })];
 }
 
 /** Warns that allocation is disabled even if no copy is missing yet. */

@@ -10,6 +10,7 @@ import { isRemoved } from "../../state/model/absence.js";
 import type { NodeIntent, NodeIntentKind } from "../../state/model/model.js";
 import type { ClusterFacts } from "./facts.js";
 import { counted } from "../words.js";
+import { cancelCommand } from "../admin-commands.js";
 
 const hourMs = 3_600_000;
 
@@ -47,11 +48,8 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
   const ageMs = facts.nowMs - sinceMs;
   const by = owner === "" ? "" : ` by ${owner}`;
   const why = reason === "" ? "" : ` (${reason})`;
-  const node = facts.state.nodes.get(nodeId);
-  const text =
-    node === undefined
-      ? `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}, but is not registered`
-      : `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}`;
+  const unregistered = facts.state.nodes.has(nodeId) ? "" : ", but is not registered";
+  const text = `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}${unregistered}`;
   const obstacle = facts.unfinishedDrains?.get(nodeId);
   // An empty node needs action: the operator must stop it or cancel the intent.
   const isDone =
@@ -66,9 +64,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     advice: needsAction
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
-    commands: [
-      isEmptying(intent) ? commandFor("node undrain", nodeId) : commandFor("node include", nodeId),
-    ],
+    commands: [cancelCommand(intent)],
     ...retirementAdvice(facts, intent),
     startedMs: sinceMs,
   });
@@ -85,7 +81,7 @@ function retirementAdvice(
     return undefined;
   return {
     advice: "If the node will not return, remove it. Otherwise, cancel the intent",
-    commands: [commandFor("node remove", nodeId), commandFor("node undrain", nodeId)],
+    commands: [commandFor("node remove", nodeId), cancelCommand(intent)],
   };
 }
 

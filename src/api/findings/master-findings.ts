@@ -288,21 +288,35 @@ function silentApiFindings({ masters }: ClusterFacts): Finding[] {
 
 /** Returns the findings that the masters report about themselves, merging identical ones. */
 function reportedFindings({ masters }: ClusterFacts): Finding[] {
+  // node-access.ts reports the findings about refused data nodes.
+  const merged = mergedReports(masters, ({ kind, text }) =>
+    kind === refusalKind ? undefined : `${kind}/${text}`,
+  );
+  return merged.map(({ finding, names }) => ({ ...finding, subjects: names }));
+}
+
+/**
+ * Merges the masters' own findings that have the same key, and starts each text with the sorted
+ * `names` of these masters. Findings without a key are omitted.
+ */
+export function mergedReports(
+  masters: readonly Pick<MasterFacts, "nodeId" | "own">[],
+  keyOf: (finding: Finding) => string | undefined,
+): { readonly finding: Finding; readonly names: string[] }[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
-  for (const { nodeId, own } of masters) {
-    for (const finding of own ?? []) {
-      // node-access.ts reports the findings about refused data nodes.
-      if (finding.kind === refusalKind) continue;
-      const key = `${finding.kind}/${finding.text}`;
+  for (const { nodeId, own = [] } of masters) {
+    for (const finding of own) {
+      const key = keyOf(finding);
+      if (key === undefined) continue;
       const group = groups.get(key) ?? { finding, names: [] };
       groups.set(key, group);
       group.names.push(nodeId);
     }
   }
   return [...groups.values()].map(({ finding, names }) => {
-    const subjects = names.sort();
-    const masters = subjects.length === 1 ? "Master" : "Masters";
-    return { ...finding, subjects, text: `${masters} ${listed(subjects)}: ${finding.text}` };
+    names.sort();
+    const prefix = `${names.length === 1 ? "Master" : "Masters"} ${listed(names)}`;
+    return { finding: { ...finding, text: `${prefix}: ${finding.text}` }, names };
   });
 }
 

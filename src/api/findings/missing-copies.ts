@@ -21,6 +21,7 @@ import {
   type ShardRecord,
   type UnassignedCopy,
 } from "../../state/model/model.js";
+import { dataNodesOf } from "../data-node-records.js";
 
 /**
  * `node_lost`: the copy was on a node that is not healthy or has left the cluster. `recovering`:
@@ -112,12 +113,11 @@ export function* groupMissingCopies(
   state: ClusterState,
   nowMs: number,
 ): Generator<undefined, readonly CauseGroup[]> {
-  const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   const context: Context = {
     state,
     nowMs,
     settings: allocationSettings(state.settings),
-    dataNodesCount: nodes.filter((node) => node.status !== "offline").length,
+    dataNodesCount: dataNodesOf(state).filter((node) => node.status !== "offline").length,
     groups: new Map(),
   };
   if (clusterHealth(state).status === "GREEN") return [];

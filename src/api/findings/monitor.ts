@@ -27,7 +27,7 @@ import {
 import { findDanglingShards } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts, DrainObstacle, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";
-import type { MemberLink, MemberReport } from "./member-link.js";
+import type { MemberLink } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "../pending-operations.js";
@@ -50,6 +50,8 @@ type Deps = Pick<
   /** Explains why copies are unassigned, on the leader only. */
   readonly advisor: Pick<ShardAdvisor, "of" | "isSlow">;
 };
+
+type OwnReport = { readonly findings: readonly Finding[] } | { readonly silence: string };
 
 const firstCheckMs = 1_000;
 const checkIntervalMs = 5_000;
@@ -148,10 +150,9 @@ export class FindingsMonitor {
   }
 
   async #collectFacts(): Promise<ClusterFacts> {
-    const { controlPlane, memberStatus, upgradeAdmin, clock } = this.#deps;
+    const { controlPlane, memberStatus, upgradeAdmin, moveAdmin, clock } = this.#deps;
     const { state, leader } = controlPlane.local();
     const { movedTo } = leader;
-    const { moveAdmin } = this.#deps;
     const hasLeader = leader.nodeId !== "" && (!leader.isSelf || (await this.#isConfirmed(leader)));
     const view = await this.#members(hasLeader);
     const upgrade = upgradeAdmin?.upgrade();
@@ -238,34 +239,22 @@ export class FindingsMonitor {
       view.members.map(async (member) => {
         const isSelf = member.nodeId === selfId;
         const report = isSelf
-          ? { findings: this.#ownFindings() }
+          ? { findings: ownFindings(this.#deps) }
           : await this.#reportOf(member.grpcAddress);
         return this.#masterFacts(member, { report, isSelf }, view);
       }),
     );
   }
 
-  #ownFindings(): readonly Finding[] {
-    return ownFindings(this.#deps);
-  }
-
-  async #reportOf(
-    address: string,
-  ): Promise<{ readonly findings: readonly Finding[] } | { readonly silence: string }> {
+  async #reportOf(address: string): Promise<OwnReport> {
     if (address === "") return { silence: "" };
-    const report: MemberReport = await this.#link.report(address, memberTimeoutMs);
+    const report = await this.#link.report(address, memberTimeoutMs);
     return "findings" in report ? { findings: report.findings.map(fromMessage) } : report;
   }
 
   #masterFacts(
     member: MemberView,
-    {
-      report,
-      isSelf,
-    }: {
-      readonly report: { readonly findings: readonly Finding[] } | { readonly silence: string };
-      readonly isSelf: boolean;
-    },
+    { report, isSelf }: { readonly report: OwnReport; readonly isSelf: boolean },
     { backend, seenBy }: MembersView,
   ): MasterFacts {
     const { nodeId, memberId, suffrage, isLeader, lagEntriesCount, lastContactMs } = member;

@@ -7,13 +7,15 @@ import { connectionErrorText } from "../../base/status-text.js";
 import { capitalized, durationText } from "../../base/text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
-import { sortedBy, sortedStrings } from "../../base/sorted.js";
+import { sortedStrings } from "../../base/sorted.js";
 import { hasCapability, type ClusterState, type NodeRecord } from "../../state/model/model.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { DataNodeFacts, MasterFacts } from "./facts.js";
 import type { CauseGroup, CopyFailure } from "./missing-copies.js";
 import { refusalKind } from "../refused-nodes.js";
 import { listed } from "../words.js";
+import { sortedDataNodes } from "../data-node-records.js";
+import { mergedReports } from "./master-findings.js";
 
 export interface NodeAccessFacts {
   readonly state: Pick<ClusterState, "nodes">;
@@ -72,14 +74,9 @@ export function unreachableAdvice(
   );
 }
 
-function dataNodesOf({ state }: NodeAccessFacts): NodeRecord[] {
-  const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
-  return sortedBy(nodes, ({ nodeId }) => nodeId);
-}
-
 /** Many nodes without heartbeats, and without a known reason, share one finding. */
 function allHeartbeatFindings(facts: NodeAccessFacts): Finding[] {
-  const nodes = dataNodesOf(facts);
+  const nodes = sortedDataNodes(facts.state);
   const isUnexplained = ({ nodeId, statusReason }: NodeRecord): boolean => {
     const access = facts.dataNodes.get(nodeId)?.access;
     if (access?.isReachable !== true || statusReason.startsWith("wrong_process")) return false;
@@ -192,21 +189,11 @@ function refusalFindings(
   { masters }: NodeAccessFacts,
   reportedNodeIds: ReadonlySet<string>,
 ): Finding[] {
-  const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
-  for (const { nodeId, own } of masters) {
-    for (const finding of own ?? []) {
-      if (finding.kind !== refusalKind) continue;
-      if (finding.subjects.every((subject) => reportedNodeIds.has(subject))) continue;
-      const key = JSON.stringify([finding.subjects, finding.text]);
-      const group = groups.get(key) ?? { finding, names: [] };
-      groups.set(key, group);
-      group.names.push(nodeId);
-    }
-  }
-  return [...groups.values()].map(({ finding, names }) => {
-    const prefix = `${names.length === 1 ? "Master" : "Masters"} ${listed(sortedStrings(names))}`;
-    return { ...finding, text: `${prefix}: ${finding.text}` };
+  const merged = mergedReports(masters, ({ kind, subjects, text }) => {
+    if (kind !== refusalKind || subjects.every((one) => reportedNodeIds.has(one))) return undefined;
+    return JSON.stringify([subjects, text]);
   });
+  return merged.map(({ finding }) => finding);
 }
 
 /**
@@ -214,7 +201,7 @@ function refusalFindings(
  * according to their own reports or to the errors of failed recoveries.
  */
 function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
-  const nodes = dataNodesOf(facts).filter(({ status }) => status !== "offline");
+  const nodes = sortedDataNodes(facts.state).filter(({ status }) => status !== "offline");
   const byAddress = new Map(nodes.map((node) => [addressOf(node), node]));
   const findings = new Map<string, Finding>();
   const add = (pair: readonly string[], cause: Pick<Finding, "text" | "advice">): void => {

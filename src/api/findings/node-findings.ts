@@ -25,6 +25,9 @@ import type { ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
 import { unreachableAdvice } from "./node-access.js";
 import { counted, listed } from "../words.js";
+import { dataNodesOf } from "../data-node-records.js";
+
+type Condition = Pick<Finding, "kind" | "text" | "advice">;
 
 export function nodeFindings(facts: ClusterFacts): Finding[] {
   return [
@@ -37,23 +40,16 @@ export function nodeFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-function dataNodesOf({ state }: ClusterFacts): NodeRecord[] {
-  return [...state.nodes.values()].filter((node) => node.nodeType === "data");
-}
-
 /**
  * Unhealthy nodes with the same status and reason share a finding, unless they have a restart
  * intent.
  */
 function lostNodeFindings(facts: ClusterFacts): Finding[] {
   const { state, missing } = facts;
-  const conditions = new Map<string, NodeRecord[]>();
-  for (const node of dataNodesOf(facts)) {
-    if (node.status === "healthy") continue;
-    const isRestarting = restartIntentOf(facts, node.nodeId) !== undefined;
-    const condition = isRestarting ? node.nodeId : `${node.status}/${node.statusReason}`;
-    conditions.set(condition, [...(conditions.get(condition) ?? []), node]);
-  }
+  const unhealthy = dataNodesOf(state).filter(({ status }) => status !== "healthy");
+  const conditions = Map.groupBy(unhealthy, ({ nodeId, status, statusReason }) =>
+    restartIntentOf(facts, nodeId) === undefined ? `${status}/${statusReason}` : nodeId,
+  );
   const findings = [...conditions.values()].map((nodes) => lostNodesFinding(facts, nodes));
   const removed = missing.filter(
     ({ cause, nodeId }) => cause === "node_lost" && !state.nodes.has(nodeId),
@@ -112,7 +108,7 @@ function removedNodesFinding(facts: ClusterFacts, groups: readonly CauseGroup[])
   const restart = restartIntentOf(facts, names[0] ?? "");
   const example = groups.find((group) => group.example.isUnusable) ?? groups[0];
   const isUnusable = isAnyUnusable(groups);
-  const condition: Pick<Finding, "kind" | "text" | "advice"> =
+  const condition: Condition =
     restart === undefined
       ? {
           kind: "node_removed",
@@ -137,10 +133,7 @@ function removedNodesAdvice(names: readonly string[], isUnusable: boolean): stri
     : `Start ${it} again. Otherwise, other data nodes build the copies if there are enough nodes`;
 }
 
-function restartCondition(
-  { nodeId, expiresAtMs }: NodeIntent,
-  nowMs: number,
-): Pick<Finding, "kind" | "text" | "advice"> {
+function restartCondition({ nodeId, expiresAtMs }: NodeIntent, nowMs: number): Condition {
   const left = expiresAtMs === 0 ? "" : `, ${durationText(expiresAtMs - nowMs)} left`;
   const text = `Data node ${nodeId} is down for its restart${left}`;
   return { kind: "node_restarting", text, advice: "Start it" };
@@ -175,7 +168,7 @@ function conditionOf(
   facts: ClusterFacts,
   nodes: readonly NodeRecord[],
   names: readonly string[],
-): Pick<Finding, "kind" | "text" | "advice"> {
+): Condition {
   const [{ status, statusReason } = { status: "offline", statusReason: "" }] = nodes;
   const restart = restartIntentOf(facts, names[0] ?? "");
   const it = names.length === 1 ? "it" : "them";
@@ -189,25 +182,18 @@ function conditionOf(
       "directories";
     return { kind: "node_of_other_cluster", text, advice };
   }
-  const lostMs = facts.missing
-    .filter(({ nodeId }) => names.includes(nodeId))
-    .map(({ sinceMs }) => facts.nowMs - sinceMs);
+  const groups = facts.missing.filter(({ nodeId }) => names.includes(nodeId));
+  const lostMs = groups.map(({ sinceMs }) => facts.nowMs - sinceMs);
   const unreachable = unreachableAdvice(facts, nodes, Math.min(...lostMs));
   if (status !== "offline") return { kind: "node_unhealthy", text, advice: unreachable };
   if (unreachable !== "") return { kind: "node_lost", text, advice: unreachable };
+  const start = `Start ${it}: the log of the node says why it stopped`;
   // The removal of a node with the last copy of a shard would be rejected.
-  if (isAnyUnusable(facts.missing.filter(({ nodeId }) => names.includes(nodeId)))) {
-    return {
-      kind: "node_lost",
-      text,
-      advice: `Start ${it}: the log of the node says why it stopped`,
-    };
-  }
+  if (isAnyUnusable(groups)) return { kind: "node_lost", text, advice: start };
   const isDrained = names.every((name) => facts.state.intents.has(intentKey("drain", name)));
   const advice = isDrained
     ? `If ${it === "it" ? it : "they"} will not return, ${removalAdvice(names)}`
-    : `Start ${it}: the log of the node says why it stopped. If ${it === "it" ? "it is" : "they are"} ` +
-      `lost for good, ${removalAdvice(names)}`;
+    : `${start}. If ${it === "it" ? "it is" : "they are"} lost for good, ${removalAdvice(names)}`;
   return { kind: "node_lost", text, advice };
 }
 
@@ -242,7 +228,7 @@ function unopenedFindings({ dataNodes }: ClusterFacts): Finding[] {
 function diskFindings(facts: ClusterFacts): Finding[] {
   const { diskThresholdEnabled, diskFlood, diskHigh } = allocationSettings(facts.state.settings);
   if (!diskThresholdEnabled) return [];
-  const online = dataNodesOf(facts).flatMap(({ nodeId, status }) => {
+  const online = dataNodesOf(facts.state).flatMap(({ nodeId, status }) => {
     const node = facts.dataNodes.get(nodeId);
     return status === "offline" || node === undefined ? [] : [{ nodeId, ...node }];
   });

@@ -12,6 +12,7 @@ import type { ServerDeps } from "../deps.js";
 import { backupMsMax, backupSilenceMs, backupsMax } from "../limits.js";
 import type { Gate } from "./call.js";
 import type { CallContext } from "../call-context.js";
+import { cancelledError, stoppingError } from "../call-errors.js";
 
 export type BackupCall = ServerWritableStream<
   HandlerRequest<"ReadBackup">,
@@ -77,11 +78,8 @@ class BackupSender {
   }
 
   #throwIfEnded(): void {
-    if (this.#context.signal.aborted)
-      throw new MasterError("cancelled", "the client cancelled the call");
-    if (this.#gate.stopping) {
-      throw new MasterError("leader_lost", "this member is stopping: use another one");
-    }
+    if (this.#context.signal.aborted) throw cancelledError();
+    if (this.#gate.stopping) throw stoppingError("leader_lost");
     if (this.#deps.clock.monotonicMs() < this.#readDeadlineMs) return;
     const text = `the backup was not read within ${String(backupMsMax / 60_000)} minutes`;
     throw new MasterError("leader_lost", text);
@@ -98,7 +96,7 @@ class BackupSender {
         else reject(error);
       };
       const onAbort = (): void => {
-        end(new MasterError("cancelled", "the client cancelled the call"));
+        end(cancelledError());
       };
       const timer = this.#deps.clock.after(backupSilenceMs, () => {
         const text = `the client has read nothing of the backup for ${String(backupSilenceMs / 1000)} s`;

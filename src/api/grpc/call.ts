@@ -48,6 +48,7 @@ import type { StreamMethod, UnaryMethod } from "../../net/protocol/methods.js";
 import type { CallContext } from "../call-context.js";
 import { StaleResponse } from "../operations/cluster-state.js";
 import type { BoundHandler } from "../operations/handlers.js";
+import { cancelledError, stoppingError } from "../call-errors.js";
 
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
@@ -164,9 +165,7 @@ export function streaming<Call extends ServerWritableStream<unknown, unknown>>(
 }
 
 export function admitStream(call: MetadataCall, gate: Gate): void {
-  if (gate.stopping) {
-    throw new MasterError("stopping", "this member is stopping: use another one");
-  }
+  if (gate.stopping) throw stoppingError("stopping");
   checkMetadata(call);
 }
 
@@ -464,7 +463,7 @@ export function fromStatus(thrown: unknown, address: string): MasterError {
   const noResponse = `the leader at ${address} did not answer`;
   switch (thrown.code) {
     case grpcCodes.CANCELLED:
-      return new MasterError("cancelled", "the client cancelled the call");
+      return cancelledError();
     case grpcCodes.DEADLINE_EXCEEDED:
       return new MasterError("deadline", `${noResponse} in time`);
     case grpcCodes.RESOURCE_EXHAUSTED:

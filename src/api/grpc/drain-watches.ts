@@ -18,6 +18,7 @@ import { requireText } from "../operations/convert.js";
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { pause } from "../../host/pause.js";
 import { listNodeIntents } from "../operations/node-intents.js";
+import { stoppingError } from "../call-errors.js";
 
 export type DrainCall = ServerWritableStream<
   HandlerRequest<"WatchDrain">,
@@ -65,9 +66,7 @@ export class DrainWatches {
       this.#cancellers.delete(end);
       context.signal.removeEventListener("abort", end);
     }
-    if (this.#gate.stopping) {
-      throw new MasterError("leader_lost", "this member is stopping: use another one");
-    }
+    if (this.#gate.stopping) throw stoppingError("leader_lost");
   }
 
   async #pollAndSend(nodeId: string, call: DrainCall, context: CallContext): Promise<void> {

@@ -29,11 +29,7 @@ export class GrpcMemberLink implements MemberLink, JournalLink {
   async report(address: string, budgetMs: number): Promise<MemberReport> {
     const { ListMembers: method } = wire.AdminService.service;
     try {
-      const response = await this.#call<object, ListMembersResponse__Output>(
-        { address, budgetMs },
-        method,
-        { local: true },
-      );
+      const response = await this.#call(address, budgetMs, method, { local: true });
       const findings = response.own_findings?.findings ?? legacyFindings(response);
       return {
         findings,
@@ -45,35 +41,21 @@ export class GrpcMemberLink implements MemberLink, JournalLink {
     }
   }
 
-  async clusterFindings(
+  clusterFindings(
     address: string,
     budgetMs: number,
   ): Promise<ListFindingsResponse__Output | undefined> {
     const { ListFindings: method } = wire.AdminService.service;
-    try {
-      return await this.#call<object, ListFindingsResponse__Output>(
-        { address, budgetMs },
-        method,
-        {},
-      );
-    } catch {
-      return undefined;
-    }
+    return this.#call(address, budgetMs, method, {}).catch(() => undefined);
   }
 
-  async events(
+  events(
     address: string,
     cursor: string,
     budgetMs: number,
   ): Promise<ListEventsResponse__Output | undefined> {
     const { ListEvents: method } = wire.AdminService.service;
-    try {
-      return await this.#call<object, ListEventsResponse__Output>({ address, budgetMs }, method, {
-        cursor,
-      });
-    } catch {
-      return undefined;
-    }
+    return this.#call(address, budgetMs, method, { cursor }).catch(() => undefined);
   }
 
   close(): void {
@@ -81,8 +63,9 @@ export class GrpcMemberLink implements MemberLink, JournalLink {
     this.#connections.clear();
   }
 
-  #call<Request, Response>(
-    { address, budgetMs }: { readonly address: string; readonly budgetMs: number },
+  async #call<Request, Response>(
+    address: string,
+    budgetMs: number,
     method: MethodDefinition<Request, Response>,
     request: Request,
   ): Promise<Response> {

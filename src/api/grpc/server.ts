@@ -104,7 +104,6 @@ export function createGrpcServer(
     listener.cut(peer);
     if (local) local.cut(peer);
   });
-  // Ends a streaming call when its token expires or is revoked.
   const endOnTokenExpiry = tokenExpiryGuard(deps.admission, deps.clock);
   const gate: Gate = { stopping: false, largeResponses, endOnTokenExpiry };
   const fragments = new Fragments();
@@ -247,14 +246,8 @@ function shutDown(
   });
 }
 
-type Admit = (call: ArrivingCall) => Caller;
-
 /** Returns the function that authenticates and authorizes a call before its request is read. */
-function admissionCheck(
-  deps: Pick<ServerDeps, "metrics" | "controlPlane" | "log" | "newRequestId"> & {
-    readonly admission: Admission;
-  },
-): Admit {
+function admissionCheck(deps: GrpcServerDeps): (call: ArrivingCall) => Caller {
   const { admission, metrics, controlPlane, log, newRequestId } = deps;
   return ({ path, socket, field }) => {
     const name = path.slice(path.lastIndexOf("/") + 1);

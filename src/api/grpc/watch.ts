@@ -31,6 +31,7 @@ import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "../slicer.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
+import { stoppingError } from "../call-errors.js";
 
 /** Events can also be written as encoded bytes: see services.ts. */
 export type WatchCall = ServerWritableStream<
@@ -123,7 +124,7 @@ export class Watches {
         // "gone" means that the client has cancelled.
         return;
       case "ended":
-        throw new MasterError("stopping", "this member is stopping: use another one");
+        throw stoppingError("stopping");
       case "expired": {
         const { state } = controlPlane.local();
         const has = state.clusterUuid === "" ? "nothing yet" : String(state.version);

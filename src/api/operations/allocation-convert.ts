@@ -10,9 +10,10 @@ import {
 } from "../../placement/explain/changes.js";
 import type { Advice } from "../../placement/explain/advice.js";
 import type { Decision } from "../../placement/rules/decision.js";
+import type { ReportedStats } from "../../placement/view/leader-stats.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
-import { commandFor, commandLine } from "../../base/text.js";
+import { commandLine } from "../../base/text.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -27,6 +28,8 @@ import type { NodeIntent__Output as NodeIntentMessage } from "../../generated/qu
 import type { NodeIntentKind__Output } from "../../generated/quidditch/master/NodeIntentKind.js";
 import type { ShardRef } from "../../state/model/shard-ref.js";
 import { indexNotFound } from "./convert.js";
+import { cancelCommand, settingCommand } from "../admin-commands.js";
+import { shardText } from "../words.js";
 
 const kindNames = {
   drain: "NODE_INTENT_KIND_DRAIN",
@@ -76,6 +79,16 @@ export function toDecision(decision: Decision, nowMs: number, decider = ""): All
     setting: decision.setting ?? "",
     decider,
     ...(decision.atMs === undefined ? {} : { retry_in_ms: spanMs(decision.atMs, nowMs) }),
+  };
+}
+
+export function toLoad(
+  load: NonNullable<ReportedStats["cpuLoad"]>,
+): Record<"cpu_percent" | "search_per_sec" | "indexing_per_sec", number> {
+  return {
+    cpu_percent: load.cpuPercent,
+    search_per_sec: load.searchPerSec,
+    indexing_per_sec: load.indexingPerSec,
   };
 }
 
@@ -169,13 +182,11 @@ function commandLineOf(change: Change, ref: ShardName): string {
     case "retry":
       return commandLine`shard retry ${ref.indexName} ${ref.shard}`;
     case "clear_intent":
-      return commandFor(`node ${clearingVerbs[change.intent]}`, change.nodeId);
+      return cancelCommand({ kind: change.intent, nodeId: change.nodeId });
     case "setting": {
       const { key, to, scope } = change;
       if (scope === "index") return commandLine`index settings ${ref.indexName} ${key}=${to ?? ""}`;
-      return to === null
-        ? commandLine`settings unset ${key}`
-        : commandLine`settings set ${key}=${to}`;
+      return settingCommand(key, to);
     }
     case "replicas":
       return commandLine`index settings ${ref.indexName} index.number_of_replicas=${change.to}`;
@@ -194,13 +205,6 @@ function commandLineOf(change: Change, ref: ShardName): string {
   }
 }
 
-const clearingVerbs: Readonly<Record<NodeIntentKind, string>> = {
-  drain: "undrain",
-  replace: "undrain",
-  exclude: "include",
-  restart: "include",
-};
-
 export function requireShard(
   indices: ClusterState["indices"],
   ref: ShardName,
@@ -210,6 +214,6 @@ export function requireShard(
   const shard = index.shards[ref.shard];
   if (shard !== undefined) return { index, shard };
   const count = counted(index.shards.length, "shard");
-  const text = `shard [${ref.indexName}][${String(ref.shard)}] not found: the index has ${count}`;
+  const text = `${shardText(ref.indexName, ref.shard)} not found: the index has ${count}`;
   throw new MasterError("shard_not_found", text, { index: ref.indexName, shard: ref.shard });
 }

@@ -14,7 +14,6 @@ import {
   responseBytesMax,
   responseCacheBytesMax,
   responseNearLimitPercent,
-  indexNamesPerRequestMax,
   lastSeenStepMs,
   pageBytesTarget,
   pageTokenLengthMax,
@@ -26,6 +25,7 @@ import { hasLongRouting } from "./encoded-routing.js";
 import {
   indexNotFound,
   invalidPageToken,
+  requireFewIndexNames,
   requireText,
   toClusterStatus,
   toIndexMetadata,
@@ -101,10 +101,7 @@ function* indexWithJsonMapping(record: IndexRecord): Steps<Buffer> {
 
 function queryOf(request: HandlerRequest<"GetClusterState">): StateQuery {
   const names = request.index_names;
-  if (names.length > indexNamesPerRequestMax) {
-    const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
-    throw new MasterError("invalid_argument", text);
-  }
+  requireFewIndexNames(names);
   const token = request.page_token;
   if (token !== undefined && token.length > pageTokenLengthMax) throw invalidPageToken();
   return {

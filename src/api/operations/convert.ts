@@ -3,11 +3,11 @@
  * requests. "Existing clients" are the older nodes, written in Go.
  */
 import {
-  type Capability,
-  type FieldMapping,
   type AliasOptions,
+  type Capability,
+  type ClusterState,
+  type FieldMapping,
   type IndexRecord,
-  type IndexSettings,
   type NodeRecord,
   type NodeStatus,
   type NodeType,
@@ -41,7 +41,7 @@ import type { FieldMapping__Output } from "../../generated/quidditch/master/Fiel
 import type { IndexSettings__Output } from "../../generated/quidditch/master/IndexSettings.js";
 import type { NodeAttributes__Output } from "../../generated/quidditch/master/NodeAttributes.js";
 import type { NodeStats__Output } from "../../generated/quidditch/master/NodeStats.js";
-import { entriesPerPageCountMax } from "../limits.js";
+import { entriesPerPageCountMax, indexNamesPerRequestMax } from "../limits.js";
 
 export type RoutingState = "INITIALIZING" | "STARTED" | "RELOCATING" | "UNASSIGNED";
 
@@ -87,10 +87,6 @@ export function primaryLocationOf(shard: ShardRecord): Published {
   return { nodeId: primary.nodeId, state: usable ? "STARTED" : "INITIALIZING" };
 }
 
-/**
- * Responses that list many indices omit the mappings, because the size of a message is limited.
- * `settings` must always be present: existing clients fail without it.
- */
 function toAliasOptions(
   all: Readonly<Record<string, AliasOptions>>,
 ): Record<string, AliasOptionsMessage> {
@@ -103,6 +99,10 @@ function toAliasOptions(
   return Object.fromEntries(Object.entries(all).map(([name, one]) => [name, toMessage(one)]));
 }
 
+/**
+ * Responses that list many indices omit the mappings, because the size of a message is limited.
+ * `settings` must always be present: existing clients fail without it.
+ */
 export function toIndexMetadata(record: IndexRecord, withMappings: boolean): IndexMetadata {
   const { settings } = record;
   return {
@@ -246,6 +246,17 @@ export function requireCount(value: number, field: string): number {
   throw invalidField(field, `${field} is ${String(value)}, but must be a non-negative integer`);
 }
 
+export function requireNode({ nodes }: ClusterState, nodeId: string): void {
+  if (nodes.has(nodeId)) return;
+  throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
+}
+
+export function requireFewIndexNames(names: readonly string[]): void {
+  if (names.length <= indexNamesPerRequestMax) return;
+  const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
+  throw new MasterError("invalid_argument", text);
+}
+
 export function invalidPageToken(details?: ErrorDetails): MasterError {
   const text = "page_token is invalid: use the token of the previous page";
   return new MasterError("invalid_argument", text, details);
@@ -259,17 +270,18 @@ export function pageSizeOf(requested: number, defaultCount: number): number {
 /** Clients send 0 shards if the number is not set. A new index then has 1, as in OpenSearch. */
 export function toRequestedSettings(settings: IndexSettings__Output): RequestedSettings {
   const { number_of_replicas: replicas, node_left_delayed_timeout_ms: delayMs } = settings;
+  const { compression, tiering } = settings;
   const shards = requireCount(settings.number_of_shards, "settings.number_of_shards");
-  const compression = toCompression(settings);
-  const tiering = toTiering(settings);
   const fields = {
     ...(shards === 0 ? {} : { numberOfShards: shards }),
     ...(replicas === undefined
       ? {}
       : { numberOfReplicas: requireCount(replicas, "settings.number_of_replicas") }),
     ...(settings.refresh_interval === "" ? {} : { refreshInterval: settings.refresh_interval }),
-    ...(compression === undefined ? {} : { compression }),
-    ...(tiering === undefined ? {} : { tiering }),
+    ...(compression && { compression: { codec: compression.codec, level: compression.level } }),
+    ...(tiering && {
+      tiering: { defaultTier: tiering.default_tier, tierRules: tiering.tier_rules },
+    }),
     ...(delayMs === undefined
       ? {}
       : { delayedTimeoutMs: requireCount(delayMs, "settings.node_left_delayed_timeout_ms") }),
@@ -359,17 +371,4 @@ function toDisk(stats: NodeStats__Output | null): ReportedStats["disk"] {
   if (totalBytes === undefined || usedBytes === undefined) return undefined;
   const isSane = totalBytes > 0 && usedBytes >= 0 && usedBytes <= totalBytes;
   return isSane ? { totalBytes, usedBytes } : undefined;
-}
-
-function toCompression(settings: IndexSettings__Output): IndexSettings["compression"] | undefined {
-  if (settings.compression === null) return undefined;
-  return { codec: settings.compression.codec, level: settings.compression.level };
-}
-
-function toTiering(settings: IndexSettings__Output): IndexSettings["tiering"] | undefined {
-  if (settings.tiering === null) return undefined;
-  return {
-    defaultTier: settings.tiering.default_tier,
-    tierRules: settings.tiering.tier_rules,
-  };
 }

@@ -37,6 +37,7 @@ import { asNodeRecord } from "../../state/model/absence.js";
 import { limits } from "../../state/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import { runInSlicesIfLong } from "../slicer.js";
+import { shardText } from "../words.js";
 
 export async function adoptIndex(
   request: HandlerRequest<"AdoptIndex">,
@@ -203,7 +204,7 @@ function findOnNode(
   { nodeId, shard }: { readonly nodeId: string; readonly shard: number },
   { state, reportedCopies, newId }: Sources,
 ): FoundShard {
-  const where = `shard [${requested.name}][${String(shard)}]`;
+  const where = shardText(requested.name, shard);
   const node = state.nodes.get(nodeId);
   const details = { index: requested.name, shard, nodeId };
   if (node === undefined) {
@@ -273,7 +274,7 @@ function requireNoFailedCopy(
     const copy = copies.find((one) => one.failure !== "" && fitsUuid(one, uuid));
     if (copy === undefined) continue;
     const text =
-      `shard [${name}][${String(shard)}] has failed on node [${nodeId}] (${copy.failure}), and no ` +
+      `${shardText(name, shard)} has failed on node [${nodeId}] (${copy.failure}), and no ` +
       "node that responds has another copy: start a node that has one, or discard the index";
     throw new MasterError("wrong_state", text, { index: name, shard, nodeId });
   }
@@ -302,7 +303,7 @@ function requireHoldersRespond(
   );
   if (holder === undefined) return;
   const text =
-    `shard [${name}][${String(shard)}] is also on node [${holder.nodeId}], which does not answer and ` +
+    `${shardText(name, shard)} is also on node [${holder.nodeId}], which does not answer and ` +
     "may have the latest documents; start it, or accept that documents may be missing";
   throw new MasterError("wrong_state", text, { index: name, shard, nodeId: holder.nodeId });
 }
@@ -347,7 +348,7 @@ function newestCopy(
       compareStrings(a.node.nodeId, b.node.nodeId),
   );
   const details = { index: name, shard };
-  const where = `shard [${name}][${String(shard)}]`;
+  const where = shardText(name, shard);
   if (best === undefined) throw noHolderError(name, shard);
   const isUnambiguous = next === undefined || next.copy.primaryTerm < best.copy.primaryTerm;
   if (isUnambiguous || acceptDataLoss) return best;
@@ -362,7 +363,7 @@ function newestCopy(
 }
 
 function noHolderError(name: string, shard: number): MasterError {
-  const text = `shard [${name}][${String(shard)}] is on no data node that responds: start the node that has it`;
+  const text = `${shardText(name, shard)} is on no data node that responds: start the node that has it`;
   return new MasterError("wrong_state", text, { index: name, shard });
 }
 
@@ -471,7 +472,7 @@ function toShardToDelete(
   const reported = queries.reportedCopies(nodeId, shardKey(indexName, shard));
   const copy = reported?.find((one) => one.indexUuid === indexUuid);
   if (copy !== undefined) return { nodeId, shard, allocationId: copy.allocationId };
-  const where = `shard [${indexName}][${String(shard)}]`;
+  const where = shardText(indexName, shard);
   const text =
     reported === undefined
       ? `${where}: node [${nodeId}] does not answer; start it, or specify the nodes to delete from`

@@ -14,12 +14,25 @@ import { mappingBytes } from "./encoded-mappings.js";
 import { routingTableSteps } from "./encoded-routing.js";
 import { Slicer } from "../slicer.js";
 
-/** Protobuf tag of field number 2: RoutingTable.indices, and the value of a map entry. */
-const entryTag = 0x12;
-/** Protobuf tag of field number 1: the key of a map entry. */
-const keyTag = 0x0a;
-/** Protobuf tag of field number 1: IndexMetadataResponse.metadata. */
-const metadataTag = 0x0a;
+/**
+ * Protobuf tags, named after their field number: number << 3 | wire type (0 = varint, 2 =
+ * length-delimited).
+ */
+const tag = {
+  /** RoutingTable.indices = 2, IndexRoutingTable.shards = 2, the value of a map entry = 2. */
+  second: 0x12,
+  /**
+   * The key of a map entry = 1, IndexRoutingTable.index_name = 1, ShardAllocation.node_id = 1,
+   * IndexMetadataResponse.metadata = 1.
+   */
+  firstText: 0x0a,
+  /** The number of a shard: the key of its map entry = 1, ShardRouting.shard_id = 1. */
+  firstNumber: 0x08,
+  /** ShardRouting.is_primary = 2, ShardAllocation.state = 2. */
+  secondNumber: 0x10,
+  /** ShardRouting.allocation = 3. */
+  third: 0x1a,
+} as const;
 
 /** Cache of the encoded records that responses are assembled from, needed once per process. */
 export class Fragments {
@@ -51,7 +64,7 @@ export class Fragments {
         this.#fullMetadata = new WeakMap();
         this.#fullBytes = 0;
       }
-      return Buffer.concat([fieldHead(metadataTag, bytes.length), bytes]);
+      return Buffer.concat([fieldHead(tag.firstText, bytes.length), bytes]);
     });
   }
 
@@ -67,9 +80,13 @@ export class Fragments {
     if (known !== undefined) return known;
     const value = yield* routingTableSteps(record);
     const name = Buffer.from(record.name);
-    const entry = [fieldHead(keyTag, name.length), name, fieldHead(entryTag, value.length)];
+    const entry = [
+      fieldHead(tag.firstText, name.length),
+      name,
+      fieldHead(tag.second, value.length),
+    ];
     const bytes = entry.reduce((sum, part) => sum + part.length, value.length);
-    const encoded = Buffer.concat([fieldHead(entryTag, bytes), ...entry, value]);
+    const encoded = Buffer.concat([fieldHead(tag.second, bytes), ...entry, value]);
     this.#copies.set(record, encoded);
     return encoded;
   }
@@ -94,23 +111,6 @@ function cached<K extends object>(cache: WeakMap<K, Buffer>, key: K, make: () =>
   cache.set(key, encoded);
   return encoded;
 }
-
-/**
- * Protobuf tags, named after their field number: number << 3 | wire type (0 = varint, 2 =
- * length-delimited).
- */
-const tag = {
-  /** RoutingTable.indices = 2, IndexRoutingTable.shards = 2, the value of a map entry = 2. */
-  second: 0x12,
-  /** The key of a map entry = 1, IndexRoutingTable.index_name = 1, ShardAllocation.node_id = 1. */
-  firstText: 0x0a,
-  /** The number of a shard: the key of its map entry = 1, ShardRouting.shard_id = 1. */
-  firstNumber: 0x08,
-  /** ShardRouting.is_primary = 2, ShardAllocation.state = 2. */
-  secondNumber: 0x10,
-  /** ShardRouting.allocation = 3. */
-  third: 0x1a,
-} as const;
 
 const stateNumbers: Readonly<Record<RoutingState, number>> = {
   INITIALIZING: 1,

@@ -34,13 +34,15 @@ import {
   spanMs,
   toAdvice,
   toDecision,
+  toLoad,
 } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { AtLeader } from "./leader-calls.js";
-import { requireCount } from "./convert.js";
+import { requireCount, requireNode } from "./convert.js";
 import { Slicer } from "../slicer.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { UnservedCopy__Output as UnservedCopy } from "../../generated/quidditch/master/UnservedCopy.js";
+import { shardText } from "../words.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
   readonly leaderQueries: Pick<LeaderQueries, "reportedCopies">;
@@ -62,7 +64,7 @@ export async function explainShard(
   const options = { plan: moves, nodesMax };
   const explanation = await slicer.runAll(explainShardInSteps(view, leaderStats, ref, options));
   if (explanation === undefined) {
-    const shard = `shard [${named.indexName}][${String(named.shard)}]`;
+    const shard = shardText(named.indexName, named.shard);
     throw new MasterError("shard_not_found", `${shard} has no copy in slot ${String(slot)}`);
   }
   const advice = await slicer.runAll(adviseInSteps(view, leaderStats, ref));
@@ -93,10 +95,7 @@ export async function safeToRestart(
     const text = `node_ids has ${counted(names.length, "name")}, the limit is`;
     throw new MasterError("invalid_argument", `${text} ${String(nodesPerRequestMax)}`);
   }
-  for (const nodeId of names) {
-    if (view.state.nodes.has(nodeId)) continue;
-    throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
-  }
+  for (const nodeId of names) requireNode(view.state, nodeId);
   const candidates = names.length === 0 ? undefined : sortedStrings(new Set(names));
   const advice = await new Slicer(clock).runAll(checkRestartInSteps(view, leaderStats, candidates));
   return {
@@ -195,13 +194,7 @@ function toNode(
       primaries: weights.primaries,
       index_primaries: weights.indexPrimaries,
       ...(bytes === undefined ? {} : { bytes }),
-      ...(cpuLoad === undefined
-        ? {}
-        : {
-            cpu_percent: cpuLoad.cpuPercent,
-            search_per_sec: cpuLoad.searchPerSec,
-            indexing_per_sec: cpuLoad.indexingPerSec,
-          }),
+      ...(cpuLoad && toLoad(cpuLoad)),
       cost: weights.cost,
       rank: weights.rank,
     },

@@ -6,12 +6,7 @@
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError, rejectionError } from "../../base/errors.js";
-import {
-  type ClusterState,
-  type IndexRecord,
-  isActive,
-  type NodeRecord,
-} from "../../state/model/model.js";
+import { type ClusterState, type IndexRecord, isActive } from "../../state/model/model.js";
 import type { IndexSettings__Output } from "../../generated/quidditch/master/IndexSettings.js";
 import {
   changedIndexSettings,
@@ -28,7 +23,6 @@ import {
   clusterSettingsAgainst,
   indexFiltersAgainst,
 } from "../../placement/rules/node-selection.js";
-import { sortedBy } from "../../base/sorted.js";
 import type { CallContext } from "../call-context.js";
 import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
@@ -61,6 +55,7 @@ import {
   indexAllocationSettings,
 } from "../../state/settings/allocation-settings.js";
 import { type AwaitLimits, awaitState } from "../await-state.js";
+import { sortedDataNodes } from "../data-node-records.js";
 
 export interface WriteDeps extends ServerDeps {
   readonly reader: Reader;
@@ -241,10 +236,12 @@ function unassignableWarnings(
 ): readonly string[] {
   const index = state.indices.get(name);
   const affectsPlacement =
-    numberOfReplicas !== undefined ||
-    tiering !== undefined ||
-    Object.keys(custom).some((key) => key.startsWith("index.routing.allocation."));
+    numberOfReplicas !== undefined || tiering !== undefined || hasAllocationSetting(custom);
   return index === undefined || !affectsPlacement ? [] : replicaWarnings(state, index);
+}
+
+function hasAllocationSetting(custom: object): boolean {
+  return Object.keys(custom).some((key) => key.startsWith("index.routing.allocation."));
 }
 
 export function writeOptions(context: CallContext): WriteOptions & { readonly deadlineMs: number } {
@@ -431,7 +428,7 @@ export function* excludedNodeWarnings(
   before: ClusterState["settings"],
 ): Steps<string[]> {
   const barred: { readonly nodeId: string; readonly why: string }[] = [];
-  for (const node of dataNodes(nodes)) {
+  for (const node of sortedDataNodes({ nodes })) {
     yield;
     const why = clusterSettingsAgainst(settings, node);
     if (why === undefined || clusterSettingsAgainst(before, node) !== undefined) continue;
@@ -449,22 +446,14 @@ function indexFilterWarnings(
   { custom = {} }: IndexSettingsPatch,
 ): string[] {
   const index = indices.get(name);
-  const affectsPlacement = Object.keys(custom).some((key) =>
-    key.startsWith("index.routing.allocation."),
-  );
-  if (index === undefined || !affectsPlacement) return [];
+  if (index === undefined || !hasAllocationSetting(custom)) return [];
   let first: string | undefined;
-  for (const node of dataNodes(nodes)) {
+  for (const node of sortedDataNodes({ nodes })) {
     const why = indexFiltersAgainst(index, node);
     if (why === undefined) return [];
     first ??= why;
   }
   return first === undefined ? [] : [`no data node can take copies of [${name}]: ${first}`];
-}
-
-function dataNodes(nodes: ClusterState["nodes"]): readonly NodeRecord[] {
-  const all = [...nodes.values()].filter((node) => node.nodeType === "data");
-  return sortedBy(all, ({ nodeId }) => nodeId);
 }
 
 function namesOf(nodeIds: readonly string[]): string {

@@ -15,6 +15,7 @@ import type { LeaderQueries } from "../../data-nodes/controller.js";
 import { leaderCallsMax, leaderRetryMs } from "../limits.js";
 import type { Reader } from "../read-policy.js";
 import type { CallContext } from "../call-context.js";
+import { cancelledError, notLeaderError, stoppingError } from "../call-errors.js";
 
 /**
  * The leader's placement data: lookup tables over the cluster state (`view`), the reports of data
@@ -85,9 +86,7 @@ export class LeaderCalls {
   async run<Request, Response>(call: LeaderCall<Request, Response>): Promise<Response> {
     const { context } = call;
     for (let isRetry = false; ; isRetry = true) {
-      if (this.#closed) {
-        throw new MasterError("stopping", "this member is stopping: use another one");
-      }
+      if (this.#closed) throw stoppingError("stopping");
       const leader = this.#deps.controlPlane.leader();
       if (leader.movedTo !== undefined) throw rejectionError(clusterMovedRejection(leader.movedTo));
       if (leader.isSelf) {
@@ -96,7 +95,7 @@ export class LeaderCalls {
       } else if (context.forwardedFor !== undefined) {
         // A call is forwarded at most once, because two members can each assume that the other one
         // leads.
-        throw new MasterError("not_leader", "this master is not the leader: try again");
+        throw notLeaderError();
       } else if (leader.grpcAddress !== "") {
         const response = await this.#forward(leader.grpcAddress, call, isRetry);
         if (response !== undefined) return response;
@@ -186,7 +185,7 @@ export class LeaderCalls {
   }
 
   async #waitBeforeRetry(context: CallContext): Promise<void> {
-    if (context.signal.aborted) throw new MasterError("cancelled", "the client cancelled the call");
+    if (context.signal.aborted) throw cancelledError();
     if (context.deadlineMs - this.#deps.clock.monotonicMs() <= leaderRetryMs) {
       throw new MasterError("no_leader", "no leader responded before the deadline: try again");
     }

@@ -31,7 +31,7 @@ import {
   recoveriesListedCount,
   shardStatsPerPageCount,
 } from "../limits.js";
-import { requireShard, toIntent } from "./allocation-convert.js";
+import { requireShard, toIntent, toLoad } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import {
   indexNotFound,
@@ -183,13 +183,7 @@ function usageOfNode(
     ...(disk === undefined
       ? {}
       : { disk_total_bytes: disk.totalBytes, disk_used_bytes: disk.usedBytes }),
-    ...(cpuLoad === undefined
-      ? {}
-      : {
-          cpu_percent: cpuLoad.cpuPercent,
-          search_per_sec: cpuLoad.searchPerSec,
-          indexing_per_sec: cpuLoad.indexingPerSec,
-        }),
+    ...(cpuLoad && toLoad(cpuLoad)),
   };
 }
 

@@ -27,18 +27,7 @@ import type { CallContext } from "../call-context.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import { requireCount, requireText } from "./convert.js";
 
-function reportAboutSelf(
-  deps: ServerDeps,
-): Pick<
-  HandlerResponse<"ListMembers">,
-  | "warnings"
-  | "troubles"
-  | "release"
-  | "http_address"
-  | "own_findings"
-  | "capacity_bytes"
-  | "lasting_capacity_bytes"
-> {
+function reportAboutSelf(deps: ServerDeps): HandlerResponse<"ListMembers"> {
   const { version: release, httpAddress } = deps.self;
   return {
     warnings: [...(deps.warnings?.() ?? [])],

@@ -31,6 +31,7 @@ import {
   unknownCapabilities,
 } from "./convert.js";
 import { pause } from "../../host/pause.js";
+import { cancelledError } from "../call-errors.js";
 
 export interface NodeDeps extends WriteDeps {
   readonly forwarder: HeartbeatForwarder;
@@ -284,7 +285,7 @@ async function withRetries<T>(
       if (isOutOfTime || !hasErrorCode(thrown, ...transientCodes)) throw thrown;
     }
     await pause(deps.clock, registerRetryMs);
-    if (context.signal.aborted) throw new MasterError("cancelled", "the client cancelled the call");
+    if (context.signal.aborted) throw cancelledError();
   }
 }
 
@@ -302,7 +303,7 @@ function requireRegisteredProcess(
   const { node_id: nodeId } = request;
   throw new MasterError(
     "wrong_state",
-    `another process has registered as node [${nodeId}]: stop this one, ` + "or give it another ID",
+    `another process has registered as node [${nodeId}]: stop this one, or give it another ID`,
     { nodeId, currentProcess: known.processUuid },
   );
 }
@@ -326,12 +327,7 @@ async function stateForHeartbeat(
   request: HandlerRequest<"NodeHeartbeat">,
   context: CallContext,
   deps: NodeDeps,
-): Promise<{
-  readonly version: number;
-  readonly clusterUuid: string;
-  readonly featureVersion: number;
-  readonly nodes: { get(id: string): NodeRecord | undefined };
-}> {
+): Promise<ClusterState> {
   const local = deps.controlPlane.local().state;
   const known = local.nodes.get(request.node_id);
   if (known !== undefined && isSameProcess(known, request)) return local;

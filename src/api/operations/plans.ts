@@ -24,19 +24,20 @@ import { requireShard, toDecision } from "./allocation-convert.js";
 import { isEnabled } from "../../state/versions.js";
 import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import { originOf } from "./reroute.js";
+import { operatorCommand, originOf } from "./reroute.js";
 import type { CallContext } from "../call-context.js";
 import {
   checkClusterSettings,
   checkWhatIfSettings,
 } from "../../state/settings/requested-settings.js";
 import { writeOptions } from "./indices.js";
-import type { AtLeader, LeaderContext } from "./leader-calls.js";
-import { requireCount, requireText } from "./convert.js";
+import type { AtLeader } from "./leader-calls.js";
+import { requireCount, requireNode, requireText } from "./convert.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { commandFor, commandLine } from "../../base/text.js";
 import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
 import type { LastingChange } from "../../generated/quidditch/master/LastingChange.js";
+import { settingCommand } from "../admin-commands.js";
 
 export async function planAllocation(
   request: HandlerRequest<"PlanAllocation">,
@@ -84,11 +85,8 @@ export async function applyPlan(
   if (first !== undefined) {
     const { reason, assignments } = first;
     const origin = originOf(request.owner);
-    const committed = await deps.writer.write(
-      // Epoch 0 marks a command from an operator, which is valid under any leader.
-      { kind: "shard.assign", epoch: 0, reason, plan: first.plan, origin, assignments },
-      writeOptions(context),
-    );
+    const command = operatorCommand(assignments, { reason, origin, plan: first.plan });
+    const committed = await deps.writer.write(command, writeOptions(context));
     ({ version } = committed);
     for (const [position, item] of committed.items.entries()) {
       if (item.ok) acceptedCount += 1;
@@ -214,10 +212,7 @@ function toHypothetical(given: Hypothetical__Output | null): Hypothetical {
  * Validates the settings that the plan assumes, and expands short names, such as
  * `number_of_replicas` to `index.number_of_replicas`.
  */
-function withCheckedSettings(
-  given: Hypothetical,
-  state: LeaderContext["view"]["state"],
-): Hypothetical {
+function withCheckedSettings(given: Hypothetical, state: ClusterState): Hypothetical {
   const indexSettings = Object.entries(given.indexSettings).map(([name, changes]) => {
     const { index } = requireShard(state.indices, { indexName: name, shard: 0 });
     return [name, checkWhatIfSettings(changes, index.settings, state)] as const;
@@ -229,15 +224,9 @@ function withCheckedSettings(
   };
 }
 
-function requireValidHypothetical(
-  hypothetical: Hypothetical,
-  state: LeaderContext["view"]["state"],
-): void {
+function requireValidHypothetical(hypothetical: Hypothetical, state: ClusterState): void {
   const { drain, removeNodes, settings, indexSettings } = hypothetical;
-  for (const nodeId of [...drain, ...removeNodes]) {
-    if (state.nodes.has(nodeId)) continue;
-    throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
-  }
+  for (const nodeId of [...drain, ...removeNodes]) requireNode(state, nodeId);
   if (Object.keys(settings).length > 0)
     requireValid({ kind: "cluster.settings", changes: settings });
   for (const [name, custom] of Object.entries(indexSettings)) {
@@ -314,8 +303,7 @@ function lastingChanges(
   const changes: LastingChange[] = [];
   for (const [what, to] of sortedChanges(settings)) {
     const from = state.settings[what] ?? "";
-    const undo =
-      from === "" ? commandLine`settings unset ${what}` : commandLine`settings set ${what}=${from}`;
+    const undo = settingCommand(what, from === "" ? null : from);
     changes.push({ what, of: "", from, to: to ?? "", undo });
   }
   for (const name of sortedStrings(Object.keys(ofIndices))) {

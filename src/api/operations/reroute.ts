@@ -11,7 +11,6 @@ import {
 import { holdersOfInSync } from "../../placement/explain/remedies.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
-import { sortedStrings } from "../../base/sorted.js";
 import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { ItemResult } from "../../state/outcome.js";
@@ -141,17 +140,21 @@ function commandOf(
   request: HandlerRequest<"Reroute">,
 ): ShardAssign {
   const { owner, reason } = request;
-  return {
-    kind: "shard.assign",
-    // Epoch 0 marks a command from an operator, which is valid under any leader.
-    epoch: 0,
-    reason: reason === "" ? "ordered by hand" : requireShort(reason, "reason"),
-    plan: "",
+  const assignments = checked.flatMap(({ assignment }) => assignment ?? []);
+  return operatorCommand(assignments, {
+    reason: reason === "" ? manualReason : requireShort(reason, "reason"),
     origin: originOf(owner),
-    assignments: checked.flatMap(({ assignment }) =>
-      assignment === undefined ? [] : [assignment],
-    ),
-  };
+  });
+}
+
+export const manualReason = "ordered by hand";
+
+/** Epoch 0 marks a command from an operator, which is valid under any leader. */
+export function operatorCommand(
+  assignments: ShardAssign["assignments"],
+  { reason, origin = originOf(""), plan = "" }: { reason: string; origin?: string; plan?: string },
+): ShardAssign {
+  return { kind: "shard.assign", epoch: 0, reason, plan, origin, assignments };
 }
 
 export function originOf(owner: string): string {
@@ -275,11 +278,8 @@ async function allFailed(
 ): Promise<ShardRef[]> {
   const slicer = new Slicer(deps.clock);
   const found: ShardRef[] = [];
-  for (const name of sortedStrings(state.indices.keys())) {
-    const index = state.indices.get(name);
-    for (const shard of index?.shards ?? []) {
-      if (index !== undefined && hasFailed(shard)) found.push(shardRefOf(index, shard));
-    }
+  for (const index of state.indices.sortedValues()) {
+    for (const shard of index.shards) if (hasFailed(shard)) found.push(shardRefOf(index, shard));
     if (slicer.due()) await slicer.pause();
   }
   return found;

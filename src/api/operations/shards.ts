@@ -9,12 +9,19 @@ import {
 } from "../../placement/assignment/operator-requests.js";
 import { hasErrorCode, MasterError } from "../../base/errors.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
-import type { ServerDeps } from "../deps.js";
-import { allocateAttemptsMax, indexNamesPerRequestMax } from "../limits.js";
+import { allocateAttemptsMax } from "../limits.js";
 import type { CallContext } from "../call-context.js";
-import { indexNotFound, requireCount, requireText, toAllocation } from "./convert.js";
+import {
+  indexNotFound,
+  requireCount,
+  requireFewIndexNames,
+  requireNode,
+  requireText,
+  toAllocation,
+} from "./convert.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
-import type { LeaderCalls, LeaderContext } from "./leader-calls.js";
+import type { AllocationDeps } from "./allocation-deps.js";
+import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import type { ReportingProcess, ShardFailedItem } from "../../state/commands/shard-reports.js";
 import {
   type ClusterState,
@@ -22,12 +29,15 @@ import {
   primaryOf,
   type ShardRecord,
 } from "../../state/model/model.js";
+import { notLeaderError } from "../call-errors.js";
+import { manualReason, operatorCommand } from "./reroute.js";
+import { shardText } from "../words.js";
 
 /** Succeeds even if the leader has already placed the copy. */
 export async function allocateShard(
   request: HandlerRequest<"AllocateShard">,
   context: CallContext,
-  deps: WriteDeps & { readonly leaderCalls: LeaderCalls },
+  deps: AllocationDeps,
 ): Promise<HandlerResponse<"AllocateShard">> {
   const requested: PlacementRequest = {
     indexName: requireText(request.index_name, "index_name"),
@@ -36,7 +46,7 @@ export async function allocateShard(
     preferredNodeId: request.preferred_node_id,
   };
   const serve = (leader: LeaderContext): Promise<HandlerResponse<"AllocateShard">> =>
-    placeShard(requested, { leader, context, deps });
+    placeShard(requested, { leader, context }, deps);
   const call = { method: "AllocateShard", request, context, serve } as const;
   return deps.leaderCalls.run(call);
 }
@@ -44,17 +54,17 @@ export async function allocateShard(
 /** Plans again if the shard changes before the assignment is committed. */
 async function placeShard(
   requested: PlacementRequest,
-  at: {
-    readonly leader: LeaderContext;
-    readonly context: CallContext;
-    readonly deps: WriteDeps & { readonly leaderCalls: LeaderCalls };
-  },
+  at: AtLeader,
+  deps: AllocationDeps,
 ): Promise<HandlerResponse<"AllocateShard">> {
-  const { context, deps } = at;
+  const { context } = at;
   let leader: LeaderContext | undefined = at.leader;
   for (let attempt = 1; leader !== undefined; attempt += 1) {
     const response = requirePlacement(leader, requested, deps.newId);
-    if (response.kind === "assigned") return alreadyPlacedResponse(response.copy);
+    if (response.kind === "assigned") {
+      const { copy } = response;
+      return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
+    }
     try {
       return await assign(response, context, deps);
     } catch (thrown) {
@@ -62,20 +72,17 @@ async function placeShard(
     }
     leader = await deps.leaderCalls.leader(context);
   }
-  throw new MasterError("not_leader", "this master is not the leader: try again");
+  throw notLeaderError();
 }
 
 /** Returns the moves that balance the cluster and, unless this is a dry run, starts them. */
 export async function rebalanceShards(
   request: HandlerRequest<"RebalanceShards">,
   context: CallContext,
-  deps: WriteDeps & Pick<ServerDeps, "whatIf">,
+  deps: WriteDeps,
 ): Promise<HandlerResponse<"RebalanceShards">> {
   const names = request.index_names;
-  if (names.length > indexNamesPerRequestMax) {
-    const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
-    throw new MasterError("invalid_argument", text);
-  }
+  requireFewIndexNames(names);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
   for (const name of names) {
     if (!state.indices.has(name)) throw indexNotFound(name);
@@ -83,18 +90,8 @@ export async function rebalanceShards(
   let moves = await deps.whatIf.rebalance({ state, indexNames: names }, context.signal);
   if (!request.dry_run && moves.length > 0) {
     const assignments = moves.map(({ order }) => ({ ...order, allocationId: deps.newId() }));
-    const { items } = await deps.writer.write(
-      {
-        kind: "shard.assign",
-        // Epoch 0 marks a command from an operator, which is valid under any leader.
-        epoch: 0,
-        reason: "rebalance ordered",
-        plan: "",
-        origin: "operator",
-        assignments,
-      },
-      writeOptions(context),
-    );
+    const command = operatorCommand(assignments, { reason: "rebalance ordered" });
+    const { items } = await deps.writer.write(command, writeOptions(context));
     // Shards that have changed in the meantime are not moved.
     moves = moves.filter((_move, at) => items[at]?.ok === true);
   }
@@ -115,12 +112,9 @@ function requirePlacement(
 ): Exclude<PlacementResponse, { kind: "not_found" | "refused" }> {
   const { state } = leader.view;
   if (!state.indices.has(requested.indexName)) throw indexNotFound(requested.indexName);
-  if (requested.preferredNodeId !== "" && !state.nodes.has(requested.preferredNodeId)) {
-    const nodeId = requested.preferredNodeId;
-    throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
-  }
+  if (requested.preferredNodeId !== "") requireNode(state, requested.preferredNodeId);
   const response = preferredOrBest(leader, requested, newId);
-  const shard = `shard [${requested.indexName}][${String(requested.shard)}]`;
+  const shard = shardText(requested.indexName, requested.shard);
   switch (response.kind) {
     case "not_found":
       throw new MasterError("shard_not_found", `${shard} not found: ${response.text}`);
@@ -155,17 +149,8 @@ async function assign(
   deps: WriteDeps,
 ): Promise<HandlerResponse<"AllocateShard">> {
   const { assignment, nodeId } = response;
-  await deps.writer.writeItem(
-    {
-      kind: "shard.assign",
-      epoch: 0,
-      reason: "ordered by hand",
-      plan: "",
-      origin: "operator",
-      assignments: [assignment],
-    },
-    writeOptions(context),
-  );
+  const command = operatorCommand([assignment], { reason: manualReason });
+  await deps.writer.writeItem(command, writeOptions(context));
   // "resume" reuses an in-sync copy on a node that has returned, so no recovery is needed.
   const state = assignment.action === "resume" ? "STARTED" : "INITIALIZING";
   return {
@@ -173,12 +158,6 @@ async function assign(
     node_id: nodeId,
     allocation: { node_id: nodeId, state: `SHARD_STATE_${state}` },
   };
-}
-
-function alreadyPlacedResponse(
-  copy: Parameters<typeof toAllocation>[0],
-): HandlerResponse<"AllocateShard"> {
-  return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
 }
 
 interface Report {

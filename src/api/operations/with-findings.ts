@@ -1,14 +1,13 @@
 /** Creates the monitor of findings, and lets it call ExplainShard through the local API. */
-import type { Caller } from "../../security/access/callers.js";
 import type { ServerDeps } from "../deps.js";
 import type { MemberLink } from "../findings/member-link.js";
 import { FindingsMonitor, type WithFindings } from "../findings/monitor.js";
 import { ShardAdvisor } from "../findings/shard-advice.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { LocalApi } from "./local-api.js";
+import { readerContext } from "../call-context.js";
 
 const explainBudgetMs = 1_500;
-const caller: Caller = { name: "findings", via: "plain", roles: ["reader"] };
 
 export function withFindings<Deps extends AllocationDeps>(
   deps: Deps,
@@ -17,16 +16,10 @@ export function withFindings<Deps extends AllocationDeps>(
   const api = new LocalApi(deps);
   const advisor = new ShardAdvisor({
     ...deps,
-    explainShard: (request, signal) =>
-      api.call("ExplainShard", request, {
-        peerHost: "",
-        origin: caller.name,
-        caller,
-        requestId: "",
-        signal,
-        deadlineMs: deps.clock.monotonicMs() + explainBudgetMs,
-        callerDeadlineMs: undefined,
-      }),
+    explainShard: (request, signal) => {
+      const deadlineMs = deps.clock.monotonicMs() + explainBudgetMs;
+      return api.call("ExplainShard", request, readerContext("findings", signal, deadlineMs));
+    },
   });
   const monitor = new FindingsMonitor({ ...deps, advisor }, link);
   return {
