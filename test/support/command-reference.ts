@@ -20,7 +20,7 @@ const connectionFlags: readonly FlagName[] = [
   "timeout",
 ];
 
-/** Regenerates the text `page` from the heading "Connection flags" on. @throws if it is missing */
+/** Regenerates `page` from the heading "Connection flags" to its end. Throws without it. */
 export async function commandReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Connection flags",
@@ -32,6 +32,7 @@ export async function commandReference(page: string): Promise<string> {
   ]);
 }
 
+/** A command without a name is called by its group alone, as in `quidditch-admin status`. */
 function groupRow(group: GroupName): string[] {
   const anchorOf = (command: Command): string => callOf(command).replaceAll(" ", "-");
   const linkTo = (command: Command): string => `[${command.name || group}](#${anchorOf(command)})`;
@@ -42,7 +43,7 @@ function groupRow(group: GroupName): string[] {
 function commandBlocks(command: Command): string[] {
   const { summary, details, flags, forms: outputFormats, exitStatusText } = command;
   const [usage = ""] = helpText(command).split("\n", 1);
-  // Joins the lines of `details`. An empty one becomes "\n", which separates paragraphs below.
+  // An empty line in `details` ends a paragraph. "\n" marks that place.
   const detailsText = details.map((line) => line || "\n").join(" ");
   const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
   // A command's table omits `--json` and the connection flags, unless it overrides their help.

@@ -1,15 +1,14 @@
 /**
- * Adds missing optional packages to package-lock.json after `npm install`. They are builds of tools
- * for other platforms. npm omits them if its registry does not have them, and `npm ci` then rejects
- * the file. An entry without a checksum is sufficient, because the dependent packages require exact
- * versions, and no supported platform installs these builds. With `--check`, the script only lists
- * the missing packages.
+ * Adds the builds of tools for other platforms to package-lock.json. `npm install` omits these
+ * optional packages if its registry lacks them, and `npm ci` then rejects the file. The new entries
+ * need no checksum: their versions are exact, and no supported platform installs them.
+ * With `--check`, the script writes nothing, and fails if a package is missing.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 
 const path = new URL("../../package-lock.json", import.meta.url);
 const lock = JSON.parse(readFileSync(path, "utf8"));
-const systems = ["android", "darwin", "freebsd", "linux", "openharmony", "win32"];
+const osNames = ["android", "darwin", "freebsd", "linux", "openharmony", "win32"];
 const cpuAliases = { armv7: "arm", aarch64: "arm64" };
 const cpuNames = ["arm64", "arm", "x64", "ia32", "ppc64", "riscv64", "s390x", "wasm32"];
 
@@ -26,7 +25,7 @@ for (const [parent, entry] of Object.entries(lock.packages)) {
 /** Builds a lock entry. Takes the OS and the CPU from the name, as in `@esbuild/linux-x64`. */
 function platformEntry(name, version, dev) {
   const words = name.split(/[/-]/);
-  const os = words.filter((word) => systems.includes(word));
+  const os = words.filter((word) => osNames.includes(word));
   const cpu = words
     .map((word) => cpuAliases[word] ?? word)
     .filter((word) => cpuNames.includes(word));

@@ -5,7 +5,7 @@
 #   conda-program.sh PROGRAM PACKAGE[=VERSION]...
 set -euo pipefail
 
-fail() { # STATUS MESSAGE
+fail() { # Arguments: exit status (64 for wrong usage), message.
   echo "conda-program.sh: $2" >&2
   exit "$1"
 }
@@ -18,7 +18,7 @@ shift
 # Each list of packages has a separate folder, so a new version never replaces a running program.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/quidditch-programs
 prefix=$cache/$program-$(echo "$*" | sha256sum | cut -c 1-12)
-complete=$prefix/installed-packages
+done_marker=$prefix/installed-packages
 
 install_packages() {
   command -v micromamba > /dev/null ||
@@ -27,12 +27,12 @@ install_packages() {
   micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
     "$@" >&2 || fail 1 "micromamba could not install $*; its error is above"
   [ -x "$prefix/bin/$program" ] || fail 1 "there is no program $program in $*"
-  echo "$*" > "$complete"
+  echo "$*" > "$done_marker"
 }
 
-# Tests may call this script at the same time.
+# Concurrent calls wait for a lock, held on file descriptor 9.
 mkdir -p "$cache"
 exec 9> "$prefix.lock"
 flock 9
-if [ ! -f "$complete" ] || [ ! -x "$prefix/bin/$program" ]; then install_packages "$@"; fi
+if [ ! -f "$done_marker" ] || [ ! -x "$prefix/bin/$program" ]; then install_packages "$@"; fi
 echo "$prefix/bin/$program"

@@ -1,6 +1,6 @@
 /**
- * Generates the tables of docs/configuration.md, and the sample files config/master.yml and
- * node.yml, from the definitions of the settings. The surrounding text is kept.
+ * Generates documentation from the definitions of the settings. A setting's `without` describes
+ * its default in words. In `keys` and `env`, the first name is the main one.
  */
 import { format } from "prettier";
 
@@ -11,7 +11,7 @@ import { topics } from "../../src/config/settings.js";
 import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
 import { tableOf } from "./markdown.js";
 
-/** Takes and returns the text of docs/configuration.md. @throws if a heading has no table */
+/** Regenerates the tables in the text of docs/configuration.md. Throws if one is missing. */
 export async function configurationPage(page: string): Promise<string> {
   const tables = new Map([
     ...topics.map((topic) => [topic.title, topicTable(topic)] as const),
@@ -21,7 +21,7 @@ export async function configurationPage(page: string): Promise<string> {
   ]);
   let result = page;
   for (const [title, table] of tables) {
-    // Group 1 is the heading with the text below it. The rest matches the rows of the table.
+    // Captures the heading and the prose below it, then matches the rows of the old table.
     const pattern = new RegExp(`(\n## ${title}\n(?:(?!\\||#).*\n)*)(?:\\|.*\n)+`);
     if (!pattern.test(result)) throw new Error(`docs/configuration.md: no table under [${title}]`);
     result = result.replace(pattern, (_, before: string) => `${before}${table}\n`);
@@ -80,7 +80,6 @@ function topicLines({ title, settings }: Topic): string {
 }
 
 function settingLines(setting: AnySetting): string {
-  // `without` describes in words what happens if a setting without a default value is not set.
   const { without: ifUnset } = setting;
   const defaultNote = ifUnset === "required" ? " Required." : ` Default: ${ifUnset ?? ""}.`;
   const text = `${descriptionOf(setting)}${ifUnset === undefined ? "" : defaultNote}`;

@@ -1,7 +1,7 @@
 /**
  * The HTTP requests of two web UIs for OpenSearch, elasticvue 1 and cerebro 0.9, with the response
- * fields that they read. An end-to-end test replays them in order. The requests create an index
- * and a template, both with the name `made`.
+ * fields that they read. An end-to-end test replays them in order, on a cluster with a node `n1`.
+ * The requests create an index and a template, both named `made`.
  */
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
@@ -16,6 +16,7 @@ interface DashboardCall {
   readonly status?: number;
 }
 
+// `sc` is `segments.count`, and `cd` is `creation.date`.
 const indexColumns = "index,health,status,uuid,pri,rep,docs.count,store.size,sc,cd";
 const shardColumns = "index,shard,prirep,state,node,docs,store,ip,unassigned.reason";
 const nodeColumns =
@@ -218,7 +219,7 @@ export async function replayDashboardCall(
     const found = valuesAt(json, partsOf(field));
     const wrong = found.filter((item) => !hasType(item, type));
     const wrongTexts = found.length === 0 ? ["nothing"] : wrong.map((item) => JSON.stringify(item));
-    return wrongTexts.map((item) => `${request}: ${field} is ${item}, not a ${type}`);
+    return wrongTexts.map((actual) => `${request}: ${field} is ${actual}, not a ${type}`);
   });
 }
 

@@ -11,7 +11,7 @@ export interface DebianPackage {
   readonly size: number; // Bytes of the .deb file.
 }
 
-/** Returns one entry for each package name. Empty if the machine has no apt, or no lists. */
+/** Returns one entry per package name. Empty without apt or its lists. */
 export async function debianPackages(): Promise<readonly DebianPackage[]> {
   const { stdout } = await promisify(execFile)("apt-cache", ["dumpavail"], {
     maxBuffer: 512 * 1024 * 1024,

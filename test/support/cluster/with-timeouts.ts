@@ -1,6 +1,6 @@
 /**
- * Wraps a `ControlPlane` (reads and changes the cluster state) or a `MemberAdmin` (the membership),
- * so that tests can pass a relative timeout, `budgetMs`, instead of an absolute deadline.
+ * Wraps the APIs for the cluster state (`ControlPlane`) and the membership (`MemberAdmin`), so that
+ * tests can pass a timeout, `budgetMs` (undefined for none), instead of an absolute deadline.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type {

@@ -19,7 +19,6 @@ import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** An applied decision about one copy. */
 export interface AllocationStep {
   readonly assignment: Assignment;
   /** ID of the plan that contained the decision. */
@@ -27,7 +26,7 @@ export interface AllocationStep {
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
   readonly from: string;
-  /** Counter of the changes to nodes and settings, at the time of the decision. */
+  /** Number of changes to nodes and settings before the decision. */
   readonly topologyNo: number;
 }
 
@@ -71,7 +70,7 @@ export class AllocationDriver {
     return applied;
   }
 
-  /** Sets the moves that `plan` works towards, as if `computeMoves` had computed them. */
+  /** Sets the moves that `plan` works towards. `isFinal` is false for an interim result. */
   setDesiredMoves(moves: readonly DesiredMove[], isFinal = true): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
@@ -84,6 +83,7 @@ export class AllocationDriver {
       imbalanceBefore: 0,
       imbalanceAfter: 0,
     };
+    // The ID of a plan is `p<leader epoch>-<number>`.
     this.moves.adopt(result, `p1-${String(this.#planNo)}`, { topologyNo, indicesNo });
   }
 
@@ -169,13 +169,10 @@ export class AllocationDriver {
     this.apply(this.cluster.startCommand(copy.name, copy.slot, copy.shard));
   }
 
-  /**
-   * Alternates {@link settle} and {@link computeMoves} until no copy must move. Advances the time,
-   * because moves are delayed while a lost node may return.
-   */
+  /** Alternates {@link settle} and {@link computeMoves} until no copy must move. */
   converge(): void {
     for (let round = 0; round < 200; round += 1) {
-      this.nowMs += 1_000;
+      this.nowMs += 1_000; // Moves are delayed while a lost node may return.
       this.settle();
       const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;

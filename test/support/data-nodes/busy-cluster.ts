@@ -23,7 +23,7 @@ export class BusyCluster {
   readonly #random: Random;
   readonly #bytesByShard = new Map<string, number>();
   readonly #nodeIds: string[] = [];
-  /** Sequence number of the last move of the setup, which ends with `ageTwoHours`. */
+  /** Sequence number of the last move before `ageTwoHours` returned. */
   #lastSetupMoveSeq = 0;
 
   private constructor(leader: LeaderFixture, seed: number) {
@@ -40,7 +40,7 @@ export class BusyCluster {
     return cluster;
   }
 
-  /** Adds the next nodes of the series n1, n2, … With `isMeasuring`, they report workloads. */
+  /** Adds nodes n1, n2, … with all features. With `isMeasuring`, they report workloads. */
   async addNodes(
     count: number,
     { isMeasuring = true }: { isMeasuring?: boolean } = {},
@@ -102,9 +102,9 @@ export class BusyCluster {
     keys.forEach((key, at) => this.workloads.set(key, (workload * (weights[at] ?? 0)) / sum));
   }
 
-  /** Returns a random number that differs from `value` by at most `ratio` times `value`. */
+  /** Returns a random number within `value` ± `ratio` × `value`. */
   #randomNear(value: number, ratio: number): number {
-    const deviation = this.#random.below(2_001) / 1_000 - 1;
+    const deviation = this.#random.below(2_001) / 1_000 - 1; // From -1 to 1.
     return value * (1 + ratio * deviation);
   }
 
@@ -156,7 +156,7 @@ export class BusyCluster {
     });
   }
 
-  /** Like {@link movedTwice}, but only if the second move leaves the target of the first. */
+  /** Like {@link movedTwice}, but only if the same copy of the shard moved both times. */
   copiesMovedTwice(): string[] {
     const arrivedMs = new Map<string, number>();
     return this.moves().flatMap((move) => {

@@ -23,7 +23,7 @@ import type {
 
 /**
  * Reaction to a call: "up" responds, "dead" refuses the connection, "silent" causes a timeout
- * immediately, and "hung" causes a timeout at the deadline of the call.
+ * immediately, and "hung" causes it after `deadlineMs`, which is a duration.
  */
 export type NodeCondition = "up" | "dead" | "silent" | "hung";
 
@@ -36,7 +36,7 @@ export class FakeDataNode {
   responseDelayMs = 0;
   /** Node ID in responses. A test can change it to imitate another node at this address. */
   reportedNodeId: string;
-  /** Process UUID in responses. A test can change it to imitate another process at this address. */
+  /** Process UUID in responses, or empty for none. A test can imitate another process with it. */
   reportedProcessUuid = "";
   /** Process UUID with which the node registers. Shard requests must carry it. */
   processUuid = "";
@@ -102,7 +102,7 @@ export class FakeDataNode {
     this.#disconnectListeners.clear();
   }
 
-  /** Starts a new process, which opens the shards on the disk. */
+  /** Starts a new process, which opens the stored shards. Their versions are unknown (0). */
   restart(): void {
     this.condition = "up";
     this.#loadedShards.clear();
@@ -121,7 +121,7 @@ export class FakeDataNode {
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });
   }
 
-  /** Returns the client through which the leader calls this node. */
+  /** Returns a client for the leader. After its first probe, `kill` calls `onDisconnect`. */
   client(onDisconnect?: () => void): DataNodeClient {
     return {
       getNodeStats: ({ includeShards, includeWorkloads = false, leader }, limits) => {
@@ -151,7 +151,7 @@ export class FakeDataNode {
   }
 
   async #respond<T>(limits: CallLimits, handle: () => CallResult<T>): Promise<CallResult<T>> {
-    await Promise.resolve();
+    await Promise.resolve(); // A response is never synchronous.
     if (this.condition === "hung") {
       await this.wait(limits.deadlineMs);
       return timeout();
@@ -247,8 +247,8 @@ export class FakeDataNode {
     const phase = request.source === "empty" ? "started" : "initializing";
     if (phase === "initializing" && this.forgetsRecoveries) return success;
     const { indexUuid, allocationId, primaryTerm, primary: isPrimary } = request;
-    const ids = { indexUuid, allocationId, primaryTerm, isPrimary };
-    const created: ReportedShard = { ...basicReportOf(request), ...ids, phase, shardVersion: 0 };
+    const copy = { indexUuid, allocationId, primaryTerm, isPrimary };
+    const created: ReportedShard = { ...basicReportOf(request), ...copy, phase, shardVersion: 0 };
     this.#store(created);
     if (phase === "initializing") this.onRecovery(created);
     return success;

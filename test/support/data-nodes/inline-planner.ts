@@ -31,7 +31,6 @@ export class InlinePlanner implements PlannerPort {
     this.#defer = defer;
   }
 
-  /** Passes changes of the cluster to the planner. */
   feed(items: Iterable<FeedItem>): void {
     assert(!this.#isClosed, "`feed` is not called after `close`");
     for (const item of items) {
@@ -70,7 +69,7 @@ export class InlinePlanner implements PlannerPort {
     });
   }
 
-  /** Delivers the final plan, or the best plan so far at growing intervals. */
+  /** Delivers the plan if it is final. Until then, delivers interim plans at growing intervals. */
   #runSlice(): void {
     this.#slicesCount += 1;
     let latest: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);

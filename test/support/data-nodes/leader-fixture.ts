@@ -33,12 +33,12 @@ export class LeaderFixture {
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();
-  /** Number of new, empty replicas that the leader cancelled because they started too late. */
+  /** Number of empty replicas that were cancelled because their primary started before them. */
   lateReplicasCount = 0;
   recoveryMs = 50;
   /** If true, the leader postpones its health checks, as during a major garbage collection. */
   isCollectingGarbage = false;
-  /** Fields of the controller's log lines of level `info`, oldest first. */
+  /** Fields of the controller's `info` log lines, oldest first. */
   readonly logged: LogFields[] = [];
   #idsCount = 0;
 
@@ -64,7 +64,7 @@ export class LeaderFixture {
         },
         newId: () => {
           this.#idsCount += 1;
-          return `id${String(this.#idsCount)}`.padEnd(22, "-");
+          return `id${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
         },
         dialDataNode: (address, _tlsName, onDisconnect) => {
           const node = [...this.#nodes.values()].find(({ port }) => address.endsWith(`:${port}`));
@@ -78,7 +78,7 @@ export class LeaderFixture {
     );
   }
 
-  /** Starts a leader whose data nodes are registered and have passed a health check. */
+  /** Starts a leader with registered, healthy data nodes. */
   static async start(options: {
     /** Number of nodes with all optional features, such as peer recovery: n1, n2, … */
     readonly capable?: number;
@@ -102,7 +102,7 @@ export class LeaderFixture {
     for (let n = 1; n <= (options.go ?? 0); n += 1) {
       await fixture.join(fixture.addNode(`g${String(n)}`, false));
     }
-    await fixture.clock.advance(200);
+    await fixture.clock.advance(200); // Runs the first health checks.
     return fixture;
   }
 

@@ -31,12 +31,12 @@ import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export interface ManualLeaderDeps {
   readonly clock: VirtualClock;
+  /** Replaces Raft. The constructor of `ManualLeader` makes it the leader. */
   readonly plane: FakeControlPlane;
   readonly random: Random;
   readonly dialDataNode: (address: string) => DataNodeClient;
 }
 
-/** The constructor makes `plane`, which holds the cluster state in place of Raft, the leader. */
 export class ManualLeader {
   readonly #deps: ManualLeaderDeps;
   readonly #abort = new AbortController();
@@ -51,6 +51,7 @@ export class ManualLeader {
     const scan = new InitialScan(plane.fixture.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
+    // `unfencedDelays` and `maybeRequested` guard against pending requests of an earlier leader.
     const { view, unfencedDelays, maybeRequested } = scanned;
     const { epoch } = plane.fixture;
     const { signal } = this.#abort;
@@ -78,7 +79,7 @@ export class ManualLeader {
       workloads,
       changedStats: new ChangedStats(),
       leaderStats: (nowMs) => leaderStatsOf(statsSources, nowMs),
-      // With an infinite `gapMs`, no pause makes this leader suspect that it was replaced.
+      // A process pause longer than `gapMs` would suspend the requests to nodes.
       fence: new LeadershipFence({ ...baseDeps, gapMs: Infinity, onConfirmed: recheck }),
       proposer: new Proposer(baseDeps),
       wake: () => undefined,
@@ -125,7 +126,7 @@ export class ManualLeader {
     );
     return () => {
       if (!response.ok || trackers.get(nodeId) !== tracker) return;
-      // A report is binding if the node rejects earlier leaders, which have a lower epoch (term).
+      // A binding report stays valid, because the node rejects leaders of a lower epoch (term).
       const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
       const report = { shards: response.value.shards, requestedAtVersion, isBinding };
       tracker.liveness = { ...tracker.liveness, reachable: true };

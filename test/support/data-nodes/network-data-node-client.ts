@@ -1,7 +1,4 @@
-/**
- * The client with which the leader calls a data node over a simulated network. The real code builds
- * the requests and decodes the responses. Only gRPC is replaced.
- */
+/** The leader's real client for a data node, with a simulated network in place of gRPC. */
 import type { Clock } from "../../../src/base/clock.js";
 import type {
   CallLimits,
@@ -28,6 +25,7 @@ export function createNetworkDataNodeClient(
     ) => {
       try {
         const received = await callNode(address, method, request, limits);
+        // The real transport parses this one response directly into a `NodeResponse`.
         const response =
           method === "GetNodeStats" ? nodeResponseOf(received as DataNodeStats__Output) : received;
         return { ok: true, value: response as DataNodeExchanges[M]["response"] };

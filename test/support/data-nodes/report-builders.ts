@@ -27,7 +27,7 @@ export function createIndex(
   cluster.ok(indexCreate(name, { tiering: anyTier, ...settings }));
 }
 
-/** Creates an index of one shard, started on the node. */
+/** Creates an index of one shard, and starts its first copy (slot 0) on the node. */
 export function createIndexOn(cluster: StateFixture, name: string, nodeId: string): void {
   createIndex(cluster, name);
   cluster.assign(name, 0, nodeId);
@@ -119,7 +119,7 @@ export function reportedCopy(
   });
 }
 
-/** Builds the leader's data about a node that has reported exactly these shards. */
+/** Builds the leader's view of a node that has reported exactly `shards`. */
 export function nodeContextOf(
   cluster: StateFixture,
   nodeId: string,
@@ -131,7 +131,7 @@ export function nodeContextOf(
     readonly requestedIds?: readonly string[];
     /** Allocation IDs whose recovery makes no progress. */
     readonly idleIds?: readonly string[];
-    /** True if the report is certain to list any leftover files of deleted indices. */
+    /** True if the node reports all files that it still has of deleted indices. */
     readonly showsFiles?: boolean;
   } = {},
 ): NodeContext {

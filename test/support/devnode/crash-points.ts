@@ -3,7 +3,7 @@ import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
 interface CrashPoint {
-  /** Number of the call, counted from 1. Only calls that change the disk count. */
+  /** Position of the call, from 1, among the calls that change the disk. */
   readonly at: number;
   readonly kind: CrashKind;
   /** True to crash after the call has taken effect, false to crash before it. */

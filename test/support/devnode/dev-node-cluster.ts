@@ -53,7 +53,6 @@ export interface AcknowledgedWrite {
   readonly body: string;
 }
 
-/** Delay and loss that apply to every message. */
 export interface NetworkConditions {
   readonly delayMsMax: number;
   /** Lost messages per 1000. */
@@ -80,7 +79,7 @@ export class DevNodeCluster {
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
   readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
-  /** Bodies of the later, unacknowledged writes, with the same keys as `acknowledged`. */
+  /** Bodies sent since the last acknowledged write of a document, by the same key. */
   readonly #uncertainBodies = new Map<string, Set<string>>();
   /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
@@ -95,7 +94,7 @@ export class DevNodeCluster {
     this.random = createRandom(seed);
     const newId = (): string => {
       this.#idsCount += 1;
-      return `id${String(this.#idsCount)}`.padEnd(22, "-");
+      return `id${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
     };
     const network = this.networkOf("master");
     const leaderClock = this.clock.pausable;
@@ -129,6 +128,7 @@ export class DevNodeCluster {
         throw new Error("this cluster has no member status");
       },
       advertiseHost: "10.0.0.1",
+      // There is no other master, so a forwarded call gets no response.
       forwardToLeader: () => new Promise<object>(() => undefined),
     });
   }
@@ -204,8 +204,8 @@ export class DevNodeCluster {
   }
 
   /**
-   * Simulates the loss of all masters, and restores one from a backup. Returns the epoch and
-   * state version at which it starts: `initial`, or by default values far above all earlier ones.
+   * Simulates the loss of all masters, and restores one from a backup. Returns its first epoch and
+   * state version. Unless `initial` sets them, they are far above all earlier ones.
    */
   async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
@@ -423,14 +423,14 @@ export class DevNodeCluster {
   /** Waits for the delay of one message. Never resolves if the message is lost. */
   async #transmit(direction: string): Promise<void> {
     const { delayMsMax, lostOf1000 } = this.networkConditions;
-    const delayMs = 0.05 + this.random.below(delayMsMax * 100) / 100;
+    const delayMs = 0.05 + this.random.below(delayMsMax * 100) / 100; // In steps of 0.01 ms.
     await pause(this.clock, delayMs);
     const isLost = this.random.below(1000) < lostOf1000;
     if (isLost || this.cuts.has(direction)) await new Promise<never>(() => undefined);
     if (this.clock.isPaused && direction.endsWith(" master")) await this.clock.untilResumed();
   }
 
-  /** Commits a command. Throws if the command is rejected. */
+  /** Throws if the command is rejected. */
   async propose(command: Command): Promise<void> {
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     if (!result.ok) throw new Error(result.message);

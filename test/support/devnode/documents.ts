@@ -1,4 +1,4 @@
-/** Writes and lists documents in an index with one shard, in a simulated cluster. */
+/** Writes and lists documents in shard 0 of an index in a simulated cluster. */
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 /** Writes, and advances virtual time until no write is pending. True if acknowledged. */
@@ -8,9 +8,9 @@ export async function writeDocument(
   id: string,
   body = `body of ${id}`,
 ): Promise<boolean> {
-  const isAcknowledged = cluster.write(indexName, 0, { id, body });
+  const pendingWrite = cluster.write(indexName, 0, { id, body });
   await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
-  return isAcknowledged;
+  return pendingWrite;
 }
 
 /** Returns the sorted IDs of the documents on a node. */

@@ -18,17 +18,16 @@ import type { ReportShardStartedRequest__Output } from "../../../src/generated/q
 import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidditch/master/UnregisterNodeRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
-/** Response of a method: OK, OK with `acknowledged: false`, or a gRPC error status. */
+/** OK, OK with `acknowledged: false`, or the number of a gRPC error status. */
 export type FakeResponse = "ok" | "not-acknowledged" | status;
 
 export class FakeMaster {
   readonly registrations: RegisterNodeRequest__Output[] = [];
   /** Node ID of each heartbeat. */
   readonly heartbeats: string[] = [];
-  /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
-  /** Requests of `ReportShardStarted` and, in `failed`, of `ReportShardFailed`. */
+  /** Reports of started and of failed shard copies. */
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
   /** Tests can change these responses. `UnregisterNode` always succeeds. */

@@ -163,10 +163,10 @@ export class LocalDevNodes {
         masters: [this.master.address],
         dataDir: this.dataDir(nodeId),
         tier: "",
-        maxShards: 0,
+        maxShards: 0, // No limit.
         labels: {},
         version: "1.0.0",
-        mode: "reference",
+        mode: "reference", // The full protocol.
         ...options,
         equipment: { ...plainEquipment, ...options.equipment },
       },
@@ -200,7 +200,7 @@ export class LocalDevNodes {
   }
 }
 
-/** Builds the field `order` (as in "command") of a request. It identifies leader and copy. */
+/** Builds a shard request's field `order`, which identifies the leader and the copy. */
 export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,
@@ -232,7 +232,6 @@ export function stalePrimaryRequest(
   return { ...emptyPrimaryRequest(allocationId, overrides), source: "RECOVERY_SOURCE_STALE" };
 }
 
-/** Builds the request for a replica that recovers from `primary`. */
 export function replicaRequest(
   allocationId: string,
   primary: DevNodeHandle,

@@ -22,7 +22,7 @@ export interface NetworkCall {
   readonly to: string;
   readonly method: string;
   readonly request: object;
-  /** Timeout of the call, or Infinity. */
+  /** Timeout of the call as a duration, or Infinity. */
   readonly deadlineMs: number;
   /** Aborted when the caller stops waiting for the response. */
   readonly signal: CancelSignal;
@@ -39,7 +39,7 @@ export interface NodeNetwork {
 export interface StreamPart {
   /** ID of the stream at its sender. */
   readonly stream: number;
-  /** Number of the part, from 0. The sender uses the number to detect a repeated request. */
+  /** Number of the part, from 0. Lets the sender detect a repeated request. */
   readonly part: number;
   /** The documents. Undefined marks the end of the stream. */
   readonly chunk: RecoverChunk__Output | undefined;
@@ -122,11 +122,11 @@ export class NetworkPeerLinks implements PeerLinks {
     signal: AbortSignal,
   ): AsyncIterable<RecoverChunk__Output> {
     const limits = { deadlineMs: Infinity, signal };
-    let part = (await this.#call(address, "Recover", request, limits)) as StreamPart;
-    while (part.chunk !== undefined) {
-      yield part.chunk;
-      const nextRequest = { stream: part.stream, part: part.part + 1 };
-      part = (await this.#call(address, nextPartMethod, nextRequest, limits)) as StreamPart;
+    let reply = (await this.#call(address, "Recover", request, limits)) as StreamPart;
+    while (reply.chunk !== undefined) {
+      yield reply.chunk;
+      const nextRequest = { stream: reply.stream, part: reply.part + 1 };
+      reply = (await this.#call(address, nextPartMethod, nextRequest, limits)) as StreamPart;
     }
   }
 

@@ -1,4 +1,4 @@
-/** A simulated cluster with an operator's actions. Most advance virtual time until they end. */
+/** An operator's actions on a simulated cluster. Most of them advance the virtual time. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
@@ -29,7 +29,7 @@ export class OperatedCluster {
     // Starts without nodes, so that they register after the feature version is set.
     const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
-    // The state stores whole milliseconds, but network delays have fractions.
+    // Rounds the date down, because the cluster state stores only whole milliseconds.
     cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
     cluster.plane.useClock(cluster.clock);
     await operated.propose({ kind: "cluster.upgrade", featureVersion });
@@ -94,7 +94,7 @@ export class OperatedCluster {
     if (!(await this.cluster.untilComplete(name))) throw new Error(`${name} does not start`);
   }
 
-  /** Records an operator's intent for a node, such as a drain. By default, it never expires. */
+  /** Records an intent for a node, such as a drain, by the operator eve. 0 means no expiry. */
   setIntent(intent: NodeIntent["kind"], nodeId: string, expiresAtMs = 0): Promise<void> {
     const details = { replacementId: "", owner: "eve", reason: "", expiresAtMs };
     return this.propose({ kind: "node.intent", nodeId, intent, ...details });

@@ -1,6 +1,6 @@
 /**
- * The lifetime of a simulated process. After it ends, its timers never fire and its promises never
- * settle, so code that a crash interrupted cannot continue.
+ * The lifetime of a simulated process. After it ends, its timers never fire and the promises from
+ * `whileAlive` never settle, so the interrupted code cannot continue.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -13,7 +13,7 @@ export class ProcessLifetime {
   readonly clock: Clock;
   readonly #timers = new Set<TimerHandle>();
   /** The `reject` function of each unfinished incoming call. */
-  readonly #rejectCallers = new Set<(error: Error) => void>();
+  readonly #pendingRejects = new Set<(error: Error) => void>();
   #hasEnded = false;
 
   constructor(clock: Clock) {
@@ -45,14 +45,14 @@ export class ProcessLifetime {
   /** Wraps an incoming call, so that its caller gets a connection reset if the process ends. */
   rejectOnEnd<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#rejectCallers.add(reject);
+      this.#pendingRejects.add(reject);
       work.then(
         (value) => {
-          this.#rejectCallers.delete(reject);
+          this.#pendingRejects.delete(reject);
           resolve(value);
         },
         (error: unknown) => {
-          this.#rejectCallers.delete(reject);
+          this.#pendingRejects.delete(reject);
           reject(errorOf(error));
         },
       );
@@ -63,10 +63,10 @@ export class ProcessLifetime {
     this.#hasEnded = true;
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
-    for (const reject of this.#rejectCallers) {
+    for (const reject of this.#pendingRejects) {
       reject(new CallError(status.UNAVAILABLE, "the connection was reset"));
     }
-    this.#rejectCallers.clear();
+    this.#pendingRejects.clear();
   }
 
   #after(baseClock: Clock, delayMs: number, callback: () => void): TimerHandle {

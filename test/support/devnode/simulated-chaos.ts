@@ -26,11 +26,10 @@ export interface ChaosReport {
   readonly acknowledgedCount: number;
   /** Number of times that each action (a fault, or its repair) ran, by the action's name. */
   readonly actionCounts: Readonly<Record<string, number>>;
-  /** Descriptions of the violated invariants. */
   readonly violations: readonly string[];
   /** One line for each shard copy, with its final state. */
   readonly copies: readonly string[];
-  /** Number of shards whose primary is missing, so that an operator must choose another copy. */
+  /** Number of shards for which an operator must choose a new primary. */
   readonly undecidedCount: number;
 }
 
@@ -101,7 +100,7 @@ function isSettled(
   return index.shards.every((shard) => mayStayUnassigned(shard) || hasRecovered(shard));
 }
 
-/** Returns true if the shard waits for an operator to choose a copy. */
+/** True if the primary's files are missing, so that an operator must choose a copy. */
 function isUndecided(shard: ShardRecord): boolean {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" && primary.reason === "copy_missing";
@@ -122,7 +121,7 @@ class FaultInjector {
   constructor(cluster: DevNodeCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    // Another seed, so that these random numbers differ from those of the cluster.
+    // Any offset will do: the numbers must only differ from the cluster's.
     this.#random = createRandom(options.seed + 77);
   }
 
@@ -139,7 +138,7 @@ class FaultInjector {
     this.#heal();
     if (!plane.leader().isSelf) plane.setLeading(true);
     for (const node of nodes.values()) {
-      if (node.isUp) node.setFaults({});
+      if (node.isUp) node.setFaults({}); // Clears the faults.
       this.#start(node);
     }
   }
@@ -163,7 +162,7 @@ class FaultInjector {
     });
   }
 
-  /** Writes a random document. Skips one with a pending write, as the order would be unknown. */
+  /** Writes a random document, unless a write to it is pending: either one could win. */
   #write(): void {
     const shard = this.#random.below(this.#options.shardsCount);
     const id = `d${String(this.#random.below(documentsPerShardCount))}`;
