@@ -1,4 +1,4 @@
-/** A client of the gRPC service AllocationAdmin of a real master, with a promise for each call. */
+/** A client of the gRPC service AllocationAdmin of a real master. Unary calls return promises. */
 import { credentials, type ClientReadableStream } from "@grpc/grpc-js";
 
 import type { AllocationAdminClient } from "../../src/generated/quidditch/master/AllocationAdmin.js";
@@ -41,7 +41,7 @@ export class AllocationClient {
     return this.#client.WatchDrain({ node_id: nodeId });
   }
 
-  /** Returns the assignments and moves after this version of the cluster state, oldest first. */
+  /** Returns the shard assignments and moves after a cluster state version, oldest first. */
   async movesSince(sinceVersion: number): Promise<MoveEntry__Output[]> {
     const moves: MoveEntry__Output[] = [];
     let pageToken = "";

@@ -1,4 +1,4 @@
-/** Lets a test choose its scenarios and its number of random cases by how `npm test` was called. */
+/** Scales a test's scenarios and random cases to the arguments of `npm test`. */
 
 /** `fast` by default, `all` with `--all`, `named` with file arguments, and `long` with `--long`. */
 const runKind = globalThis.process.env["TEST_PART"];
@@ -12,8 +12,8 @@ export const isLongRun: boolean = runKind === "long";
 export const runsSlowScenarios: boolean = runKind !== "fast" && runKind !== "all";
 
 /**
- * Selects the number of random cases: `fast` in `npm test`, `long` in `npm test -- --long`, and
- * otherwise `all`. Do not use it if the test needs many cases to pass, as for a coverage check.
+ * Selects the number of random cases: `fast` in `npm test`, `long` with `--long`, and otherwise
+ * `all`. Not for tests that fail with too few cases, such as coverage checks.
  */
 export function casesCount(counts: {
   readonly fast?: number;

@@ -1,7 +1,4 @@
-/**
- * A client of the gRPC service AllocationAdmin, for contract tests. `ok` makes a call that must
- * succeed, and `refused` makes a call that must fail.
- */
+/** A gRPC client of AllocationAdmin. `ok` expects a call to succeed, and `refused` to fail. */
 import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
 import { wire } from "../../../src/net/protocol/load.js";
@@ -20,6 +17,7 @@ interface CallOptions {
 }
 
 export interface Rejection {
+  /** gRPC status code. */
   readonly code: number;
   readonly text: string;
   /** Value of the trailer `quidditch-error-code`, or empty. */

@@ -32,9 +32,9 @@ export class AllocationSetup {
 
   /** Registers data nodes, each on a separate host. */
   registerNodes(...nodeIds: readonly string[]): void {
-    const knownCount = this.#controlPlane.state.nodes.size;
+    const registeredCount = this.#controlPlane.state.nodes.size;
     for (const [position, nodeId] of nodeIds.entries()) {
-      const bindAddr = `10.0.0.${String(knownCount + position + 1)}`;
+      const bindAddr = `10.0.0.${String(registeredCount + position + 1)}`;
       this.commit(nodeRegister(nodeId, { bindAddr }));
     }
   }
@@ -94,7 +94,7 @@ export class AllocationSetup {
     this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
   }
 
-  /** Commits the leader's verdict on a node's health. Default: offline, as heartbeats stopped. */
+  /** Sets a node's health, as the leader of term 1. Default: offline after missed heartbeats. */
   loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
@@ -123,7 +123,7 @@ export class AllocationSetup {
     const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...partial };
     this.commit({
       kind: "shard.assign",
-      epoch: 0,
+      epoch: 0, // Valid under any leader.
       reason: "test",
       plan: "",
       origin: "test",

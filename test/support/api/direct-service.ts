@@ -1,7 +1,6 @@
 /**
  * Calls the real gRPC handlers of one master as plain functions, in virtual time.
- * Simulated clients and data nodes get the behaviour of the API without gRPC. Watches are not
- * supported, because they are streams.
+ * Simulated clients and data nodes use it in place of gRPC. Streams (watches) are not supported.
  */
 import { Admission } from "../../../src/api/admission.js";
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
@@ -56,7 +55,7 @@ export type DirectCall = (method: string, request: object, caller: DirectCaller)
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
 
-/** Creates the handlers of one simulated master. There is nothing to close afterwards. */
+/** Creates the handlers of one simulated master. They need no cleanup. */
 export function createDirectService(options: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: options.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...options, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
@@ -81,7 +80,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
     forwarder: heartbeatForwarder,
     lateCapabilities: new LateCapabilities(),
     watches: new Watches(deps, serverState),
-    admission: new Admission({ plainRoles: ["admin"] }),
+    admission: new Admission({ plainRoles: ["admin"] }), // Roles of callers without TLS.
     responses: new StateResponses({ ...deps, fragments: encodedRecords }),
   };
   const drains = new DrainWatches(handlerDeps, serverState);

@@ -34,7 +34,7 @@ interface ResponseSchema {
   readonly content?: Readonly<Record<string, { readonly schema: object }>>;
 }
 
-/** Body of the index template `t1`, which is composed of the component template `part`. */
+/** Body of the index template `t1`. It includes the component template `part`. */
 const template = { index_patterns: ["x*"], composed_of: ["part"], priority: 3 };
 
 /** Values for the path parameters of GET routes. The index `logs` has the alias `all`. */
@@ -58,7 +58,7 @@ const parameterValues: Readonly<Record<string, string>> = {
   thread_pool_patterns: "all",
 };
 
-/** Concrete paths of the GET routes for which `parameterValues` does not fit. */
+/** Paths for the GET routes that need other values than `parameterValues`. */
 const readPaths: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
@@ -194,7 +194,7 @@ export async function requestEveryRoute(): Promise<{
       [`${awareness}.force.zone.values`]: "a,b",
     };
     server.controlPlane.accept({ kind: "cluster.settings", changes: zoneSettings });
-    // The setup discards the responses, so its `route` arguments contain only the method.
+    // These responses are not returned, so `route` needs only the method.
     await send("PUT ", "/_component_template/part", { template: { settings: {} } });
     await send("PUT ", "/_index_template/t1", template);
     await send("PUT ", "/_template/old", { index_patterns: ["y*"] });
@@ -214,8 +214,8 @@ export async function requestEveryRoute(): Promise<{
         path.replace(/\{(\w+)\}/g, (_, name: string) => parameterValues[name] ?? "");
       responses.push(await send(`GET ${path}`, `${filledPath}${queryFor(path)}`));
     }
-    // Dangling indices are added only after the reads. Otherwise, `GET /_dangling` would return
-    // fields that the types of OpenSearch's client lack.
+    // Adds dangling indices only now: with them, `GET /_dangling` returns fields that are
+    // missing from the types of the OpenSearch client.
     server.reportDanglingIndex("lost", "n1");
     server.reportDanglingIndex("stray", "n2");
     for (const write of writes) responses.push(await send(...write));

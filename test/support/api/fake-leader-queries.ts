@@ -1,6 +1,6 @@
 /**
- * Fakes the API's access to what only the leader holds in memory: node statistics, shard reports
- * and planned moves. Tests set the results in public fields. Followers get no `view` of the state.
+ * Fakes the queries for data that exists only in the leader's memory: node statistics, shard
+ * reports and planned moves. Tests set the results in the public fields.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -25,7 +25,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;
-  /** Number of further calls for which `view` returns undefined, as on a newly elected leader. */
+  /** `view` returns undefined for this many more calls, as on a newly elected leader. */
   missingViewsCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
@@ -59,13 +59,13 @@ export class FakeLeaderQueries implements LeaderQueries {
     return this.statsByNode.get(nodeId);
   }
 
-  recoveredBytes(nodeId: string, { key }: RecoveringCopy): number | undefined {
-    return this.recoveredByCopy.get(`${nodeId} ${key}`);
+  recoveredBytes(nodeId: string, { key: shard }: RecoveringCopy): number | undefined {
+    return this.recoveredByCopy.get(`${nodeId} ${shard}`);
   }
 
-  reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
+  reportedCopies(nodeId: string, shard: string): readonly NodeReportedCopy[] | undefined {
     const report = this.copiesByNode.get(nodeId);
-    return report === undefined ? undefined : (report[key] ?? []);
+    return report === undefined ? undefined : (report[shard] ?? []);
   }
 
   versionCounts(): ReadonlyMap<string, number> {

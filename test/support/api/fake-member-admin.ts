@@ -47,12 +47,12 @@ export class FakeMemberAdmin implements MemberAdmin {
       memberView(103, "m3", { lagEntriesCount: 12, lastContactMs: undefined }),
     ],
     isJoint: false,
-    removed: [99],
+    removed: [99], // IDs of former members.
   };
   /** Thrown by the next calls of `members` or `administer`, oldest first. */
   readonly failures: MasterError[] = [];
-  /** Arguments of all calls of `members` and `administer`, oldest first. */
   readonly operations: MemberOperation[] = [];
+  /** Options of all calls of `members` and `administer`, oldest first. */
   readonly options: CallOptions[] = [];
   /** If false, `known` returns undefined, as on a master that has not joined a cluster. */
   isInCluster = true;
@@ -71,7 +71,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     return Promise.resolve(this.view);
   }
 
-  /** Returns the members as m1 knows them locally. Unlike `members`, this call never fails. */
+  /** Returns m1's local view of the members. Unlike `members`, it never fails. */
   known(): MembersView | undefined {
     return this.isInCluster ? { ...this.view, seenBy: "m1" } : undefined;
   }
@@ -92,7 +92,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members };
   }
 
-  /** Makes a learner a voter. Also removes the member that it `replaces`, if there is one. */
+  /** Makes a learner a voter, and removes the member that it `replaces`, if any. */
   promoteCaughtUp(memberId: number): void {
     const { replaces } = this.#memberOrThrow(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });

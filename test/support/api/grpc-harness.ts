@@ -1,6 +1,6 @@
 /**
  * A master's real gRPC server and a real client, on loopback. `FakeControlPlane` stands in for Raft
- * and holds the cluster state. The HTTP tests also use the server's fake dependencies, `testDeps`.
+ * and holds the cluster state. HTTP tests share `testDeps`, the fake dependencies.
  */
 import { type ClientReadableStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
@@ -102,7 +102,7 @@ export class FakeLog implements Logger {
   }
 }
 
-/** Creates fake dependencies for a gRPC or HTTP server. A test can inspect and change them. */
+/** Creates fake dependencies for a gRPC or HTTP server. */
 export function testDeps(
   controlPlane: FakeControlPlane,
   clock: Clock,
@@ -169,7 +169,7 @@ export function testDeps(
   return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
-/** Fakes peers without findings. A finding is a problem that `quidditch-admin status` prints. */
+/** Fakes other masters that report no findings (problems that `status` prints). */
 export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
@@ -191,7 +191,7 @@ interface HarnessOptions extends ExtraDeps {
   readonly memberAdmin?: MemberAdmin | undefined;
   readonly moveAdmin?: MoveAdmin | undefined;
   readonly security?: ConnectionSecurity | undefined;
-  /** Result of the master's check of its disk and peers. Default: one peer's state differs. */
+  /** Result of the master's check of its disk and peers. The default reports problems. */
   readonly selfCheck?: SelfCheckStats;
 }
 
@@ -241,7 +241,7 @@ export class GrpcHarness {
   newClient(): InstanceType<typeof wire.MasterService> {
     const address = `127.0.0.1:${String(this.port)}`;
     return new wire.MasterService(address, credentials.createInsecure(), {
-      "grpc.use_local_subchannel_pool": 1,
+      "grpc.use_local_subchannel_pool": 1, // A separate connection for each client.
       "grpc.max_receive_message_length": 4 * 1024 * 1024,
     });
   }
@@ -285,7 +285,7 @@ export class GrpcHarness {
     return response;
   }
 
-  /** Calls a unary method that must fail, and returns its gRPC status and error code trailer. */
+  /** Calls a unary method that must fail, and returns the details of the error. */
   async refused<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,

@@ -1,4 +1,4 @@
-/** A master's real HTTP server on loopback, without Raft. Has the data nodes n1 and n2. */
+/** A master's real HTTP server on loopback, without Raft. Registers data nodes n1 and n2. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Writer } from "../../../src/api/operations/indices.js";
@@ -34,7 +34,7 @@ export class HttpHarness {
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness: access }, deps);
   }
 
-  /** Enables the cluster's features up to `featureVersion`. Pass 0 for a cluster never upgraded. */
+  /** Listens, and upgrades the cluster to `featureVersion`. 0 means no upgrade. */
   async start(featureVersion: number = featureVersionMax): Promise<void> {
     this.port = await this.#server.bind();
     this.controlPlane.accept({ kind: "cluster.upgrade", featureVersion });
@@ -42,7 +42,7 @@ export class HttpHarness {
     this.controlPlane.accept(nodeRegister("n2"));
   }
 
-  /** Makes the node report a dangling index (on disk, but not in the state) with one shard. */
+  /** Makes the node report a one-shard index that is on its disk, but not in the state. */
   reportDanglingIndex(indexName: string, nodeId: string): void {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };

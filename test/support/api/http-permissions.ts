@@ -1,4 +1,4 @@
-/** The permission that each HTTP route requires, by keys such as `PUT /{index}`. */
+/** The permission that each HTTP route requires. Example key: `PUT /{index}`. */
 import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
 import { routes } from "../../../src/api/http/routes.js";
 import type { Permission } from "../../../src/security/access/callers.js";

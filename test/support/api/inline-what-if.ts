@@ -1,4 +1,4 @@
-/** Simulates shard placement after a change, a node loss or a rebalance, without worker threads. */
+/** Runs the what-if simulations of shard placement in the calling thread, not in a worker. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";

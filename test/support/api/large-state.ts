@@ -17,12 +17,12 @@ export interface StateSize {
 }
 
 /** Returns a node ID that is as long as a typical host name. */
-function nodeIdOf(number: number): string {
-  return `data-node-${String(number).padStart(4, "0")}`;
+function nodeIdOf(ordinal: number): string {
+  return `data-node-${String(ordinal).padStart(4, "0")}`;
 }
 
-export function indexNameOf(number: number): string {
-  return `logs-${String(number).padStart(6, "0")}`;
+export function indexNameOf(ordinal: number): string {
+  return `logs-${String(ordinal).padStart(6, "0")}`;
 }
 
 export function largeState(size: StateSize): ClusterState {
@@ -44,12 +44,12 @@ export function withMovedShard(state: ClusterState, indexNumber: number): Cluste
   const name = indexNameOf(indexNumber);
   const record = state.indices.get(name);
   if (record === undefined) throw new Error(`no index ${name}`);
-  const moved = shardRecord(0, nodeIdOf(state.version % 1_000));
+  const moved = shardRecord(0, nodeIdOf(state.version % 1_000)); // Varies with each move.
   const changedIndex = { ...record, shards: record.shards.with(0, moved) };
   const indices = state.indices.set(name, changedIndex);
   const next = { ...state, version: state.version + 1, indices };
   const ref = { indexName: name, indexUuid: record.uuid, shard: 0 };
-  // Derives the cached health counts of `next` from those of `state`, as the state machine does.
+  // Updates the cached health counts incrementally, as the state machine does.
   carryTotals(state, next, [{ kind: "shard", ...ref, before: record.shards[0], after: moved }]);
   return next;
 }

@@ -12,7 +12,7 @@ interface Master {
   readonly promotes: boolean;
 }
 
-/** Returns the consequences that `status` prints with each problem. Assumes there is a leader. */
+/** Returns the texts that describe the impact of each problem. Assumes there is a leader. */
 export function consequencesOf(masters: readonly Master[]): string[] {
   // All inputs except `masters` describe a cluster without problems.
   const findings = masterFindings({

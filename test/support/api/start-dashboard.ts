@@ -1,4 +1,4 @@
-/** A dashboard on a fake control plane with the newest features, served until the test ends. */
+/** Serves the dashboard of a fake, fully upgraded cluster until the test ends. */
 import { expect, onTestFinished } from "vitest";
 
 import { EventJournal } from "../../../src/api/event-journal.js";

@@ -16,7 +16,7 @@ export function assignCopy(controlPlane: FakeControlPlane, indexName: string, co
   const source = copy.slot === 0 ? "empty" : "peer";
   controlPlane.accept({
     kind: "shard.assign",
-    epoch: 0,
+    epoch: 0, // Valid under any leader.
     reason: "test",
     plan: "",
     origin: "operator",
@@ -31,6 +31,7 @@ export function startPrimary(
 ): void {
   assignCopy(controlPlane, indexName, { nodeId, allocationId, slot: 0 });
   const indexUuid = controlPlane.state.indices.get(indexName)?.uuid ?? "";
+  // Primary term 0 means "unknown", which is valid for a copy that starts empty.
   const item = { indexName, indexUuid, shard: 0, allocationId, primaryTerm: 0 };
   controlPlane.accept({ kind: "shard.started", items: [item] });
 }

@@ -11,7 +11,7 @@ export interface LiveCommand {
   readonly line: string;
   readonly output: RegExp;
   readonly exit?: ExitCode;
-  /** Replaces `line` in the second run, if `line` cannot be repeated. The test adds `--json`. */
+  /** Command line for the JSON run, if `line` cannot run twice. The test adds `--json`. */
   readonly json?: string;
 }
 
@@ -130,7 +130,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "api get /_cluster/health", output: /"status":"green"/ },
 ];
 
-/** Commands that name an index, node or other object that does not exist, and their errors. */
+/** Commands that are refused, mostly because of an unknown name, and their errors. */
 export const unknownNames: readonly (readonly [line: string, output: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
     (args) => [`index ${args}`, /^refused: index not found: nope; .*index list' shows/] as const,

@@ -1,4 +1,4 @@
-/** Runs `quidditch-admin status` in this process against a local gRPC port. `text` is stdout. */
+/** Runs `quidditch-admin status` in this process against a local gRPC port. Drops stderr. */
 import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { runAdminCommand } from "./run-admin-command.js";

@@ -21,7 +21,7 @@ export interface Leader {
   readonly clock: Clock;
   /** Holds the cluster state, in place of Raft. */
   readonly plane: FakeControlPlane;
-  /** The leader's real logic that manages data nodes and shards. */
+  /** The real controller of data nodes and shards. */
   readonly controller: Controller;
 }
 
@@ -57,7 +57,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
   const service = serviceOf(leader);
   const simulateNetworkHop = async (): Promise<void> => {
     await pause(clock, 2);
-    if (isKilled?.() === true) await new Promise(() => undefined);
+    if (isKilled?.() === true) await new Promise(() => undefined); // Hangs forever.
     if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
   };
   const call = async (method: string, request: object): Promise<object> => {
@@ -77,7 +77,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
     read: call,
     change: call,
     changeNow: call,
-    // The real client uses these three to reach other masters.
+    // Stubs for the methods that reach other masters.
     rotate: doNothing,
     learn: doNothing,
     readFromEach: () => Promise.resolve([]),

@@ -1,6 +1,6 @@
 /**
  * Runs `quidditch-admin node rollout`, the rolling restart of data nodes, in virtual time with the
- * leader's real API handlers and its real logic for data nodes and shards.
+ * leader's real API handlers and controller.
  */
 import { FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
@@ -32,7 +32,7 @@ export class SimulatedRollout {
 
   /**
    * @param line Arguments after `node rollout`. A restart command must end with the node ID.
-   * @param restart Runs in place of that command. The default returns the error text "is wrong".
+   * @param restart Runs in place of that command. The default always fails.
    */
   constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
@@ -56,7 +56,7 @@ export class SimulatedRollout {
       this.commands.push(nodeId);
       return restart(nodeId, signal);
     };
-    // Tells the runs of a test apart, without the real CLI's random number.
+    // A deterministic ID that differs between the runs of a test.
     const runId = `r${String(leader.plane.appliedCommands.length)}-${line.length.toString(16)}-`;
     runRollout(invocation.options as RolloutOptions, context, { runId, execute }).then(
       (exit) => (this.exit = exit),
@@ -121,7 +121,7 @@ export class RolloutFixture {
       const node = cluster.addNode(`n${String(n + 1)}`, { labels, equipment: { recoveryMs } });
       inBackground(node.start());
     }
-    await cluster.clock.advance(3_000);
+    await cluster.clock.advance(3_000); // Lets the nodes register.
     for (let n = 1; n <= layout.indicesCount; n += 1) {
       await fixture.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
     }
@@ -134,7 +134,7 @@ export class RolloutFixture {
     return this.cluster.plane.fixture.state;
   }
 
-  /** Creates an index that waits 60 s (the default) before it rebuilds a lost node's copies. */
+  /** Creates an index with the default delay of 60 s before lost copies are rebuilt. */
   async createIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
     await this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
   }
@@ -145,10 +145,10 @@ export class RolloutFixture {
 
   /** Waits until the cluster is green, and its state has not changed for 5 s. */
   async settle(): Promise<void> {
-    let version = -1;
+    let previous = -1;
     for (let attempt = 0; attempt < 100; attempt += 1) {
-      if (version === this.state.version && clusterHealth(this.state).status === "GREEN") return;
-      version = this.state.version;
+      if (previous === this.state.version && clusterHealth(this.state).status === "GREEN") return;
+      previous = this.state.version;
       await this.cluster.clock.advance(5_000);
     }
     throw new Error("the cluster does not settle");
@@ -164,7 +164,7 @@ export class RolloutFixture {
     };
   }
 
-  /** Covers both ways to stop: even-numbered nodes shut down gracefully, and the others crash. */
+  /** Stops an even-numbered node gracefully, and crashes an odd-numbered one. */
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
     this.stopped.push(nodeId);
@@ -172,7 +172,7 @@ export class RolloutFixture {
     else node.crash();
   }
 
-  /** Kills the leader. After `electionMs`, a new leader starts with only the cluster state. */
+  /** Kills the leader. After `electionMs`, a new one starts from the cluster state alone. */
   async killLeader(electionMs: number): Promise<void> {
     const { plane, clock } = this.cluster;
     plane.loseAllMembers();

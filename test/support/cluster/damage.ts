@@ -52,7 +52,7 @@ export function tearTail(paths: DataPaths): void {
     disk,
     directory: wal,
     identity: { memberId, clusterUuid },
-    witnesses: [], // No log positions that must be present.
+    witnesses: [], // Requires no particular log entries.
     segmentBytes: statSync(file).size,
     snapshot: undefined,
   });
@@ -87,7 +87,7 @@ export function flipBit(path: string, offset: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Makes the state store (the cluster state on disk) look as if the machine had crashed. */
+/** Marks the state store (the cluster state on disk) as left open before a reboot. */
 export function simulateUncleanReboot(paths: DataPaths): void {
   const disk = createDisk();
   const fileKind = { name: "state session", version: 1, remedy: "none" };
@@ -108,7 +108,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Applies a command to the stored state, with a valid hash, so that it diverges from the log. */
+/** Makes the stored state diverge from the log by applying a command. The hash stays valid. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);

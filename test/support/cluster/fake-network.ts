@@ -34,13 +34,13 @@ export interface NetworkOptions {
 
 export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   readonly options: NetworkOptions;
-  /** Addresses by host name. */
+  /** Fake DNS: maps `name:port` to `ip:port`. */
   readonly names: Map<string, string> = new Map<string, string>();
   readonly #transports = new Map<string, Peer>();
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
-  /** Called when a probe, its response, or a hello (first message of a connection) arrives. */
+  /** Called when a hello (a connection's first message), a probe or a probe response arrives. */
   onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
-  /** Called when the master on machine `observerIndex` notices that `member` has ended. */
+  /** Called when machine `observerIndex` gets a connection reset from `member`. */
   onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
   onSnapshotOpened: () => void = () => undefined;
   /** Returns true if a forwarded proposal must fail after the leader has handled it. */
@@ -82,7 +82,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
     this.#transports.set(transport.options.peerAddress, transport);
   }
 
-  /** Removes a transport. Peers notice only if `resetsConnections` is true (not on power loss). */
+  /** Peers notice the removal only with `resetsConnections`. A power loss passes false. */
   remove(transport: Peer, resetsConnections: boolean): void {
     const address = transport.options.peerAddress;
     if (this.#transports.get(address) !== transport) return;
@@ -117,9 +117,9 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
         return;
       }
       // Turns a synchronous exception into a rejection.
-      const attempt = async (): Promise<T> => serve(receiver);
+      const serveAsync = async (): Promise<T> => serve(receiver);
       this.deliver(from, receiver, () => {
-        attempt().then(
+        serveAsync().then(
           (response) => {
             if (!receiver.loop.hasEnded) respond(receiver, resolve, response);
           },

@@ -65,7 +65,7 @@ export class FakeTransport implements Transport {
   readonly #guests = new Map<MemberId, string>();
   /** Last seen address of each member, which can differ from its address in the membership. */
   readonly #seenAddresses = new Map<MemberId, string>();
-  /** Peers that rejected this member's hello, because the cluster was since restored or revived. */
+  /** Peers that rejected this member because its data predates a restore or `cluster revive`. */
   readonly #rejectedBy = new WeakSet<FakeTransport>();
   #cluster: ClusterPeers | undefined;
   #droppedCount = 0;
@@ -177,6 +177,7 @@ export class FakeTransport implements Transport {
       timeoutMs,
       noResponseError: () => new MasterError("internal", `no answer from ${address}`),
       serve: (other) => {
+        // `sender` is absent while this member has no cluster.
         if (notice.sender !== undefined) this.#network.onContact(other, this);
         return Promise.resolve({ peer: other, response: respondToProbe(notice, other.#receiver) });
       },
@@ -256,7 +257,7 @@ export class FakeTransport implements Transport {
     if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
   }
 
-  /** Connects if necessary. An empty `onArrival` therefore only opens the connection. */
+  /** Sends a hello first if necessary. With a no-op `onArrival`, it only connects. */
   #sendToPeer(to: MemberId, onArrival: (other: FakeTransport) => void): void {
     const address = this.#addressOf(to);
     const other = address === undefined ? undefined : this.#network.at(address);
@@ -288,7 +289,7 @@ export class FakeTransport implements Transport {
     return refusal === undefined;
   }
 
-  /** Sends `other` a refusal in the name of `senderId`, the member that `other` tried to reach. */
+  /** Sends a refusal to `other`. `senderId` is the member that `other` tried to reach. */
   #refuse(
     other: FakeTransport,
     refusal: Pick<Refusal, "code" | "newer">,
@@ -339,9 +340,9 @@ export class FakeTransport implements Transport {
 
   /** Prefers the address where the member was last seen, if it still listens there. */
   #addressOf(member: MemberId): string | undefined {
-    const known = this.#cluster?.members.find((other) => other.memberId === member);
-    if (known === undefined) return this.#guests.get(member);
-    const seenAt = this.#seenAddresses.get(member) ?? known.address;
-    return this.#network.at(seenAt)?.options.memberId === member ? seenAt : known.address;
+    const record = this.#cluster?.members.find((other) => other.memberId === member);
+    if (record === undefined) return this.#guests.get(member);
+    const seenAt = this.#seenAddresses.get(member) ?? record.address;
+    return this.#network.at(seenAt)?.options.memberId === member ? seenAt : record.address;
   }
 }

@@ -1,4 +1,4 @@
-/** Test steps on a `SimCluster` of in-process masters. `at` is a member's zero-based position. */
+/** Test steps on a `SimCluster`. `at` is a member's zero-based position. */
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";

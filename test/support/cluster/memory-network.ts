@@ -35,7 +35,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     if (this.#areConnected(from, to)) to.loop.soon(onArrival);
   }
 
-  /** Serves probes and snapshots without a timeout, which slow real disk I/O could trigger. */
+  /** Probes and snapshots have no timeout here, because the real disk may be slow. */
   override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);

@@ -12,7 +12,7 @@ export function greetAsOlderRelease(
   const { handlers } = cluster.transport(at);
   const { memberId: selfId, members, removed } = handlers.describe();
   const { clusterUuid } = cluster.member(at);
-  // Lacks the newer field `incarnation`, which identifies the cluster's last restore or revival.
+  // Lacks the newer field `incarnation`, the ID of the last restore or `cluster revive`.
   const hello = {
     clusterUuid,
     memberId,
@@ -21,7 +21,7 @@ export function greetAsOlderRelease(
     peerAddress: address,
     grpcAddress: "",
     seenAddress: "",
-    boot: { count: 2, nonces: [2, 1] }, // The sender's second start, with an ID for each start.
+    boot: { count: 2, nonces: [2, 1] }, // Second start; one random ID per start.
     featureVersion: 10,
   };
   const membership = { clusterUuid, members, removed };

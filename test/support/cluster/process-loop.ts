@@ -2,7 +2,7 @@
 import type { Clock } from "../../../src/base/clock.js";
 
 export class ProcessLoop {
-  /** The given clock, except that its timers go through `run`. */
+  /** Wraps the given clock, so that timers go through `run`. */
   readonly clock: Clock;
   #state: "running" | "paused" | "ended" = "running";
   #heldCallbacks: (() => void)[] = [];

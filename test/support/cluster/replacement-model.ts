@@ -53,7 +53,7 @@ const newIdOffset = 10;
 export class ReplacementModel {
   /** The membership, with a record for each member. */
   directory: Directory;
-  /** Automatic changes so far. `rule` tells which of the numbered rules of `nextChange` applied. */
+  /** Automatic changes so far. `rule` is the number of the rule in replacement.ts. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
   /** Software release of each member, by member ID. The default is "1". */
   readonly release: Map<number, string> = new Map<number, string>();
@@ -62,11 +62,11 @@ export class ReplacementModel {
   readonly stuck: Set<number> = new Set<number>();
   /** Members whose logs are always two entries behind the leader's. */
   readonly slow: Set<number> = new Set<number>();
-  /** The decisions of reinstalled machines at their start, in the order of time. */
+  /** Bootstrap decisions of reinstalled machines, oldest first. */
   readonly bootstrapSteps: BootstrapStep[] = [];
   /** The leader's latest decision on an automatic change. */
   decision: Decision = { kind: "none" };
-  /** Feature level of the cluster. Spares need at least 9. */
+  /** Spares need at least feature version 9. */
   featureVersion = 9;
   /** True while the leader runs another membership change. */
   isBusy = false;
@@ -161,7 +161,7 @@ export class ReplacementModel {
     for (const rejoiner of this.#awaitingRejoin) this.#tryRejoin(rejoiner, this.#leader);
   }
 
-  /** A reinstalled machine probes its peers, and replaces its old identity if the rules allow. */
+  /** Probes from a reinstalled machine, and replaces its old member ID if the rules allow. */
   #tryRejoin(rejoiner: PeerAddress, leader: number): void {
     const { memberId: newMemberId, nodeId, address } = rejoiner;
     const probe = (member: PeerAddress): ProbedAddress => ({
@@ -237,6 +237,7 @@ export class ReplacementModel {
     return { directory, selfId, clusterUuid: this.#bootstrapRecord.clusterUuid, featureVersion };
   }
 
+  /** Promotes a learner that has caught up, or else commits the change from `nextChange`. */
   #changeAutomatically(input: ReplacementInput): void {
     const caughtUp = this.directory.members.find(({ memberId }) => {
       const { isJoining = false, steadyChecks = 0 } = input.members.get(memberId) ?? {};
@@ -252,7 +253,7 @@ export class ReplacementModel {
     this.commitPlan(this.decision.plan);
   }
 
-  /** Replaces a stopped leader with the first running voter. A minority has no leader. */
+  /** Replaces a stopped leader with the first running voter, if a majority runs. */
   #elect(): void {
     const { voters } = this.directory.membership;
     const reachable = voters.filter((voter) => !this.#stopped.has(voter));

@@ -1,4 +1,4 @@
-/** A logger that prints nothing, but throws if a real logger's line would be invalid. */
+/** A logger that prints nothing, but throws on an invalid log call. */
 import type { Logger } from "../../../src/base/log.js";
 import { assertValidLogCall } from "../log-lines.js";
 

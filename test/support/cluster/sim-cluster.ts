@@ -1,8 +1,7 @@
 /**
  * A cluster of masters in one process, for unit tests: the real Raft, log, snapshots and
  * state store, with a network in memory. Methods identify a member by its zero-based index `at`.
- * Virtual time advances only while a test waits, by 1 ms per iteration of the event loop, so long
- * waits are fast and do not depend on the machine's speed.
+ * Virtual time advances only while a test waits, by at most 1 ms per iteration of the event loop.
  */
 import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -40,7 +39,7 @@ export interface SimClusterOptions {
   readonly seed?: number;
   readonly snapshot?: SnapshotPolicy;
   readonly walSegmentBytes?: number;
-  /** If true, `peers` lists host names, while each member advertises its IP address. */
+  /** If true, members have host names as `peers`, but advertise their IP addresses. */
   readonly named?: boolean;
   /** A folder that {@link SimCluster.copyDataTo} wrote. The members start with a copy of it. */
   readonly from?: string;
@@ -66,14 +65,14 @@ export class SimCluster {
   readonly freeBytes: Map<number, number> = new Map<number, number>();
   /** Errors that would have ended a member's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, oldest first. The field `at` is the index of the member. */
+  /** Fields of all logger output, oldest first. The field `at` is the index of the member. */
   readonly events: LogFields[] = [];
   readonly #directory: string;
   readonly #options: SimClusterOptions;
   readonly #random: Random;
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Queue of restarts. A member restarts when other masters invite it to found a cluster. */
+  /** Serializes the restarts of members that other masters invite to found a cluster. */
   #invitedRestarts: Promise<void> = Promise.resolve();
   #lastStepRealMs = performance.now();
   /** Virtual time by which `#step` may still advance the clock. Grows as real time passes. */
@@ -209,13 +208,13 @@ export class SimCluster {
     this.#runningAt(at).loop.resume();
   }
 
-  /** Lets time pass until `promise` is settled. */
+  /** Advances time until `promise` is settled. */
   async settle<T>(promise: Promise<T>): Promise<T> {
     await this.until("the call is settled", settledProbe(promise));
     return promise;
   }
 
-  /** Lets time pass until `condition` is true. Throws after 60 s of virtual time. */
+  /** Advances time until `condition` is true. Throws after 60 s of virtual time. */
   async until(description: string, condition: () => boolean): Promise<void> {
     const endMs = this.clock.monotonicMs() + waitTimeoutVirtualMs;
     while (!condition()) {
@@ -315,7 +314,7 @@ export class SimCluster {
     const onJoinSettled = (): void => {
       this.#joiningCount -= 1;
     };
-    // Also handles a rejection, because some tests stop a member before it has joined.
+    // `joined` rejects if a test stops the member before it has joined.
     joined.then(onJoinSettled, onJoinSettled);
     this.#running[at] = {
       member,
