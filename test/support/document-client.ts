@@ -1,4 +1,4 @@
-/** Writes and lists documents over gRPC on quidditch-devnode, this project's data node. */
+/** Writes and lists documents over gRPC on this project's data node (src/devnode). */
 import type { DocumentServiceClient } from "../../src/generated/quidditch/devnode/DocumentService.js";
 import type { ListDocumentsResponse__Output } from "../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
 import type { PutDocumentResponse__Output } from "../../src/generated/quidditch/devnode/PutDocumentResponse.js";

@@ -42,7 +42,7 @@ export class FakeControlPlane implements ControlPlane {
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
-  /** Applied proposals, as changed by the hook of {@link completeCommands}. */
+  /** Applied proposals, after any rewrite by {@link completeCommands}. */
   readonly appliedCommands: Command[] = [];
   /** Number of reads and proposals that wait for a leader. */
   waitingCount = 0;
@@ -52,7 +52,7 @@ export class FakeControlPlane implements ControlPlane {
   readonly #watchers = new Set<WatchSink>();
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   readonly #waitingListeners: (() => void)[] = [];
-  /** Undefined selects the mode of {@link withInvariantChecks}: `fixture` applies commands. */
+  /** Undefined after {@link withInvariantChecks}. `fixture` then applies the commands. */
   readonly #clock: Clock | undefined;
   #clusterTime: ClusterTime | undefined;
   #completionHook: ((command: Command) => Command) | undefined;
@@ -60,8 +60,8 @@ export class FakeControlPlane implements ControlPlane {
   #commandsCount = 0;
 
   /**
-   * With a clock, creates the leader of an initialized cluster. That mode checks no invariants, so
-   * a test can set any state. Only {@link withInvariantChecks} passes undefined.
+   * Creates the leader of an initialized cluster. It checks no invariants, so a test can set any
+   * state. Always pass a clock: undefined is only for {@link withInvariantChecks}.
    */
   constructor(clock: Clock | undefined) {
     this.#clock = clock;
@@ -89,12 +89,12 @@ export class FakeControlPlane implements ControlPlane {
   /** Takes the timestamps of later commands from `clock`, as a real leader does. */
   useClock(clock: Clock): void {
     const lastStampMs = (): number => this.fixture.nowMs;
-    const state = {
+    const liveState = {
       get timeMs() {
         return lastStampMs();
       },
     };
-    this.#clusterTime = new ClusterTime(clock, { state });
+    this.#clusterTime = new ClusterTime(clock, { state: liveState });
   }
 
   /** Applies a command and notifies the watchers. Unlike `propose`, ignores injected failures. */
@@ -110,7 +110,7 @@ export class FakeControlPlane implements ControlPlane {
     return result;
   }
 
-  /** Calls {@link commit}. @throws if the command, or an item of a batch, is rejected */
+  /** Like {@link commit}, but throws if the command or an item of a batch is rejected. */
   accept(command: Command): void {
     const result = this.commit(command);
     if (!result.ok) throw new Error(result.message);
@@ -131,7 +131,7 @@ export class FakeControlPlane implements ControlPlane {
     this.setLeading(false);
   }
 
-  /** Continues as a follower with another state, as after a restore from a backup. */
+  /** Continues as a follower with `state`, as after a restore from a backup. */
   restoreAsFollower(state: ClusterState): void {
     this.#areMembersLost = false;
     this.setLeading(false);
@@ -191,8 +191,8 @@ export class FakeControlPlane implements ControlPlane {
     if (!this.hasLeader) await this.#waitAndFail(options);
     // Yields first, so that the caller's own watch does not fire before `propose` has returned.
     if (this.#clock === undefined) await Promise.resolve();
-    const completed = this.leaderView.isSelf ? this.#completionHook?.(original) : undefined;
-    const command = completed ?? original;
+    const rewritten = this.leaderView.isSelf ? this.#completionHook?.(original) : undefined;
+    const command = rewritten ?? original;
     if (this.#areMembersLost) throw new MasterError("no_leader", "all members are lost");
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
       throw new MasterError("not_leader", "this epoch is over");
@@ -258,7 +258,7 @@ export class FakeControlPlane implements ControlPlane {
       return this.fixture.apply(command);
     }
     this.#commandsCount += 1;
-    const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`;
+    const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`; // 22 characters.
     const context = {
       nowMs: 1_700_000_000_000 + this.#commandsCount,
       uuid,

@@ -4,7 +4,7 @@ import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.j
 import { headingOf } from "../../src/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
-/** Regenerates the Markdown `page` from its heading "Kinds" on. @throws if that is missing */
+/** Regenerates `page` from the heading "Kinds" to the end. Throws without that heading. */
 export async function findingReference(page: string): Promise<string> {
   const sections = Object.entries(findingSections).map(([title, section]) => ({
     title,

@@ -10,7 +10,7 @@ import fc from "fast-check";
 import { expect } from "vitest";
 
 const { DECODER_RUNS: requestedRuns = "" } = globalThis.process.env;
-/** Size up to which "repeat" grows an input, so that the limits below suit every input. */
+/** The edit "repeat" stops at this size, so that the next two limits suit every input. */
 const inputBytesMax: number = 64 * 1024;
 const cpuMsMax = 400;
 const memoryBytesMax: number = 96 * 1024 * 1024;
@@ -32,18 +32,18 @@ const edit: fc.Arbitrary<Edit> = fc.record({
   noise: fc.uint8Array({ maxLength: 12 }),
 });
 
-/** Of eight results, five are edited, one is intact, one joins two halves, and one is noise. */
+/** Generates edited samples (5/8), intact ones, splices of two, and noise (1/8 each). */
 export function corrupted(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
   const changed = fc
     .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
     .map(([sample, edits]) => edits.reduce(applyEdit, Buffer.from(sample)));
-  const mixed = fc
+  const spliced = fc
     .tuple(changed, changed)
     .map(([a, b]) => Buffer.concat([a.subarray(0, a.length / 2), b.subarray(b.length / 2)]));
   return fc.oneof(
     samples.map((sample) => Buffer.from(sample)),
     { weight: 5, arbitrary: changed },
-    mixed,
+    spliced,
     fc.uint8Array({ maxLength: 100 }).map((noise) => Buffer.from(noise)),
   );
 }
@@ -91,11 +91,12 @@ const invalidValues: fc.Arbitrary<unknown> = fc.oneof(
 
 /** Generates JSON in which some values, at any depth, are wrong or missing. */
 export function corruptedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
+  // One replacement in five is undefined, which removes the value.
   const change = fc.tuple(fc.nat(), fc.option(invalidValues, { nil: undefined, freq: 5 }));
   return fc.tuple(samples, fc.array(change, { maxLength: 3 })).map(([sample, changes]) =>
-    changes.reduce((value, [at, replacement]) => {
+    changes.reduce((value, [pathIndex, replacement]) => {
       const paths = pathsIn(value);
-      const path = paths[at % paths.length];
+      const path = paths[pathIndex % paths.length];
       return path === undefined ? replacement : replaced(value, path, replacement);
     }, sample),
   );
@@ -132,7 +133,7 @@ export interface Decoder<T> {
   readonly read: (input: T) => unknown;
   /** Returns true for an error that rejects an input. Any other error fails the test. */
   readonly isExpectedError: (thrown: unknown) => boolean;
-  /** Number of inputs in CI. Default: 300. */
+  /** Number of inputs without DECODER_RUNS. Default: 300. */
   readonly runsCount?: number;
 }
 

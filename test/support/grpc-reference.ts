@@ -22,7 +22,7 @@ const types = declarations
   .sort((a, b) => a.name.localeCompare(b.name, "en"));
 const typeNames = new Set(types.map(({ name }) => name));
 
-/** Texts of the column "repeated by": the senders that retry a call with an unknown outcome. */
+/** The column "repeated by" names the senders that retry a call whose outcome is unknown. */
 const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   always: "client, master",
   "by-client": "client",
@@ -30,7 +30,7 @@ const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   never: "neither",
 };
 
-/** Regenerates the Markdown `page` from its heading "Services" on. @throws if that is missing */
+/** Regenerates `page` from the heading "Services" to the end. Throws without that heading. */
 export async function grpcReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Services",
@@ -84,7 +84,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
   ];
 }
 
-/** Links the type names in a field's type. Looks for each inside `messageName` first. */
+/** Links the type names in a field's type. Prefers types nested in `messageName`. */
 function typeText({ type, oneof }: ProtoField, messageName: string): string {
   const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
     const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));

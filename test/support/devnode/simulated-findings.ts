@@ -6,7 +6,7 @@ import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 
-/** Created only once, because `testDeps` creates metrics, which start real timers. */
+/** Shared by all monitors, because each call of `testDeps` starts real timers. */
 let baseDeps: MonitorDeps | undefined;
 
 export function findingsMonitorOf(
@@ -14,7 +14,7 @@ export function findingsMonitorOf(
   overrides: Partial<MonitorDeps> = {},
 ): FindingsMonitor {
   baseDeps ??= testDeps(new FakeControlPlane(clock), clock);
-  // The advisor explains why copies are unassigned. This stub returns no explanation.
+  // A real advisor explains why copies are unassigned. This stub never does.
   const advisor = { isSlow: false, of: () => Promise.resolve(undefined) };
   return new FindingsMonitor(
     {

@@ -48,7 +48,7 @@ import {
   type StreamPart,
 } from "./node-network.js";
 
-/** Maximum number of recovery streams that a node keeps. A further one replaces the oldest. */
+/** Maximum number of outgoing recovery streams. Beyond it, the oldest is dropped. */
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
 /** Maximum time that a stopping node waits for its unregistration. */
@@ -63,7 +63,7 @@ export const idleMachine: HostLoad = {
 };
 
 export interface SimulatedMachine {
-  /** True to imitate the older Go data node. `SimulatedNode.heldShards` is then always empty. */
+  /** True to imitate the older Go data node, whose `heldShards` is always empty. */
   readonly isGo?: boolean;
   /** True if the machine reports no disk size. */
   readonly hidesDisk?: boolean;
@@ -72,7 +72,7 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** Maximum number of shards on the node, or 0 for no limit. */
   readonly maxShards?: number;
-  /** Simulated disk size, copy size and recovery speed. The defaults are in `plainEquipment`. */
+  /** Disk size, copy size and recovery speed. Default: `plainEquipment`. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
@@ -96,7 +96,7 @@ interface OpenStream {
   readonly lastSent: StreamPart | undefined;
 }
 
-/** A copy that a running node holds. */
+/** A shard copy on a running node. */
 export interface HeldShard extends ShardRef {
   readonly allocationId: string;
   readonly role: ShardRecord["role"];
@@ -121,13 +121,12 @@ export interface SimulatedNode {
   start(): Promise<void>;
   /** Kills the process immediately. Its callers see a connection reset. */
   crash(kind?: CrashKind): void;
-  /** Calls {@link crash}, and then {@link start}. */
   restart(kind?: CrashKind): Promise<void>;
   /** Stops gracefully, and unregisters from a master. */
   stop(): Promise<void>;
-  /** Serves a gRPC method or `nextPartMethod`. Throws an error with a gRPC status in `code`. */
+  /** Serves a gRPC call, or the next part of a stream. Errors have a gRPC status in `code`. */
   handle(method: string, request: object): Promise<object>;
-  /** Returns the copies on the node, for a test's assertions. Empty while the node is down. */
+  /** Empty while the node is down. */
   heldShards(): readonly HeldShard[];
   /** Returns the documents of a copy. Empty if the copy is missing or unreadable. */
   documents(indexUuid: string, shard: number): readonly StoredDocument[];
@@ -137,7 +136,7 @@ export interface SimulatedNode {
   setFaults(faults: Partial<Faults>): void;
 }
 
-/** Data directory of every node. Each node has a separate disk. */
+/** The same path for all nodes, because each has a separate disk. */
 export const dataDirectory = "/data";
 
 /** Creates a node without starting it. */
@@ -162,8 +161,8 @@ class SimulatedDevNode implements SimulatedNode {
   readonly nodeId: string;
   readonly address: string;
   readonly #deps: SimulatedNodeDeps;
-  #lifetime: ProcessLifetime | undefined;
-  #process: RunningProcess | undefined;
+  #lifetime: ProcessLifetime | undefined; // Set when a start begins.
+  #process: RunningProcess | undefined; // Set when it is complete.
   #lastStreamId = 0;
   #startsCount = 0;
 
@@ -206,13 +205,12 @@ class SimulatedDevNode implements SimulatedNode {
     process.stopping.abort();
     await process.membership;
     if (process.isRegistered) {
-      // The node stops even if unregistering fails or times out.
       const request = this.#registration(process.node);
       await unregister(process.masters, request, unregisterTimeoutMs).catch(() => undefined);
     }
     await process.node.prepareStop();
     await process.node.close();
-    // The process exits. Its files are closed, so that equals a crash.
+    // Ends the process. This crash loses nothing: the files are closed.
     if (!process.lifetime.hasEnded) this.crash();
   }
 
@@ -276,7 +274,7 @@ class SimulatedDevNode implements SimulatedNode {
       files: files.mount(),
       masters,
       peers: new NetworkPeerLinks(network, clock),
-      problems: { all: [] },
+      problems: { all: [] }, // No connection problems.
       gate,
       logger,
       address,
@@ -343,7 +341,7 @@ class SimulatedDevNode implements SimulatedNode {
     return this.#nextPart(process, { stream: this.#lastStreamId, part: 0 });
   }
 
-  /** Returns the next part, or the previous one again for a repeated request. */
+  /** Returns the next part, or the last one again if the request is a retry. */
   #nextPart(process: RunningProcess, request: Pick<StreamPart, "stream" | "part">): StreamPart {
     const { stream, part } = request;
     const open = process.streams.get(stream);

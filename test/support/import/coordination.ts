@@ -1,7 +1,7 @@
 /**
- * Starts a coordination node for the import test, and connects it to this project's masters. That
- * node is the REST front end of the older Go implementation. The real program and the stub both
- * count documents by reading the routing table and searching each shard.
+ * Runs a coordination node (the REST front end of the older Go implementation) against this
+ * project's masters, for the import test. Without the Go binary, a stub serves only `_search`. Like
+ * the real node, it reads the routing table and counts the documents of each shard.
  */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
@@ -17,7 +17,7 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Runs the Go binary from `goFolder`, or else the stub. `folder` receives its files and logs. */
+/** Runs the binary in `goFolder` if given, or the stub. Files and logs go into `folder`. */
 export async function startCoordination(
   folder: string,
   goFolder: string | undefined,

@@ -8,20 +8,20 @@ import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";
 
 export class GoDataNodeClient {
-  readonly #shards: InstanceType<typeof wire.DataService>;
+  readonly #data: InstanceType<typeof wire.DataService>;
   readonly #documents: DocumentClient;
 
   constructor(port: number) {
     const address = `127.0.0.1:${String(port)}`;
-    this.#shards = new wire.DataService(address, credentials.createInsecure());
+    this.#data = new wire.DataService(address, credentials.createInsecure());
     this.#documents = new DocumentClient(port);
   }
 
-  /** Creates a shard. Returns true, because the test helper `eventually` polls for a value. */
+  /** Creates a shard. Returns true, because `eventually` retries after undefined. */
   async create(indexName: string, shard: number): Promise<true> {
     const request = { index_name: indexName, shard_id: shard };
     await unary<CreateShardResponse__Output>((deadline, callback) => {
-      this.#shards.CreateShard(request, { deadline }, callback);
+      this.#data.CreateShard(request, { deadline }, callback);
     });
     return true;
   }
@@ -34,13 +34,13 @@ export class GoDataNodeClient {
     const query = Buffer.from('{"match_all":{}}');
     const request = { index_name: indexName, shard_id: shard, query };
     const response = await unary<SearchResponse__Output>((deadline, callback) => {
-      this.#shards.Search(request, { deadline }, callback);
+      this.#data.Search(request, { deadline }, callback);
     });
     return response.hits?.total?.value ?? 0;
   }
 
   close(): void {
-    this.#shards.close();
+    this.#data.close();
     this.#documents.close();
   }
 }

@@ -7,7 +7,7 @@
  * - `again`, which was deleted and recreated, so old files may remain;
  * - `copies`, which has a replica that the Go master mistakes for a primary;
  * - `Old`, whose name this project's masters reject;
- * - `late`, after {@link OldCluster.createLateIndex}.
+ * - `late`, only after {@link OldCluster.createLateIndex}.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ export interface OldCluster {
   close(): Promise<void>;
 }
 
-/** Returns an unstarted process of a binary in `goFolder`. Its files go into `folder`. */
+/** Prepares a binary from `goFolder` without starting it. Its files go into `folder`. */
 export function goProgram(
   folder: string,
   goFolder: string,
@@ -87,7 +87,7 @@ async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
 }
 
 async function startReal(folder: string, goFolder: string): Promise<OldCluster> {
-  // Ports 0 and 1 are for the master, 2 to 7 for the data nodes, and 8 to 10 for coordination.
+  // Positions in `ports`: 0-1 master, 2-7 data nodes (gRPC, then metrics), 8-10 coordination.
   const ports = await freePorts(11);
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
@@ -208,6 +208,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     }),
   );
   for (const node of processes.values()) node.start();
+  // Creates the shards of an index, and spreads its documents over them.
   const fillIndex = async (name: string): Promise<void> => {
     const table = state.routing_table?.indices[name]?.shards ?? {};
     const shards = Object.values(table);
@@ -241,7 +242,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   };
 }
 
-/** Creates the shard of `copies` on two nodes. The routing table points to the empty one. */
+/** Creates the shard of `copies` twice: empty on its routed node, and with data on another. */
 async function fillCopies(
   state: ClusterStateResponse__Output,
   portOf: ReadonlyMap<string, number>,
@@ -256,13 +257,13 @@ async function fillCopies(
   }
 }
 
-/** Adds the index `late` to the state, as a copy of the first index that has one shard. */
+/** Adds the index `late`, modelled on the first index with one shard. */
 function withLateIndex(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
   const [index] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
   const table = state.routing_table;
   const template = table?.indices[index?.index_name ?? ""];
   if (index === undefined || table === null || template === undefined)
-    throw new Error("no such index");
+    throw new Error("the recording has no index with one shard");
   const late = { ...index, index_name: "late", index_uuid: "late-uuid" };
   const indices = { ...table.indices, late: { ...template, index_name: "late" } };
   return {

@@ -6,15 +6,16 @@
 #   apiserver.sh find                 print the path of kube-apiserver; the first call installs it,
 #                                     etcd and kubectl from conda-forge, with micromamba
 #   apiserver.sh start DIR [PART]     start both, or only PART: etcd or api; DIR keeps all files
-#   apiserver.sh stop DIR [PART]      end them, by the process ids in DIR
+#   apiserver.sh stop DIR [PART]      end them with SIGTERM
 #   apiserver.sh kill DIR [PART]      the same with SIGKILL
 #   apiserver.sh install DIR          install the project's CustomResourceDefinitions with kubectl
 #
 # After `start`, DIR/port and DIR/etcd.port have the ports, DIR/certs/apiserver.crt the certificate,
 # DIR/admin.token the token of a user who may do everything, and DIR/kubeconfig is for kubectl.
 #
-# Environment: QUIDDITCH_API_SERVER (the program to use), API_FLAGS and ETCD_FLAGS (more flags),
-# OWNER (a process id: when it ends, both end, and DIR is removed).
+# Environment: QUIDDITCH_API_SERVER (path of kube-apiserver),
+# API_FLAGS and ETCD_FLAGS (more flags),
+# OWNER (a PID: when that process exits, both servers are killed and DIR is removed).
 set -euo pipefail
 
 packages=(kubernetes-server=1.34 kubernetes-client=1.34 etcd=3)
@@ -48,7 +49,7 @@ use_programs() {
   fi
 }
 
-# Finds an unused port below the kernel's ephemeral ports.
+# Prints a port below the ephemeral range that refuses connections.
 free_port() {
   local port
   for _ in $(seq 100); do
@@ -67,7 +68,7 @@ keep_port() { # keep_port FILE: prints the port in DIR/FILE, which stays the sam
   cat "$dir/$1"
 }
 
-launch() { # launch NAME COMMAND...: starts it in the background; its ID is in DIR/NAME.pid
+launch() { # launch NAME COMMAND...: starts it in the background; writes DIR/NAME.pid
   local name=$1
   shift
   (
@@ -81,7 +82,7 @@ launch() { # launch NAME COMMAND...: starts it in the background; its ID is in D
   echo $! > "$dir/$name.pid"
 }
 
-is_running() { # is_running NAME: false if an unrelated process has reused the ID
+is_running() { # is_running NAME: also checks the command line, as PIDs are reused
   local pid
   pid=$(cat "$dir/$1.pid" 2> /dev/null) || return 1
   tr '\0' ' ' < "/proc/$pid/cmdline" 2> /dev/null | grep -qF -- "$dir/"
@@ -192,7 +193,7 @@ stop() { # stop SIGNAL
   if [ "$part" != api ]; then end etcd "$1"; fi
 }
 
-guard() { # waits for the process with the ID $part to exit, then ends both and removes DIR
+guard() { # internal verb that implements OWNER, whose PID arrives as $part
   while kill -0 "$part" 2> /dev/null; do sleep 1; done
   end api KILL
   end etcd KILL

@@ -7,9 +7,8 @@
 #   cluster.sh run DIR COMMAND...   run a command on the node, with kubectl, helm, ctr and DNS
 #   cluster.sh stop DIR             end everything; remove namespace, cgroups and state; keep DIR/log
 #
-# Environment: PRODUCT (a built checkout; default: the current folder), CACHE (programs and
-# images), CPU_SHARES.
-# The image is quidditch-master:VERSION, laid out like the last stage of the Dockerfile.
+# Environment: PRODUCT (a built checkout; default: the current folder), CACHE (folder for programs
+# and images), CPU_SHARES (cgroup CPU weight). The product's image is quidditch-master:VERSION.
 #
 # The cluster has its own network namespace without a route out, and its own PID, mount, IPC, UTS
 # and cgroup namespaces. So the kubelet sees only the cluster's processes and cgroups, and all
@@ -61,7 +60,7 @@ fetch() {
   fi
 }
 
-pack() { # ROOT ARCHIVE TAG CONFIG: an archive like that of `docker save`
+pack() { # ROOT ARCHIVE TAG CONFIG: archives ROOT like `docker save`
   local work=$1.pack
   mkdir "$work"
   tar -c -C "$1" --numeric-owner -f "$work/layer.tar" .
@@ -90,7 +89,7 @@ C
   pack "$1" "$2" localhost/pause:local '{"Entrypoint":["/pause"],"User":"65535:65535"}'
 }
 
-product_image() { # ROOT ARCHIVE
+product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
   local root=$1 app=$1/usr/lib/quidditch-master program file
   mkdir -p "$app" "$root"/{etc,tmp,usr/bin,usr/lib64}
   for file in bin lib lib64; do ln -s "usr/$file" "$root/$file"; done
@@ -99,6 +98,7 @@ product_image() { # ROOT ARCHIVE
   printf 'root:x:0:0::/root:/bin/sh\nquidditch:x:9300:9300::/data:/bin/sh\n' > "$root/etc/passwd"
   printf 'root:x:0:\nquidditch:x:9300:\n' > "$root/etc/group"
   echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
+  # Copies the build and its production dependencies.
   jq -r '.packages | to_entries[] | select(.key != "" and (.value.dev | not)) | .key' \
     "$PRODUCT/package-lock.json" | grep -v node-linux- |
     tar -c -C "$PRODUCT" --ignore-failed-read package.json proto dist -T - | tar -x -C "$app"
@@ -107,7 +107,7 @@ product_image() { # ROOT ARCHIVE
     [ -e "$app/dist/quidditch-$program" ] || continue
     ln -s "/usr/lib/quidditch-master/dist/quidditch-$program" "$root/usr/bin/quidditch-$program"
   done
-  # Instead of the base image: the few programs of this Debian that launchers and hooks need.
+  # No base image: copies the host programs that launchers and hooks need, and their libraries.
   for program in sh cat dirname env ls nproc readlink rm sleep stat uname; do
     cp -L "/usr/bin/$program" "$root/usr/bin/"
   done
@@ -207,9 +207,9 @@ clientConnection: { kubeconfig: $state/kubeconfig }
 mode: nftables
 clusterCIDR: 10.244.0.0/20
 oomScoreAdj: 0
-conntrack: { maxPerCore: 0, min: 0 } # the size of the table is the whole machine's
+conntrack: { maxPerCore: 0, min: 0 } # keeps the host's table size
 Y
-  # Like that of kubeadm 1.34, but nothing is forwarded.
+  # CoreDNS as in kubeadm 1.34, without upstream servers.
   cat > Corefile << C
 .:53 {
   bind $ip
@@ -225,13 +225,13 @@ C
   echo "nameserver $ip" > resolv.conf
 }
 
-make_cgroups() { # below those of the caller, so that the caller's limits still hold
+make_cgroups() { # nested in the caller's cgroups, whose limits still apply
   local controller parent
   for controller in "${controllers[@]}"; do
     parent=/sys/fs/cgroup/$controller$(grep -E "^[0-9]+:(name=)?$controller:" /proc/self/cgroup | cut -d: -f3)
     mkdir "$parent/$name"
     echo "$parent/$name" >> "$state/cgroups"
-    # A cgroup competes as one process, so it gets the weight of several.
+    # By default, the whole cluster would get the CPU weight of one process (1024).
     [ "$controller" != cpu ] || echo "${CPU_SHARES:-3350}" > "$parent/$name/cpu.shares"
     if [ "$controller" = cpuset ]; then
       cat "$parent/cpuset.cpus" > "$parent/$name/cpuset.cpus"
@@ -240,19 +240,19 @@ make_cgroups() { # below those of the caller, so that the caller's limits still 
   done
 }
 
-launch() { # NAME COMMAND...; state/NAME.pid is its ID for `cluster.sh run DIR kill`
+launch() { # NAME COMMAND...: state/NAME.pid gets its PID inside the cluster
   "${@:2}" >> "$dir/log/$1.log" 2>&1 &
   echo $! > "$state/$1.pid"
 }
 
 inside() { # process 1 of the cluster
-  [ $$ = 1 ] || die "only for start"
+  [ $$ = 1 ] || die "use start, not inside"
   local controller setting pki=$state/pki
   hostname node1
   umount -l /sys
   mount -t sysfs -o ro sysfs /sys
   mount -t tmpfs tmpfs /sys/fs/cgroup
-  for controller in "${controllers[@]}"; do # their roots are now the cluster's subtree
+  for controller in "${controllers[@]}"; do # each mount shows only the cluster's cgroups
     mkdir "/sys/fs/cgroup/$controller"
     mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
   done
@@ -261,13 +261,13 @@ inside() { # process 1 of the cluster
   mount --bind "$dir/log/node" /var/log
   mount --bind "$state/resolv.conf" /etc/resolv.conf
   for setting in vm kernel fs; do mount --bind -o ro "/proc/sys/$setting" "/proc/sys/$setting"; done
-  # A kubelet would set these for the whole machine. It sees files with the expected values.
+  # The kubelet requires these machine-wide sysctls. Ordinary files fake their values.
   for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
     kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
     echo "${setting#*=}" > "/run/${setting//\//.}"
     mount --bind "/run/${setting//\//.}" "/proc/sys/${setting%=*}"
   done
-  mount --make-rshared / # among the cluster's mounts only: unshare has made them private
+  mount --make-rshared / # does not reach the host: unshare has detached these mounts
 
   ip link set lo up
   ip link add node0 type veth peer name node0-end
@@ -301,7 +301,7 @@ inside() { # process 1 of the cluster
   while :; do sleep 3600 & wait $! || true; done
 }
 
-volumes() { # a default StorageClass with volumes that are each used once
+volumes() { # prints a default StorageClass and single-use volumes
   local i
   echo '{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner",
     "volumeBindingMode": "WaitForFirstConsumer",
@@ -315,7 +315,7 @@ volumes() { # a default StorageClass with volumes that are each used once
   done
 }
 
-first_process() { # prints the host's ID of the cluster's process 1, if that still runs
+first_process() { # prints the host PID of the cluster's process 1, if it runs
   local parent
   parent=$(cat "$state/unshare.pid" 2> /dev/null) &&
     grep -qzxF "$dir" "/proc/$parent/cmdline" 2> /dev/null &&
@@ -347,7 +347,7 @@ start() {
   local init=$!
   launched() { [ -e "$state/launched" ] || [ ! -d "/proc/$init" ]; }
   wait_for "the control plane" launched
-  run true
+  run true # fails if process 1 has exited
   say "the API server is ready, the kubelet has registered"
   import_image pause_image pause
   load "$PRODUCT"

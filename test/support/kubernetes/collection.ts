@@ -89,7 +89,7 @@ export class Collection {
     return this.#page({ version, limit: Number(query.get("limit") ?? 0), items });
   }
 
-  /** Returns the page for a token. Throws status 410 if the list's version was compacted. */
+  /** Throws status 410 if the list of `token` is older than `compactedVersion`. */
   nextPage(token: string, compactedVersion: number): KubeBody {
     const unread = this.#unreadByToken.get(token);
     if (unread === undefined) throw new StatusError(400, "invalid continue token");
@@ -109,7 +109,7 @@ export class Collection {
   }
 }
 
-/** Supports only equality selectors. A field selector always refers to `metadata.name`. */
+/** Supports only `key=value`. Treats any field selector as one on `metadata.name`. */
 function isSelected({ metadata }: StoredObject, query: URLSearchParams): boolean {
   const selectorTerms = (name: string): string[][] =>
     (query.get(name) ?? "")

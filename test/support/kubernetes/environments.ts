@@ -1,5 +1,5 @@
 /**
- * Provides an API server and a clock to masters that store their log in Kubernetes: the fake
+ * An API server and a clock for masters that store their log in Kubernetes: either the fake
  * `ModelServer` in virtual time, or a real server in real time. Tests can cut each connection.
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +19,7 @@ import { realUntil } from "./real-time.js";
 /** The connection of a process to the API server. */
 export interface ApiConnection {
   readonly api: KubeApi;
-  /** Silently stops all traffic. */
+  /** Stops all traffic until `heal`, without an error. */
   cut(): void;
   heal(): void;
 }

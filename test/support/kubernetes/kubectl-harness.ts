@@ -1,5 +1,5 @@
 /**
- * Imitates kubectl, for tests of custom resources. A leading master reconciles the objects on a
+ * Imitates kubectl, for tests of custom resources. The leader reconciles the objects on a
  * fake API server (`ModelServer`). Time is virtual, and advances only in the async methods.
  */
 import type { Capacity } from "../../../src/api/deps.js";
@@ -27,7 +27,7 @@ export class KubectlHarness {
   readonly leader: LeaderFixture;
   readonly server: ModelServer;
   readonly client: ModelClient;
-  /** Writes of the master to the API, such as `PATCH quidditchindices/logs/status`. */
+  /** The master's API writes, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
   /** Intercepts the master's requests. If it returns a response, the server is not called. */
   responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
@@ -91,7 +91,7 @@ export class KubectlHarness {
   index(name: string): IndexObject {
     return assertDefined(
       this.get(name, "quidditchindices"),
-      `there is an object ${name}`,
+      `the object ${name} must exist`,
     ) as IndexObject;
   }
 
@@ -118,7 +118,7 @@ export class KubectlHarness {
       .map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
   }
 
-  /** Returns `<status> <reason>` of a condition in the status of a QuidditchIndex. */
+  /** Returns a condition of a QuidditchIndex as `<status> <reason>`. */
   condition(name: string, type: string): string | undefined {
     const found = this.status(name).conditions?.find((condition) => condition.type === type);
     return found && `${found.status} ${found.reason}`;

@@ -22,7 +22,7 @@ import { settle, type KubernetesEnvironment, type ApiConnection } from "./enviro
 
 export interface KubernetesClusterOptions {
   readonly size: number;
-  /** Number of objects that store the log as a ring buffer. Fewer cause more snapshots. */
+  /** Number of objects in the log's ring buffer. A smaller ring needs more snapshots. */
   readonly ringSize?: number;
 }
 
@@ -39,11 +39,10 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   readonly environment: Env;
   /** Errors that would have ended a master's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, oldest first. The field `at` is the index of the master. */
+  /** Fields of all logger output, oldest first. The field `at` identifies the master. */
   readonly events: LogFields[] = [];
-  /** Offset of each master's wall clock, by index. */
-  readonly wallOffsetMs: Map<number, number> = new Map<number, number>();
-  /** Prefix of the cluster's object names. Random, because clusters may share a real server. */
+  readonly wallOffsetMs: Map<number, number> = new Map<number, number>(); // By `at`.
+  /** Prefix of object names. Random, because clusters may share a real server. */
   readonly name: string = `t${randomBytes(4).toString("hex")}`;
   readonly #options: KubernetesClusterOptions;
   readonly #random: Random = createRandom(1);
@@ -128,7 +127,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     for (const listener of onKilled) listener();
   }
 
-  /** Runs a call on a master. Returns undefined if the master is killed before it responds. */
+  /** Returns undefined if the master is killed before it responds. */
   async #callUnlessKilled<T>(
     at: number,
     call: (plane: PlaneWithTimeouts) => Promise<T>,
@@ -147,8 +146,8 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   /**
-   * Proposes on a master. If that master rejects it with `falling_behind`, retries on the
-   * leader, like the master's API. Returns undefined if the master is killed before it responds.
+   * Proposes on a master. After the error `falling_behind`, forwards the command to the leader, as
+   * a real master does. Returns undefined if the master is killed before it responds.
    */
   async propose(at: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.environment.clock.monotonicMs() + proposalTimeoutMs;

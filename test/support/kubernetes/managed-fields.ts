@@ -6,7 +6,7 @@ export interface FieldManager {
   readonly fieldsV1: Readonly<Record<string, object>>;
 }
 
-/** Returns the entries after a write. The query's `fieldManager` becomes the last entry. */
+/** Returns `existing` with the writer (query parameter `fieldManager`) as the last entry. */
 export function withManager(existing: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
   const entries = (existing ?? []) as readonly FieldManager[];

@@ -55,7 +55,7 @@ export interface ModelClientDeps {
   /** Clock of the client's process, which runs its callbacks. */
   readonly clock: Clock;
   readonly random: Random;
-  /** Runs a callback in the client's process, which may be paused or killed. Default: at once. */
+  /** Runs a callback in the client's process, which may be paused or killed. Default: inline. */
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. It keeps running while the client's process is paused or killed. */
   readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
@@ -66,13 +66,13 @@ export interface ModelClientDeps {
 const watchIdleMs = 90_000;
 
 interface OpenWatch {
-  readonly end: (why: number | string) => void;
+  readonly end: (statusOrError: number | string) => void;
   /** True after `silenceWatches`: the watch stays open, but receives nothing. */
   isSilent: boolean;
 }
 
 export class ModelClient implements KubeApi {
-  /** Refers to this client, so that it satisfies `ApiConnection` in environments.ts. */
+  /** Makes this client an `ApiConnection` (environments.ts). */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...noFaults };
   readonly #server: ModelServer;
@@ -168,7 +168,7 @@ export class ModelClient implements KubeApi {
     const deliver = (callback: () => void): void => {
       if (watch.isSilent) return;
       const nowMs = this.#networkClock.monotonicMs();
-      // Events never overtake each other, so each arrives just after the previous one or later.
+      // Keeps events in order: each arrives at least 1 µs after the previous one.
       const earliestArrivalMs = this.#lastEventArrivalMs + 0.001;
       this.#lastEventArrivalMs = Math.max(earliestArrivalMs, nowMs + this.#latencyMs());
       this.#networkClock.after(this.#lastEventArrivalMs - nowMs, () => {
@@ -210,7 +210,7 @@ export class ModelClient implements KubeApi {
     this.#nextFault = fault;
   }
 
-  /** Silently stops all traffic. The delayed data arrives when the connection is healed. */
+  /** Holds back all traffic until `heal`, without an error. */
   cut(): void {
     this.#heldDeliveries ??= [];
   }
@@ -247,7 +247,7 @@ export class ModelClient implements KubeApi {
     for (const copy of [0, 1]) {
       this.#transmit(() => {
         arrive(copy === respondingCopy);
-      }, lateMs + copy);
+      }, lateMs + copy); // The second copy is sent 1 ms later.
     }
   }
 

@@ -73,12 +73,12 @@ export class ModelServer {
   #uidsCount = 0;
   /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
-  /** `ModelClient` drops requests to create a QuidditchLog object if sent by this time. */
+  /** `ModelClient` drops each POST of a QuidditchLog sent at or before this time. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
-  retryAfterMs = 1000;
+  retryAfterMs = 1000; // For throttled requests.
   /** True while etcd has reached its quota and rejects writes. */
   isFull = false;
-  /** Virtual time at which the current request was sent. `ModelClient` sets it for tests. */
+  /** Time at which `ModelClient` sent the current request. Only tests read it. */
   sentMs: number = Number.POSITIVE_INFINITY;
   /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
@@ -120,7 +120,7 @@ export class ModelServer {
     this.#watchesToRejectCount = watchesRejectedAtStartCount;
   }
 
-  /** Stops the server, and ignores `start` until the returned function restarts the server. */
+  /** Stops the server, and ignores `start` until the returned function restarts it. */
   holdDown(): () => void {
     this.stop();
     this.#holdsCount += 1;
@@ -141,7 +141,6 @@ export class ModelServer {
     for (const request of waiting) request();
   }
 
-  /** Runs a request as soon as etcd responds. */
   whenEtcdResponds(request: () => void): void {
     if (this.#stalledRequests === undefined) request();
     else this.#stalledRequests.push(request);
@@ -267,7 +266,7 @@ export class ModelServer {
 
   #parsePath(path: string): Target {
     const { pathname, searchParams: query } = new URL(path, "http://server");
-    // /GROUP/namespaces/NAMESPACE/PLURAL[/NAME[/status]]
+    // /GROUP/namespaces/NAMESPACE/PLURAL[/NAME[/status]], where GROUP is like `api/v1`.
     const match = /^\/(.+)\/namespaces\/([^/]+)\/([^/]+)(?:\/([^/]+)(\/status)?)?$/.exec(pathname);
     const [, group = "", namespace = "", plural = "", name = "", status = ""] = match ?? [];
     const resource = resources.find((known) => known.group === group && known.plural === plural);
@@ -283,7 +282,7 @@ export class ModelServer {
 
   #get(target: Target): StoredObject {
     const { collection, name, query } = target;
-    // Version 0 is served from a cache, which may be stale.
+    // Version 0 permits a stale read from the server's cache.
     if (query.get("resourceVersion") === "0")
       return collection.previousVersion(name) ?? existingObject(target);
     return existingObject(target);
@@ -450,7 +449,7 @@ function existingObject({ resource, collection, name }: Target): StoredObject {
   return object;
 }
 
-/** Throws status 409 if the request is for another version or UID than the stored object has. */
+/** Throws status 409 if the body's version or UID differs from the stored one. */
 function checkVersion({ plural }: Resource, { metadata }: StoredObject, body: RequestBody): void {
   const { uid = metadata.uid, resourceVersion } = body.metadata ?? {};
   if (resourceVersion === metadata.resourceVersion && uid === metadata.uid) return;
@@ -467,7 +466,7 @@ function validatedFields(
   const { metadata, ...fields } = body;
   if (resource.schema === undefined) return fields;
   const { apiVersion, kind } = fields;
-  const [, group = "", version = ""] = resource.group.split("/");
+  const [, group = "", version = ""] = resource.group.split("/"); // apis/GROUP/VERSION
   if (apiVersion !== `${group}/${version}` || kind !== resource.kind) {
     throw new StatusError(400, `the object is no ${resource.kind} of ${group}/${version}`);
   }

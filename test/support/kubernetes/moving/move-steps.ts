@@ -12,15 +12,15 @@ export const noDeadline = { deadlineMs: undefined } as const;
 /** Waits for a Raft leader, and returns its commands that start or cancel a move. */
 export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
   await backends.until("Raft has a leader", () => backends.raftLeader() >= 0);
-  return assertDefined(backends.moves[backends.raftLeader()], "each master has its move commands");
+  return assertDefined(backends.moves[backends.raftLeader()], "the leader must have move commands");
 }
 
-/** Returns true if Raft is closed: all its masters report that the cluster has moved away. */
+/** Returns true if all Raft masters report that the cluster has moved away. */
 export function isRaftClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
-/** Starts a move, and cuts off the Kubernetes masters once Raft closes, before one can lead. */
+/** Moves away from Raft, but cuts off the Kubernetes masters before one can lead. */
 export async function moveWithoutKubernetesLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
@@ -60,7 +60,7 @@ export async function acknowledges(
 export async function writableBackends(backends: TwoBackends): Promise<Backend[]> {
   backends.interfere = undefined;
   backends.kubernetes.heal();
-  await backends.pass(12_000);
+  await backends.pass(12_000); // Longer than the leader's Lease lasts.
   const onRaft = await acknowledges(backends, backends.raft.plane(0), "on-raft");
   const onKubernetes = await acknowledges(backends, backends.kubernetes.plane(0), "on-kubernetes");
   return [...(onRaft ? ["raft" as const] : []), ...(onKubernetes ? ["kubernetes" as const] : [])];

@@ -48,7 +48,7 @@ export class RetryingWriter {
   }
 }
 
-/** True if the master has the test cluster, whose UUID is "moving", and it has not moved away. */
+/** True if the master still serves the test cluster, which has the UUID "moving". */
 function servesCluster(plane: PlaneWithTimeouts): boolean {
   return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
 }

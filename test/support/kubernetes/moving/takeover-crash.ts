@@ -7,10 +7,10 @@ import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
-/** Crash points, in order. The master stores a snapshot, claims the log, and then bootstraps. */
+/** Crash points in order: the master stores a snapshot, claims the Kubernetes log, starts Raft. */
 export type TakeoverStep =
   | "the copy has no snapshot" // Before the snapshot file gets its final name.
-  | "the log is not taken over" // Before the claim, its first write to the API server.
+  | "the log is not taken over" // Before the claim, which is its first API write.
   | "nobody told it that it has the log" // After that write, before its response arrives.
   | "the cluster is not recorded" // Before it stores the record that bootstraps Raft.
   | "it has not led"; // After it stores that record.
@@ -19,7 +19,7 @@ export class TakeoverCrash {
   readonly #step: TakeoverStep;
   #crash: () => void = () => undefined;
   #hasCrashed = false;
-  /** Settles when the process runs again. */
+  /** After the crash, settles on the restart. */
   restarted: Promise<void> = Promise.resolve();
 
   constructor(step: TakeoverStep) {
@@ -49,7 +49,7 @@ export class TakeoverCrash {
       if (this.#hasCrashed) return noResponse;
       const response = await api.call(method, path, options);
       if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
-      return this.hasCrashed ? noResponse : response;
+      return this.hasCrashed ? noResponse : response; // The getter avoids type narrowing.
     },
     watch: (path, from, sink) => api.watch(path, from, sink),
     close: () => {
