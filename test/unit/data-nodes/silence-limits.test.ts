@@ -29,23 +29,23 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
   return [rhythm, nowMs];
 }
 
-describe("a data node's adaptive failure timeouts", () => {
+describe("the adaptive failure timeouts for a data node", () => {
   it.each([
-    ["have their defaults before its first response", heard(1000, 0), 5000, 6000],
-    ["have their defaults with less than 60 s of history", heard(1000, 59), 5000, 6000],
-    ["are not lowered after only 29 probe responses", heard(3000, 29), 5000, 9000],
+    ["keep their defaults until the node first responds", heard(1000, 0), 5000, 6000],
+    ["keep their defaults during the node's first 60 s", heard(1000, 59), 5000, 6000],
+    ["are not lowered until the node has answered 30 health checks", heard(3000, 29), 5000, 9000],
     [
       "are at their minimum after 60 s of regular responses",
       heard(1000, 60),
       limits.suspectFloorMs,
       limits.lostFloorMs,
     ],
-    ["reach 6 s if it responds only every 2 s", heard(2000, 40), limits.suspectFloorMs, 6000],
+    ["tolerate 6 s of silence if the node responds every 2 s", heard(2000, 40), limits.suspectFloorMs, 6000],
     ["grow after the node pauses once for 2.5 s", heard(1000, 60, 2500), 3750, 7500],
-    ["grow after a pause, even for a new node", heard(1000, 5, 5000), 7500, 15_000],
+    ["grow if a newly joined node pauses for 5 s", heard(1000, 5, 5000), 7500, 15_000],
     ["are capped at 20 s after long node pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["stay within 6 s after a 60 s node outage", heard(1000, 60, 60_000), 3300, 6000],
-    ["are at most 6 s after two 60 s outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
+    ["do not exceed 6 s if the node was down once for 60 s", heard(1000, 60, 60_000), 3300, 6000],
+    ["do not exceed 6 s if the node was down twice for 60 s", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
@@ -68,7 +68,7 @@ describe("a data node's adaptive failure timeouts", () => {
     }
   });
 
-  it("take effect before the default timeout only after two unanswered probes", () => {
+  it("cannot expire earlier than the default unless two health checks go unanswered", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -81,7 +81,7 @@ describe("a data node's adaptive failure timeouts", () => {
     expect(verdictOf(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
-  it.each([100, 1500, 30_000])("do not treat a leader pause of %i ms as a response", (ms) => {
+  it.each([100, 1500, 30_000])("still treat a silent node as silent if the leader pauses for %i ms", (ms) => {
     const paused = discountPause(steady(120), ms, 120_100 + ms);
     expect(isSilentSince(paused, 120_000)).toBe(false);
     expect(isSilentSince(paused, 120_050)).toBe(true);
@@ -178,7 +178,7 @@ function lostAfter(watched: Watched): number {
 }
 
 describe("the failure detector", () => {
-  it("marks a node that usually responds fast offline only after 4 s of silence", () => {
+  it("waits for 4 s of silence before it marks a normally fast node as offline", () => {
     const watched = watch(1, 100_000, (random) => 1 + random.below(50));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     const tookMs = lostAfter(watched);

@@ -29,8 +29,8 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that the cluster state omits (size limit)", () => {
-  it("is not mistaken for a new copy that an earlier leader requested", () => {
+describe("a dangling shard that does not fit into the cluster state's list", () => {
+  it("is not mistaken for a newly allocated shard copy", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -40,7 +40,7 @@ describe("a dangling shard that the cluster state omits (size limit)", () => {
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("is kept when an index with the same name is deleted", () => {
+  it("survives the deletion of a new index that reuses its index name", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -52,7 +52,7 @@ describe("a dangling shard that the cluster state omits (size limit)", () => {
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 
-  it("is not mistaken for a failed copy and deleted", () => {
+  it("is not deleted by the cleanup of a failed shard copy", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -67,7 +67,7 @@ describe("a dangling shard that the cluster state omits (size limit)", () => {
     expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 
-  it("is not confused with a started copy on that node", () => {
+  it("does not cause a started shard copy to be treated as dangling", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);

@@ -59,8 +59,8 @@ function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-describe("a data node that has seen a newer leader epoch than the leader's own", () => {
-  it("is marked as degraded and gets no shards", async () => {
+describe("a data node whose leader epoch is ahead of the current leader's", () => {
+  it("is excluded from shard allocation", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;
     await harness.clock.advance(3_000);

@@ -76,7 +76,7 @@ describe("a node with a high load", () => {
     });
   });
 
-  it("moves its shards only in a what-if preview while rebalancing is off", async () => {
+  it("keeps its shards while rebalancing is off, but a dry run can preview a rebalance", async () => {
     const { cluster } = await withBusyNode(1_000);
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.advance(2 * minuteMs);
@@ -91,7 +91,7 @@ describe("a node with a high load", () => {
     expect(answer).toMatchObject({ ok: true, plan: { stepsCount: 4, isComplete: true } });
   });
 
-  it("moves no busy copy to a node that reports no load", async () => {
+  it("has none of its busy shards moved to a node that sends no load metrics", async () => {
     const cluster = await BusyCluster.withNodes(2);
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
@@ -136,8 +136,8 @@ describe("a shard that has moved", () => {
   });
 });
 
-describe("load balancing of two nodes with the same busy shards", () => {
-  it("moves both copies of one shard if the load cannot be balanced otherwise", async () => {
+describe("load balancing in a cluster that grows from two nodes to six", () => {
+  it("moves both the primary and the replica of a busy shard if necessary", async () => {
     const cluster = await BusyCluster.withNodes(2);
     const keys = await cluster.createIndex("logs", 3, 1, false);
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });

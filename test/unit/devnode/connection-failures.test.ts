@@ -150,7 +150,7 @@ it("a connection error says whether the master's port is unresponsive or refuses
   expect(refused.message).toContain("refuses connections: start the master, or correct --master");
 });
 
-it("the duration of a connection problem ends at its last failure, not at the current time", () => {
+it("a node measures a connection outage from the first failed attempt to the latest one", () => {
   let nowMs = 0;
   const problems = new ConnectionProblems({ monotonicMs: () => nowMs });
   const target = { address: "127.0.0.1:9", role: "data node" } as const;

@@ -99,7 +99,7 @@ const crashes = (["process", "power"] as const).flatMap((kind) =>
 );
 
 it.each(crashes)(
-  "a data node loses no acknowledged write if its %s fails %s any disk operation",
+  "a data node loses no acknowledged write if its %s fails (tested just %s each disk operation)",
   async (kind, _when, isAfter) => {
     let hasCrashed = true;
     let at = 0;

@@ -86,7 +86,7 @@ describe("a shard's document log file", () => {
   });
 });
 
-describe("a batch of documents with unwritten disk sectors", () => {
+describe("a log record that only partly reached the disk", () => {
   const sectorBytes = 512;
 
   /** Two batches, the second beginning `before` bytes ahead of a sector's end. */
@@ -99,7 +99,7 @@ describe("a batch of documents with unwritten disk sectors", () => {
   }
 
   it.each([1, 2, 3, 4, 5, 7, 8, 9, 30, 400])(
-    "is a torn write if it ends the file (bytes in first sector: %i)",
+    "counts as a torn write at the end of the file (record starts %i byte(s) before a sector boundary)",
     (before) => {
       const { bytes, secondAt } = file(before);
       expect(decodeFile(bytes)).toMatchObject({ rest: "none", soundBytes: bytes.length });
@@ -116,7 +116,7 @@ describe("a batch of documents with unwritten disk sectors", () => {
     },
   );
 
-  it("counts as corruption if another batch follows it", () => {
+  it("counts as corruption in the middle of the file", () => {
     const { bytes, secondAt } = file(100);
     bytes.fill(0, secondAt, sectorBytes);
     const more = Buffer.concat([bytes, encodeBatch([documentOf("c", 3)])]);
@@ -124,23 +124,23 @@ describe("a batch of documents with unwritten disk sectors", () => {
   });
 });
 
-describe("versions of a document", () => {
+describe("a write to a document", () => {
   it.each([
     {
-      name: "a higher sequence number in the same term is newer",
+      name: "supersedes a version with the same term and a lower sequence number",
       a: [1, 5],
       b: [1, 4],
       newer: true,
     },
-    { name: "an equal version is not newer", a: [1, 5], b: [1, 5], newer: false },
+    { name: "does not supersede a version with the same term and sequence number", a: [1, 5], b: [1, 5], newer: false },
     {
-      name: "a higher term is newer, even with a lower sequence number",
+      name: "supersedes a version from an earlier term, whatever the sequence numbers",
       a: [2, 1],
       b: [1, 9],
       newer: true,
     },
     {
-      name: "a lower term is not newer, even with a higher sequence number",
+      name: "does not supersede a version from a later term, whatever the sequence numbers",
       a: [1, 9],
       b: [2, 1],
       newer: false,
@@ -157,7 +157,7 @@ describe("versions of a document", () => {
   });
 });
 
-describe("DocumentLog", () => {
+describe("a shard's on-disk document log", () => {
   it("keeps the newest version of each document, in whatever order they arrive", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all([
@@ -203,7 +203,7 @@ describe("DocumentLog", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  it("keeps concurrent writes while it durably removes unwanted documents", async () => {
+  it("loses no write that arrives while other documents are being deleted", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all(["a", "b", "c"].map((id, index) => log.put(documentOf(id, index))));
     await Promise.all([log.retain(new Set(["b"])), log.put(documentOf("d", 9))]);

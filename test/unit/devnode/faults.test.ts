@@ -63,19 +63,19 @@ describe("a shard copy that fault injection hides (denied_shards)", () => {
 });
 
 describe("crash injection", () => {
-  it("rejects an unknown crash point", async () => {
+  it("a data node rejects an unknown crash point", async () => {
     await expect(client.setFaults({ crash_at: "someday" })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
       details: expect.stringContaining("create-ordered") as string,
     });
   });
 
-  it("crashes the data node immediately if the crash point is 'now'", async () => {
+  it("a data node crashes immediately if the crash point is 'now'", async () => {
     await client.setFaults({ crash_at: "now" }).catch(() => undefined);
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("at the start of CreateShard leaves the leader's epoch on disk, but no shard copy", async () => {
+  it("a data node remembers the leader's epoch after crashing at the start of CreateShard", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("crash injection", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("at the end of CreateShard fails the call, but leaves the shard copy on disk", async () => {
+  it("a data node keeps the new shard copy after crashing at the end of CreateShard", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("at the start of DeleteShard leaves the copy until the call is repeated", async () => {
+  it("a data node still has the shard copy after crashing at the start of DeleteShard", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
@@ -103,20 +103,20 @@ describe("crash injection", () => {
   });
 
   it.each([
-    ["after it has copied all documents", "recovery-filled", "SHARD_STATE_INITIALIZING", 0],
+    ["just after copying all documents", "recovery-filled", "SHARD_STATE_INITIALIZING", 0],
     [
-      "before it reports the recovery to the masters",
+      "just before reporting success to the masters",
       "recovery-recorded",
       "SHARD_STATE_STARTED",
       0,
     ],
     [
-      "after it has reported the recovery to the masters",
+      "just after reporting success to the masters",
       "recovery-reported",
       "SHARD_STATE_STARTED",
       1,
     ],
-  ])("does not prevent a recovery if the node crashes %s", async (_, step, state, reportsCount) => {
+  ])("a replica finishes its peer recovery despite a crash %s", async (_, step, state, reportsCount) => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");

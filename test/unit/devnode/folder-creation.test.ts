@@ -62,7 +62,7 @@ it("the folder of an empty shard copy is created after a delay (folderDelayMs)",
   expect(node.heldShards()).toHaveLength(copiesCount);
 });
 
-it("a node that shuts down first creates the missing folders of its empty shard copies", async () => {
+it("a node creates the missing folders of its empty shard copies during shutdown", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   const stopped = node.stop();
   await clock.advance(5_000);

@@ -42,7 +42,7 @@ describe("a node that imitates the Go data node (--mode go)", () => {
     });
   });
 
-  it("says 'already exists' both for an open shard and for leftover files", async () => {
+  it("answers CreateShard with 'already exists' if the shard or its leftover files exist", async () => {
     await client.create(books);
     await expect(client.create(books)).rejects.toMatchObject({
       code: status.INTERNAL,
@@ -76,7 +76,7 @@ describe("a node that imitates the Go data node (--mode go)", () => {
     });
   });
 
-  it("fails to delete an unknown shard with 'not found'", async () => {
+  it("answers DeleteShard with 'not found' if the shard does not exist", async () => {
     await expect(client.remove(books)).rejects.toMatchObject({
       code: status.INTERNAL,
       details: "failed to delete shard: shard books:0 not found",

@@ -30,8 +30,8 @@ describe("TimeMeter (busy time per second)", () => {
   });
 });
 
-describe("data nodes of the reference implementation", () => {
-  it("report the search and write load of each copy if include_load is set", async () => {
+describe("shard load", () => {
+  it("a data node reports each copy's search and write load if the request sets include_load", async () => {
     const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());
     const client = harness.client(await harness.node("n1"));
@@ -52,7 +52,7 @@ describe("data nodes of the reference implementation", () => {
     expect((await client.stats()).load ?? undefined).toBeUndefined();
   });
 
-  it("spread three busy shards over three nodes without losing a document", async () => {
+  it("the leader spreads three busy shards over three data nodes without losing a document", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, random } = cluster;
     let syncMs = 1;

@@ -22,7 +22,7 @@ const record = {
   source: null,
 } as const;
 
-it("a document write also saves unsaved shard metadata, even while the shard's folder is being created", async () => {
+it("a shard's 'started' flag becomes durable with the next document write, even during shard creation", async () => {
   const lost: number[] = [];
   // Each microtask continues the creation by one step at most.
   for (let steps = 0; steps < 100; steps += 1) {

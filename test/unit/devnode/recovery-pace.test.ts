@@ -23,7 +23,7 @@ async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number 
   return done ?? "never";
 }
 
-describe("the simulated speed of a recovery", () => {
+describe("the simulated throttle for shard recoveries", () => {
   it("adds no delay by default", async () => {
     const { clock, pace } = paceOf({});
     expect(await doneAt(clock, pace.advance(5, 10, signal))).toBe(0);
@@ -31,7 +31,7 @@ describe("the simulated speed of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("applies the configured byte rate to real and simulated bytes together", async () => {
+  it("applies its byte rate to the documents plus the shard's configured extra size", async () => {
     const { clock, pace } = paceOf({ bytesPerSec: 100, extraBytes: 900 });
     expect(pace.share).toBe(0);
     // 1000 bytes at 100 per second: a quarter of the stream is due after a quarter of 10 s.
@@ -41,12 +41,12 @@ describe("the simulated speed of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("enforces the minimum duration even if there is nothing to copy", async () => {
+  it("enforces a configured minimum duration even if there is nothing to copy", async () => {
     const { clock, pace } = paceOf({ minMs: 700, bytesPerSec: 1_000_000 });
     expect(await doneAt(clock, pace.finish(signal))).toBe(700);
   });
 
-  it("adds no delay once the minimum duration has passed", async () => {
+  it("does not delay a recovery that has already run for the configured minimum time", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
     await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
@@ -62,7 +62,7 @@ describe("the simulated speed of a recovery", () => {
     expect(await doneAt(late.clock, late.pace.finish(signal))).toContain("at 100 %");
   });
 
-  it("shows no further progress after the recovery is aborted", async () => {
+  it("stops advancing the reported progress when a recovery is aborted", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000 });
     const controller = new AbortController();
     const work = pace.finish(controller.signal);

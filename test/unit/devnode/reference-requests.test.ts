@@ -43,7 +43,7 @@ describe("GetNodeStats with a leader epoch", () => {
     expect(await client.stats()).toMatchObject({ epoch: 7, shards: [] });
   });
 
-  it("succeeds, but ignores the epoch if it is outdated or from another cluster", async () => {
+  it("does not make the node adopt an outdated epoch or another cluster's epoch", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     const { cluster_uuid = "", epoch } = shardOrder("a1");
     for (const leader of [
@@ -93,7 +93,7 @@ describe("CreateShard for an empty copy", () => {
     });
   });
 
-  it("never replaces files of a copy that was started", async () => {
+  it("is rejected if the node already holds a started copy of the same shard", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "hello");
@@ -121,7 +121,7 @@ describe("CreateShard for an empty copy", () => {
       { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
     ],
     [
-      "a peer recovery names no primary",
+      "the request asks for peer recovery without naming a primary",
       { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_PEER" as const },
     ],
     ["the allocation ID is empty", emptyPrimaryRequest("")],

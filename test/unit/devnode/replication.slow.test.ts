@@ -103,7 +103,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
   });
 
-  it("removes documents that the primary lacks from the replica's existing files", async () => {
+  it("deletes documents that exist only on the replica", async () => {
     await addReplica();
     await primary.put("kept", "kept");
     await replica.replicate({

@@ -18,11 +18,11 @@ async function createLogs(cluster: DevNodeCluster): Promise<void> {
 describe.each([
   ["running", false],
   ["restarted", true],
-])("a write to a deleted and recreated index on a %s node", (_, restarts) => {
+])("a %s node that holds an old and a new index of the same name", (_, restarts) => {
   it.each([
-    ["the new index, not the deleted one", false],
-    ["the original index if that was restored from a backup", true],
-  ])("reaches %s", async (_name, restores) => {
+    ["the new index, not to the deleted one", false],
+    ["the old index once a backup restore brings that index back", true],
+  ])("routes writes to %s", async (_name, restores) => {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, plane } = cluster;
     await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });

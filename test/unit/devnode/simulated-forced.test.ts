@@ -115,7 +115,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.writesLostOnCopies(index)).toEqual([]);
   });
 
-  it("is left dangling if its node crashes before reporting it as started", async () => {
+  it("stays on disk as unused (dangling) data if its node crashes during the promotion", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
@@ -128,7 +128,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("leaves no diverging copies, even if its node restarts unnoticed", async () => {
+  it("ends up identical to all other copies, even if the leader misses a restart of its node", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });

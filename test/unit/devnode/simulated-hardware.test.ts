@@ -133,7 +133,7 @@ describe("the simulated disk of a data node", () => {
 });
 
 describe("an artificially slowed recovery", () => {
-  it("reports a growing shard size until an injected failure at 60 percent", async () => {
+  it("reports a steadily growing shard size while it runs", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
     const replica = harness.client(to);

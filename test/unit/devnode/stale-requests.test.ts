@@ -41,7 +41,7 @@ async function restart(): Promise<void> {
 
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
-describe("CreateShard that opens a stale copy as primary", () => {
+describe("a CreateShard request to promote a stale copy to primary", () => {
   it("keeps the documents under the new allocation ID", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
@@ -95,7 +95,7 @@ describe("CreateShard that opens a stale copy as primary", () => {
     });
   });
 
-  it("opens the documents even if shard.json is lost", async () => {
+  it("keeps the documents even if the shard's metadata file is lost", async () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
@@ -103,7 +103,7 @@ describe("CreateShard that opens a stale copy as primary", () => {
     expect(await client.list()).toEqual(["d1"]);
   });
 
-  it("fails with NOT_FOUND and creates nothing if the node has no files", async () => {
+  it("fails with NOT_FOUND on a node that has no copy of the shard", async () => {
     const other = harness.client(await harness.node("n2"));
     await expect(other.create(stalePrimaryRequest("b1"))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -182,7 +182,7 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     expect(await client.shard()).toMatchObject({ failure: "", state: "SHARD_STATE_STARTED" });
   });
 
-  it("replaces documents whose shard.json is lost", async () => {
+  it("erases an existing copy that has lost its metadata file", async () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
@@ -256,11 +256,11 @@ describe("a recovery onto existing shard files", () => {
   });
 });
 
-describe("a delayed CreateShard for a copy that was already replaced", () => {
+describe("an out-of-order CreateShard request", () => {
   const lateOrders = {
-    empty: () => ({ ...emptyPrimaryRequest("b1"), accept_data_loss: true }),
-    peer: () => replicaRequest("b1", node),
-    stale: () => stalePrimaryRequest("b1"),
+    "an empty copy": () => ({ ...emptyPrimaryRequest("b1"), accept_data_loss: true }),
+    "a replica": () => replicaRequest("b1", node),
+    "a forced stale primary": () => stalePrimaryRequest("b1"),
   };
 
   async function nodeWithSecondCopy(): Promise<DevNodeClient> {
@@ -271,7 +271,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
   }
 
   it.each(Object.entries(lateOrders))(
-    "is rejected, whatever its recovery source (here '%s')",
+    "cannot replace a newer shard copy with %s",
     async (_, late) => {
       const other = await nodeWithSecondCopy();
       await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
@@ -281,7 +281,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     },
   );
 
-  it("is rejected if the leader that sent it has since deleted the copy", async () => {
+  it("cannot recreate a shard copy that the same leader has deleted", async () => {
     const other = await nodeWithSecondCopy();
     await other.remove({ index_name: "books", shard_id: 0, order: shardOrder("b2") });
     await expect(other.create(replicaRequest("b2", node))).rejects.toMatchObject({
@@ -291,7 +291,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
-  it("is accepted from a new leader, even with a lower shard version or none", async () => {
+  it("is accepted if it comes from a newer leader", async () => {
     const other = await nodeWithSecondCopy();
     await other.create({ ...replicaRequest("b3", node, { epoch: 2 }), shard_version: 6 });
     await other.create(replicaRequest("b4", node, { epoch: 3 }));

@@ -44,7 +44,7 @@ function contents(cluster: DevNodeCluster): string[] {
 }
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "after a primary restarts, a new write replaces unacknowledged writes on replicas (seed %i)",
+  "a restarted primary overwrites a replica's unacknowledged version of a document (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

@@ -68,13 +68,13 @@ describe("commands in the documentation", () => {
   });
 });
 
-describe("a documentation code block that a test runs", () => {
+describe("the test helper for shell examples in the documentation", () => {
   const page = "docs/settings.md";
   const part = "settings unset";
   /** Stands for the program. */
   const before = 'quidditch-admin() { echo "$# $*"; }';
 
-  it("runs verbatim, except for text that the test replaces", async () => {
+  it("runs an example verbatim, apart from the requested text substitutions", async () => {
     const replaced = { primaries: "none" };
     const { stdout } = await runBlock(page, part, { before, replaced });
     const [first, second] = stdout.split("\n");
@@ -82,7 +82,7 @@ describe("a documentation code block that a test runs", () => {
     expect(second).toBe("3 settings unset cluster.routing.allocation.enable");
   });
 
-  it("fails with its page, line and output if a command fails", async () => {
+  it("reports the page, line and output if a command fails", async () => {
     const failing = "quidditch-admin() { echo refused >&2; return 3; }";
     const run = runBlock(page, part, { before: failing });
     await expect(run).rejects.toThrow(
@@ -96,7 +96,7 @@ describe("a documentation code block that a test runs", () => {
     await expect(run).rejects.toThrow("did not end in time");
   });
 
-  it("fails if the page lacks the block, or the block lacks a text to replace", async () => {
+  it("throws if it cannot find the example or a string that it should substitute", async () => {
     await expect(runBlock(page, "no such text")).rejects.toThrow("has 0 blocks with");
     const run = runBlock(page, part, { before, replaced: { elsewhere: "here" } });
     await expect(run).rejects.toThrow('do not say "elsewhere"');

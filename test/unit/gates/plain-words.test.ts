@@ -24,7 +24,7 @@ describe("the wording checker for comments", () => {
     ["It restarts by itself.", "It restarts automatically."],
     ["A thread of its own.", "A separate thread."],
     ["See the file comment.", "See the limits in the configuration."],
-  ])("reports %j, but accepts %j", (unclear, clear) => {
+  ])("flags %j as unclear style, but accepts the plain rewrite %j", (unclear, clear) => {
     expect(unclearIn("a.ts", `/** ${unclear} */`)).toEqual([`1: ${unclear}`]);
     expect(unclearIn("a.ts", `/** ${clear} */`)).toEqual([]);
   });

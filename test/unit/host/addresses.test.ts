@@ -52,7 +52,7 @@ describe("the advertised address", () => {
     expect(await findAdvertiseAddr(host)).toEqual({ address: "198.51.100.1", isOwn: false });
   });
 
-  it("comes from the interfaces when the name server does not answer", async () => {
+  it("comes from a local network interface if the DNS server does not answer", async () => {
     const host = {
       byName: () => new Promise<string[]>(() => undefined),
       ofInterfaces: () => ["192.0.2.7"],
@@ -61,7 +61,7 @@ describe("the advertised address", () => {
     expect(await findAdvertiseAddr(host)).toEqual({ address: "192.0.2.7", isOwn: true });
   });
 
-  it("comes from the interfaces when the name does not resolve", async () => {
+  it("comes from a local network interface if the host name does not resolve", async () => {
     const host = {
       ...patient,
       byName: () => Promise.reject(new Error("ENOTFOUND")),

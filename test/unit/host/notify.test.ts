@@ -44,9 +44,9 @@ describe("the systemd notifier", () => {
 
   it.each([
     { name: "eight times per watchdog interval", watchdogMs: 120_000, expected: 8 + 3 },
-    { name: "every 15 s without a watchdog", watchdogMs: 0, expected: 8 + 3 },
+    { name: "every 15 s if no watchdog is configured", watchdogMs: 0, expected: 8 + 3 },
   ])(
-    "repeats READY=1 $name, because systemd can lose the message",
+    "repeats the READY=1 message $name",
     async ({ watchdogMs, expected }) => {
       vi.useFakeTimers({ toFake: ["setInterval", "setTimeout", "clearTimeout"] });
       onTestFinished(() => {

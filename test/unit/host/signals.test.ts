@@ -32,8 +32,8 @@ describe("shutdown signals", () => {
   });
 });
 
-describe("a signal that must not stop the process", () => {
-  it("requests a configuration reload each time if it is SIGHUP", () => {
+describe("the signal handler", () => {
+  it("requests a configuration reload on every SIGHUP", () => {
     const source = new EventEmitter();
     const heard: string[] = [];
     listenForStop((signal) => heard.push(signal), source);
@@ -44,7 +44,7 @@ describe("a signal that must not stop the process", () => {
   });
 
   it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])(
-    "is only reported to a callback if it is %s",
+    "passes %s to a callback instead of stopping the process",
     (signal) => {
       const source = new EventEmitter();
       const heard: string[] = [];

@@ -35,7 +35,7 @@ describe("objectName", () => {
   });
 
   it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])(
-    "converts an invalid name to a valid DNS label: %j",
+    "converts the invalid name %j to a valid DNS label",
     (name) => {
       expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
       expect(objectName(name).length).toBeLessThanOrEqual(63);

@@ -34,14 +34,14 @@ async function startPair(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("the admission webhook allows a dry-run eviction without announcing a node restart to the masters", async () => {
+it("the admission webhook allows a dry-run eviction and records nothing in the cluster state", async () => {
   const operated = await startPair();
   const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
   expect(await operated.finish(review)).toBeUndefined();
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("the webhook denies the eviction of a ready pod whose data node is not registered", async () => {
+it("the admission webhook denies the eviction of a ready pod whose data node is not registered", async () => {
   const operated = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
     operated.finish(webhookOf(operated).reviewEviction(pod, false));
@@ -50,10 +50,10 @@ it("the webhook denies the eviction of a ready pod whose data node is not regist
 });
 
 it.each([
-  ["cancels", "keeps running after an allowed eviction", [], 0],
+  ["clears", "keeps running after an allowed eviction", [], 0],
   ["keeps", "is still terminating", ["n1"], 1],
 ])(
-  "the admission webhook %s its announcement of a node restart if the pod %s",
+  "the admission webhook %s a data node's 'restarting' mark in the cluster state if the pod %s",
   async (_verb, _why, terminating, count) => {
     const operated = await startPair();
     const webhook = webhookOf(operated, new Set(terminating));
@@ -69,7 +69,7 @@ it.each([
   },
 );
 
-it("the admission webhook lets a manual deletion, but no rolling update, stop a shard's last live copy", async () => {
+it("the admission webhook protects a shard's last live copy from rolling updates, but not from manual pod deletion", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -78,7 +78,7 @@ it("the admission webhook lets a manual deletion, but no rolling update, stop a 
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("the admission webhook denies the rolling update of a draining pod with a shard's last live copy", async () => {
+it("the admission webhook protects a shard's last live copy from rolling updates, even on a draining node", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -86,7 +86,7 @@ it("the admission webhook denies the rolling update of a draining pod with a sha
   expect(await operated.finish(review)).toContain("[books][0]");
 });
 
-it("the webhook lets a rolling update continue as soon as the previous pod is back", async () => {
+it("the admission webhook lets a rolling update continue as soon as the restarted data pod is back", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
@@ -115,9 +115,9 @@ it("the admission webhook does not cancel a node restart that an administrator h
 });
 
 it.each([
-  ["denies an eviction", { subResource: "eviction" }, { allowed: false, status: { code: 429 } }],
-  ["allows a deletion", {}, { allowed: true }],
-])("the webhook %s if it cannot read the pod", async (_, fields, response) => {
+  ["denies a pod eviction", { subResource: "eviction" }, { allowed: false, status: { code: 429 } }],
+  ["allows a pod deletion", {}, { allowed: true }],
+])("the admission webhook %s if the pod lookup fails", async (_, fields, response) => {
   const deps = {
     disruptions: webhookOf(await OperatedCluster.start(0)),
     findPod: () => Promise.reject(new Error("no response")),
@@ -160,7 +160,7 @@ async function evictRepeatedly(
 const seeds = Array.from({ length: casesCount({ all: 6, long: 200 }) }, (_, at) => at + 1);
 
 it.each(seeds)(
-  "the webhook keeps each shard available under random evictions and updates (seed %i)",
+  "the admission webhook keeps each shard available during random pod evictions and rolling updates (seed %i)",
   async (seed) => {
     const random = createRandom(seed);
     const machine = { equipment: { recoveryMs: random.below(8000) } };

@@ -120,7 +120,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "restarts a missing majority of masters even if their volumes are marked for deletion",
+      "scales the masters back up to regain quorum, even if their volumes are marked for deletion",
       {
         workloads: { raft: { count: 1 } },
         pods: [pod("m-0", "member", { memberNames: all })],
@@ -129,7 +129,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "rejects a rollback into a finished migration from Raft to Kubernetes API storage",
+      "rejects a rollback to a mid-migration Helm revision once the cluster has left Raft",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },

@@ -32,7 +32,7 @@ function holders({ state }: OperatedCluster): string[] {
 }
 
 it.each([0, 5, 3000])(
-  "a scale-down Job succeeds on a rerun if its first run was killed %i ms after the start",
+  "a scale-down Job succeeds when rerun after being killed (first run lasted %i ms)",
   async (atMs) => {
     const operated = await start();
     let isKilled = false;

@@ -41,7 +41,7 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("the leader's hook that adds fields to proposed commands", () => {
+describe("the leader's hook that amends commands before they enter the log", () => {
   it("runs separately for each command of a batch", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
@@ -63,7 +63,7 @@ describe("the leader's hook that adds fields to proposed commands", () => {
     expect(rejectedCount).toBe(3);
   });
 
-  it("has no effect if the added fields would exceed the maximum batch size", async () => {
+  it("is ignored if the amended command would be too large for a log entry", async () => {
     const cluster = await started(() => "a".repeat(batchBytesMax));
     expect(await aliasesOf(cluster, ["a"])).toEqual([[]]);
   });

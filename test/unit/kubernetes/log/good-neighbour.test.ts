@@ -59,7 +59,7 @@ describe("the limit on writes to the API server", () => {
     expect(count).toBeLessThanOrEqual(126);
   });
 
-  it("lets only urgent snapshots use the bandwidth reserved for log entries", async () => {
+  it("lets a snapshot borrow the log's reserved bandwidth only if log writes are waiting for that snapshot", async () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);

@@ -86,8 +86,8 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "a write delayed until $healMs ms after an etcd restore fails " +
-    "($downMs ms outage, $watches watches, feature version $featureVersion)",
+  "a master fails a write that was in flight during an etcd restore " +
+    "(etcd down for $downMs ms, write arrives $healMs ms later, Kubernetes watches $watches, cluster feature version $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.environment.pass(healMs);
@@ -104,7 +104,7 @@ it.each([
   ["cut off", "cut"],
   ["killed", "kill"],
 ] as const)(
-  "a write sent before an etcd restore and delivered after it fails, even if the other masters are %s",
+  "a master fails a write that was in flight during an etcd restore, even if all its peers are %s",
   async (_, fault) => {
     const { writer, late } = await afterRestore();
     await masters.environment.pass(5000);
@@ -121,7 +121,7 @@ it.each([
   ["working", true],
   ["stalled", false],
 ])(
-  "a write that a version 0.5 master sent before an etcd restore fails if delivered afterwards (%s watches)",
+  "a version 0.5 master with %s Kubernetes watches fails a write that was in flight during an etcd restore",
   async (_, hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -133,7 +133,7 @@ it.each([
   },
 );
 
-it("a restarted master ignores a write sent before an etcd restore and delivered after it", async () => {
+it("a restarted master ignores a write that was in flight during an etcd restore", async () => {
   const { witness, writer } = await afterRestore();
   await masters.environment.pass(5000);
   masters.kill(witness);
@@ -147,7 +147,7 @@ it("a restarted master ignores a write sent before an etcd restore and delivered
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("a write delayed past an etcd restore fails if a master rebuilds the log without it", async () => {
+it("a master fails a write that was in flight during an etcd restore, even if a peer rebuilds the cluster state log", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.environment.pass(2500);
@@ -157,7 +157,7 @@ it("a write delayed past an etcd restore fails if a master rebuilds the log with
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("a write delayed past an etcd restore fails at once if the sending master stops", async () => {
+it("a stopping master immediately fails a write that was in flight during an etcd restore", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

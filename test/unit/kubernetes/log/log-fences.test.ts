@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("a log that replaces a damaged log blocks appends at every known end of the old one", () => {
+it("rebuilding a damaged log stops every master from appending to the old log, however far that master lags", () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -67,7 +67,7 @@ it("a log that replaces a damaged log blocks appends at every known end of the o
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a log that replaces a damaged log starts after any entry left by an interrupted replacement", () => {
+it("a rebuilt log starts at a higher position than any entry left by an interrupted rebuild", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -83,7 +83,7 @@ it("a log that replaces a damaged log starts after any entry left by an interrup
 });
 
 it.each([3, 4, 9, 10])(
-  "a log does not count as closed to writers if it grew from 2 to %i entries during its replacement",
+  "a log rebuild detects that fencing failed if the old log has grown meanwhile (from 2 to %i entries)",
   (length) => {
     const survey = {
       ringSize,

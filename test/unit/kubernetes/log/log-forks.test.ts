@@ -157,8 +157,8 @@ describe("rebuilding a deleted log from a master that lacks acknowledged writes"
   });
 });
 
-describe("a cluster whose newest log entries vanished from etcd", () => {
-  it("needs --accept-data-loss to rebuild the log without them, even if the Lease is deleted", async () => {
+describe("after etcd loses the newest log entries", () => {
+  it("rebuilding the log without them needs --accept-data-loss, even if the leader election Lease is deleted", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await startOnRestoredEtcd(leader, other);
@@ -169,7 +169,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
   });
 
-  it("accepts no write from a master that starts right after an etcd restore", async () => {
+  it("a master that has just started rejects writes", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     expect(await write(other, "fork")).toBe(false);
@@ -177,7 +177,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("accepts no write even if the Lease is deleted and no master has those entries", async () => {
+  it("deleting the leader election Lease does not make a restarted master accept writes", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
@@ -193,7 +193,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     ["paused", 4000],
     ["cut off", 1600],
     ["paused", 1600],
-  ])("rejects writes from a master %s during an etcd restore of %i ms", async (fault, downMs) => {
+  ])("a master that was %s at the time rejects writes (etcd down for %i ms)", async (fault, downMs) => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     masters.cut(other);
@@ -215,7 +215,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("accepts no write from a restarted master if the up-to-date master was cut off", async () => {
+  it("a restarted leader rejects writes, even if its peer was cut off until the restart", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
       const { server, clients } = masters.environment;
@@ -234,7 +234,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     }
   });
 
-  it("accepts no write from a master whose delayed write replaced a lost entry", async () => {
+  it("a master rejects new writes if its delayed append has filled the gap", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await write(other, "own");
@@ -256,7 +256,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     expect(await storedIndices()).toEqual(["first", "own", "precious"]);
   });
 
-  it("rejects writes from a master that missed those entries during a partition", async () => {
+  it("a master that missed those entries during a partition rejects writes", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "precious");
@@ -268,7 +268,7 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("accepts no write from a master whose last entry was overwritten", async () => {
+  it("the old leader rejects writes if another master has reused the lost log positions", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await masters.stop(other);
@@ -290,14 +290,14 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
 });
 
 describe.each([
-  { when: "in a new cluster", prepare: () => Promise.resolve() },
+  { when: "a new cluster's log", prepare: () => Promise.resolve() },
   {
-    when: "after an upgrade",
+    when: "an upgraded cluster's log",
     featureVersion: featureVersions.moveRecord,
     prepare: upgrade,
   },
-  { when: "in a rebuilt log", prepare: rewriteAfterDamage },
-])("an unnoticed deletion of the newest log entry ($when)", ({ featureVersion, prepare }) => {
+  { when: "a rebuilt log", prepare: rewriteAfterDamage },
+])("after the newest entry is deleted from $when", ({ featureVersion, prepare }) => {
   /** Returns the position of an acknowledged write that only the leader has applied. */
   async function writeAndDelete(leader: number): Promise<number> {
     await prepare(leader);
@@ -310,7 +310,7 @@ describe.each([
     return position;
   }
 
-  it("does not let a lagging master reuse its position", async () => {
+  it("a lagging master cannot write a different entry at the same position", async () => {
     const [leader, other] = await start(featureVersion);
     await writeAndDelete(leader);
     expect(await write(other, "fork")).toBe(false);
@@ -321,9 +321,9 @@ describe.each([
   });
 
   it.each([
-    ["the entry stays missing", false],
-    ["a placeholder replaces it", true],
-  ])("blocks writes until data loss is accepted, if %s", async (_, isLate) => {
+    ["missing", false],
+    ["recreated empty", true],
+  ])("a restarted master that finds the entry %s requires --accept-data-loss", async (_, isLate) => {
     const [leader, other] = await start(featureVersion);
     const position = await writeAndDelete(leader);
     for (const at of masters.indexes) masters.kill(at);
@@ -339,15 +339,15 @@ describe.each([
   });
 });
 
-describe("rebuilding the log after its custom resources were deleted", () => {
-  it("needs no --accept-data-loss on a master that has watched the deletion", async () => {
+describe("rebuilding the cluster state log after its entries were deleted from Kubernetes", () => {
+  it("needs no --accept-data-loss on a master that received all watch events", async () => {
     const [leader] = await start();
     deleteObjects(masters.environment.server, "quidditchlogs");
     await untilDamaged(leader);
     expect(await rewrite(leader)).toBe("done");
   });
 
-  it("needs no --accept-data-loss if a write arrived midway through the deletion", async () => {
+  it("preserves a write that was acknowledged midway through the deletion", async () => {
     const [leader, other] = await start();
     const { server, clients } = masters.environment;
     clients[leader]?.silenceWatches();
@@ -375,7 +375,7 @@ describe("rebuilding the log after its custom resources were deleted", () => {
   });
 });
 
-describe("empty custom resources reserved for future log entries", () => {
+describe("the Kubernetes objects that masters preallocate for future log entries", () => {
   it("are recreated after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.environment.pass(100);
@@ -389,11 +389,11 @@ describe("empty custom resources reserved for future log entries", () => {
 
   it.each([
     [
-      "are not created before the cluster is upgraded to feature version 12",
+      "are not created until the cluster is upgraded to a version that supports them",
       featureVersions.reservedObjects - 1,
       0,
     ],
-    ["are created once the cluster is at feature version 12", featureVersions.reservedObjects, 2],
+    ["are created if the cluster's version supports them", featureVersions.reservedObjects, 2],
   ])("%s", async (_, featureVersion, count) => {
     const [leader] = await start(featureVersion);
     await masters.environment.pass(100);
@@ -466,7 +466,7 @@ describe("a deleted leader election Lease", () => {
   });
 });
 
-describe("a new cluster that finds an earlier cluster's empty log entry", () => {
+describe("a new cluster with an empty log entry left over from an earlier cluster", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
     for (const at of masters.indexes) await masters.stop(at);
@@ -476,7 +476,7 @@ describe("a new cluster that finds an earlier cluster's empty log entry", () => 
     await masters.restart(0);
   }
 
-  it("must rebuild the log if that entry is at position 1", async () => {
+  it("rejects writes until the log is rebuilt (leftover at the first log position)", async () => {
     await startWithPlaceholder(1);
     await untilDamaged(0);
     expect(await write(0, "early")).toBe(false);
@@ -485,7 +485,7 @@ describe("a new cluster that finds an earlier cluster's empty log entry", () => 
     expect(await write(0, "a")).toBe(true);
   });
 
-  it.each([2, 3])("starts normally if that entry is at position %i", async (position) => {
+  it.each([2, 3])("starts normally if the leftover is not the first entry (log position %i)", async (position) => {
     await startWithPlaceholder(position);
     expect(await masters.leader()).toBe(0);
     for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);

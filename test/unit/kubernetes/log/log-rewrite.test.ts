@@ -42,8 +42,8 @@ afterEach(async () => {
 
 describe("a log that lost entries in etcd", () => {
   it.each([
-    ["before its ring buffer wrapped around", 64],
-    ["after its ring buffer wrapped around", 8],
+    ["if log compaction has not happened yet", 64],
+    ["even if older entries were already compacted", 8],
   ])("can be rebuilt from a master's memory %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
@@ -107,7 +107,7 @@ describe("a log that lost entries in etcd", () => {
   });
 
   it.each([0, 300, 900])(
-    "cannot be rebuilt by a lagging master %i ms after an etcd restore",
+    "cannot be rebuilt by a lagging master, even just after etcd comes back (delay: %i ms)",
     async (delayMs) => {
       const masters = await start(64);
       const { server } = masters.environment;
@@ -130,9 +130,9 @@ describe("a log that lost entries in etcd", () => {
   );
 
   it.each([
-    ["the request is cancelled", "deadline"],
+    ["the operator cancels the rebuild", "deadline"],
     ["the rebuilding master stops", "stopping"],
-  ])("is not rebuilt if %s while waiting for other masters", async (_, code) => {
+  ])("is left unchanged if %s early", async (_, code) => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.untilAgreed();
@@ -209,7 +209,7 @@ describe("a log that lost entries in etcd", () => {
   });
 });
 
-describe("a snapshot whose custom resources were deleted", () => {
+describe("a cluster state snapshot that was deleted from Kubernetes", () => {
   it("is written again by the leader, so that a lagging member catches up", async () => {
     const masters = await start(8);
     for (let no = 0; no < 5; no += 1) await create(masters, 0, `i-${String(no)}`);
@@ -227,7 +227,7 @@ describe("a snapshot whose custom resources were deleted", () => {
     expect(masters.plane(lagging).local().state.indices.size).toBe(25);
   });
 
-  it("is written again by the leader even if its header resource remains", async () => {
+  it("is written again by the leader, even if the deletion was only partial", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     const path = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";
@@ -245,7 +245,7 @@ describe("a snapshot whose custom resources were deleted", () => {
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
 
-  it("is reported as deleted if no running master can recreate it", async () => {
+  it("causes a starting master to report the loss if no other master is running", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     for (const at of masters.indexes) masters.kill(at);

@@ -41,15 +41,15 @@ async function isOutage(fault: Fault, gapMs: number, hasWatch: boolean): Promise
 }
 
 it.each([
-  [2900, "is not an outage while a watch is open", "nothing", true, false],
-  [3100, "is an outage even while a watch is open", "nothing", true, true],
-  [1400, "is not an outage even if the watch breaks", "watch ends", true, false],
-  [1600, "is an outage if the watch breaks", "watch ends", true, true],
-  [2900, "is not an outage if the watch gets HTTP 429", "watch gets 429", true, false],
-  [1600, "is an outage if a connection is refused and no watch is open", "refused", false, true],
-  [2900, "is not an outage if a call gets HTTP 503 but a watch stays open", "503", true, false],
-  [1600, "is an outage if a call gets HTTP 503 and no watch is open", "503", false, true],
-] as const)("%i ms without an API server response %s", async (...row) => {
+  [2900, "assumes no etcd outage while its watch stays open", "nothing", true, false],
+  [3100, "suspects an etcd outage even while its watch stays open", "nothing", true, true],
+  [1400, "assumes no etcd outage yet, even if its watch disconnects", "watch ends", true, false],
+  [1600, "suspects an etcd outage if its watch disconnects", "watch ends", true, true],
+  [2900, "assumes no etcd outage if its watch is merely throttled (HTTP 429)", "watch gets 429", true, false],
+  [1600, "suspects an etcd outage after a refused connection (no open watch)", "refused", false, true],
+  [2900, "assumes no etcd outage after an HTTP 503 while its watch stays open", "503", true, false],
+  [1600, "suspects an etcd outage after an HTTP 503 (no open watch)", "503", false, true],
+] as const)("a master that has no successful API call for %i ms %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);
 });

@@ -88,14 +88,14 @@ async function expectBothWrites(): Promise<void> {
   expect(masters.plane(lagging).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
 }
 
-describe("a lossless rebuild of the log", () => {
+describe("rebuilding a damaged cluster state log without --accept-data-loss", () => {
   const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
-    [true, false].map((isListed) => ({ afterMs, isListed, listing: isListed ? "lists" : "lacks" })),
+    [true, false].map((isListed) => ({ afterMs, isListed, listing: isListed ? "with" : "without" })),
   );
 
   it.each(cases)(
-    "is rejected while masters are unreachable, " +
-      "$afterMs ms after restoring an etcd backup that $listing them",
+    "is rejected while other masters are unreachable " +
+      "(etcd restored $afterMs ms ago, $listing the member list)",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -108,7 +108,7 @@ describe("a lossless rebuild of the log", () => {
   );
 
   it.each([450, 700])(
-    "is rejected on a lagging master even if the up-to-date masters report %i ms late",
+    "is rejected on a lagging master, even if the up-to-date masters are slow (latency: %i ms)",
     async (delayMs) => {
       await loseTwoWrites();
       const slow = masters.environment.clients.slice(0, lagging);
@@ -122,7 +122,7 @@ describe("a lossless rebuild of the log", () => {
   );
 
   it.each([5000, 30_000, 3_600_000])(
-    "is rejected while masters are unreachable, even if the API server's clock went back %i ms",
+    "does not skip unreachable masters when the API server's clock jumps back by %i ms",
     async (backMs) => {
       await loseTwoWrites();
       const { server } = masters.environment;
@@ -137,7 +137,7 @@ describe("a lossless rebuild of the log", () => {
     },
   );
 
-  it("is rejected while masters are unreachable, even if the loss of entries is noticed late", async () => {
+  it("does not skip unreachable masters when the damage is detected late", async () => {
     await loseTwoWrites();
     for (const at of witnesses) masters.cut(at);
     const end = reject(lagging, "/quidditchlogs");
@@ -147,7 +147,7 @@ describe("a lossless rebuild of the log", () => {
     expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
-  it("is rejected if a master crashed during an etcd restore", async () => {
+  it("is rejected if a master that may hold newer entries has just crashed", async () => {
     await loseTwoWrites();
     masters.kill(1);
     await masters.environment.pass(5000);
@@ -156,7 +156,7 @@ describe("a lossless rebuild of the log", () => {
   });
 
   it.each(["stopped", "killed"])(
-    "does not wait for a master that was %s long before an etcd restore",
+    "is not blocked by a master that was %s long before the damage",
     async (how) => {
       await start();
       const backup = masters.environment.server.backup();
@@ -170,7 +170,7 @@ describe("a lossless rebuild of the log", () => {
     },
   );
 
-  it("does not wait for a master that crashed during an earlier etcd outage without data loss", async () => {
+  it("is not blocked by a master that crashed during an earlier, harmless etcd outage", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -187,10 +187,10 @@ describe("a lossless rebuild of the log", () => {
 });
 
 it.each([
-  ["all requests", true],
-  ["the Lease requests", false],
+  ["all requests from", true],
+  ["Lease requests from", false],
 ])(
-  "a lagging master rejects writes after an etcd restore, even if %s of the up-to-date master were throttled",
+  "a lagging master detects that an etcd restore lost writes, even if the API server throttled %s its peer",
   async (_, hasEnded) => {
     await start();
     masters.kill(0);

@@ -57,7 +57,7 @@ it("the cluster state moves from Kubernetes to Raft only once a Raft master is r
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("the cluster state stays in Kubernetes if the new Raft master loses API access", async () => {
+it("moving the cluster state from Kubernetes to Raft does not start if the target master loses API access", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);
@@ -65,7 +65,7 @@ it("the cluster state stays in Kubernetes if the new Raft master loses API acces
   await expectNoMove();
 });
 
-it("the cluster state stays in Kubernetes if the new Raft master has stopped", async () => {
+it("moving the cluster state from Kubernetes to Raft does not start if the target master has stopped", async () => {
   await startReady();
   await homes.raft.stop(arriving);
   await homes.pass(500);

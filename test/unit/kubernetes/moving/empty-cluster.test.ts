@@ -11,11 +11,11 @@ const kinds = Object.entries(state).flatMap(([key, value]) =>
   value instanceof PersistentMap && !["moves", "absences"].includes(key) ? [key] : [],
 );
 
-it("a new cluster counts as empty, and may be overwritten, until it has a setting", () => {
+it("a new cluster state counts as empty until any cluster setting is stored", () => {
   expect([isEmpty(state), isEmpty({ ...state, settings: { a: "1" } })]).toEqual([true, false]);
   expect(kinds).toContain("tombstones");
 });
 
-it.each(kinds)("a cluster state does not count as empty if its `%s` map has an entry", (kind) => {
+it.each(kinds)("a cluster state does not count as empty if any of its collections has an entry (collection: %s)", (kind) => {
   expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
 });

@@ -132,11 +132,11 @@ describe("moving the cluster state", () => {
 describe("a Raft master that imports the cluster state from Kubernetes", () => {
   it.each<[string, TakeoverStep]>([
     ["before saving its first snapshot", "the copy has no snapshot"],
-    ["before claiming the state in Kubernetes", "the log is not taken over"],
-    ["before Kubernetes confirms its takeover", "nobody told it that it has the log"],
-    ["before recording the cluster on disk", "the cluster is not recorded"],
+    ["before recording itself in Kubernetes as the state's new owner", "the log is not taken over"],
+    ["before the API server confirms the change of ownership", "nobody told it that it has the log"],
+    ["before bootstrapping its Raft cluster", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
-  ])("recovers from a crash %s", async (_, step) => {
+  ])("completes the import despite a crash just %s", async (_, step) => {
     await homes.moveToKubernetes();
     const crash = new TakeoverCrash(step);
     await startNewcomer(crash);
@@ -211,12 +211,12 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
   });
 });
 
-describe("cancelling a move of the cluster state", () => {
+describe("cancelling a migration of the cluster state", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
   it.each([0, 10])(
-    "to Kubernetes, %i ms after Raft stops accepting writes, leaves one leader",
+    "leaves exactly one leader (Raft to Kubernetes, cancelled %i ms into the cutover)",
     async (delayMs) => {
       const moving = orRefused(homes.moveToKubernetes());
       await homes.until("the masters are closed", () =>
@@ -232,7 +232,7 @@ describe("cancelling a move of the cluster state", () => {
   );
 
   it.each([0, 10])(
-    "to Raft, %i ms after the move starts, leaves exactly one leader",
+    "leaves exactly one leader (Kubernetes to Raft, cancelled %i ms into the migration)",
     async (delayMs) => {
       await homes.moveToKubernetes();
       await startNewcomer();

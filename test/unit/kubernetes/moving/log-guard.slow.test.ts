@@ -127,15 +127,15 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("a cluster state that has moved to Raft", () => {
+describe("an etcd restore does not undo a migration from Kubernetes storage to Raft", () => {
   const requestMove = (): Promise<string> =>
     outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
 
   it.each([
-    ["a forced quorum recovery", () => revive(4)],
-    ["a request to move back to Kubernetes", requestMove],
+    ["an operator has forced a new Raft quorum", () => revive(4)],
+    ["a reverse migration was requested", requestMove],
     [
-      "a rejected move back to Kubernetes",
+      "a reverse migration was rejected",
       async () => {
         const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         homes.server.respond("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
@@ -144,7 +144,7 @@ describe("a cluster state that has moved to Raft", () => {
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("stays there despite an etcd restore after %s", async (_, disturb) => {
+  ])("even if %s", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("a cluster state that has moved to Raft", () => {
   });
 });
 
-describe("if an etcd restore erases a move of the cluster state to Kubernetes", () => {
+describe("a migration from Raft to Kubernetes storage that lost its data in an etcd restore", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -177,7 +177,7 @@ describe("if an etcd restore erases a move of the cluster state to Kubernetes", 
     await homes.pass(35_000);
   });
 
-  it("cancelling the move succeeds despite a master restart", async () => {
+  it("can be cancelled even if the Raft master restarts during the cancellation", async () => {
     const { kubernetes, raft } = homes;
     let failuresCount = 0;
     homes.interfere = (method, path) => {
@@ -200,7 +200,7 @@ describe("if an etcd restore erases a move of the cluster state to Kubernetes", 
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
-  it("cancelling the move requires --accept-data-loss", async () => {
+  it("can be cancelled only with --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
@@ -280,7 +280,7 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("sends a snapshot to watchers that saw lost writes", async () => {
+  it("resynchronizes a watch client with a full snapshot if the client is ahead of Raft", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -295,7 +295,7 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
   });
 });
 
-describe.each(["restored", "deleted"])("after Kubernetes storage is %s, old masters", (fault) => {
+describe.each(["restored", "deleted"])("masters of a retired Raft cluster (etcd data %s)", (fault) => {
   /** The first Raft masters miss the end of their move, and the move to master 4. */
   beforeEach(async () => {
     const { kubernetes, server } = homes;
@@ -314,16 +314,16 @@ describe.each(["restored", "deleted"])("after Kubernetes storage is %s, old mast
   });
 
   it.each([
-    ["without", false],
-    ["with", true],
-  ])("cannot displace the current Raft masters %s --accept-data-loss", async (_, loses) => {
+    ["by default", false],
+    ["even if given --accept-data-loss", true],
+  ])("cannot take leadership from the active Raft cluster %s", async (_, loses) => {
     expect(await cancel(loses)).toContain("first remove their mark");
     await homes.pass(30_000);
     expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
     expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
   });
 
-  it("can take over once their successors' Lease annotation is removed", async () => {
+  it("can lead again once an operator removes the active Raft cluster's ownership annotation from the Lease", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
@@ -332,7 +332,7 @@ describe.each(["restored", "deleted"])("after Kubernetes storage is %s, old mast
   });
 });
 
-describe("a Raft cluster's obsolete state in Kubernetes", () => {
+describe("a master that still uses Kubernetes storage after the cluster has switched to Raft", () => {
   it("rejects writes even if the Lease that marks it obsolete is deleted", async () => {
     const { kubernetes, raft, server } = homes;
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
@@ -350,7 +350,7 @@ describe("a Raft cluster's obsolete state in Kubernetes", () => {
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
   });
 
-  it("stops accepting writes as soon as the Raft masters can reach the API server", async () => {
+  it("is fenced as soon as the Raft masters can reach the API server", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
     homes.interfere = () => "fail";
@@ -362,7 +362,7 @@ describe("a Raft cluster's obsolete state in Kubernetes", () => {
     expect(await acknowledges(homes, kubernetes.plane(0), "after")).toBe(false);
   });
 
-  it("becomes writable only through `cluster rewrite --accept-data-loss`", async () => {
+  it("accepts writes again only after `cluster rewrite --accept-data-loss`", async () => {
     const { kubernetes } = homes;
     await restore(await moveToRaft(), 10_000);
     await kubernetes.restart(0);
@@ -374,8 +374,8 @@ describe("a Raft cluster's obsolete state in Kubernetes", () => {
   });
 });
 
-describe("the Lease annotation that Raft masters set", () => {
-  it("keeps the cluster state version bounded over repeated disaster recoveries", async () => {
+describe("the Lease annotation that marks a cluster as running on Raft", () => {
+  it("does not inflate the cluster state's version number over repeated disaster recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -395,7 +395,7 @@ describe("the Lease annotation that Raft masters set", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "prevents split brain after an etcd restore, despite brief HTTP %i errors",
+    "prevents split brain after an etcd restore, even if the API server briefly returns HTTP %i",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -434,7 +434,7 @@ describe("the Lease annotation that Raft masters set", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("does not block retrying a cancelled move of the cluster state to Kubernetes", async () => {
+  it("does not block a second attempt to migrate to Kubernetes storage", async () => {
     await cancelMove();
     homes.kubernetes.heal();
     await homes.pass(6000);
@@ -468,7 +468,7 @@ describe("the Lease annotation that Raft masters set", () => {
     expect(paths.length).toBeLessThanOrEqual(12);
   });
 
-  it("does not cause the Lease to be recreated after all objects were deleted", async () => {
+  it("is not written again after etcd has been wiped", async () => {
     const empty = { ...homes.server.backup(), objects: new Map() };
     await moveToRaft();
     expect(lease().status).toBe(200);

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 describe("a killed master", () => {
   it.each([0, 3_600_000])(
-    "is reported as not running if its clock was %i ms ahead of the API server's",
+    "is reported as not running, with or without clock skew (skew: %i ms)",
     async (aheadMs) => {
       const { kubernetes, raft } = homes;
       const plane = kubernetes.member(0).controlPlane;

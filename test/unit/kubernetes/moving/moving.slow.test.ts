@@ -78,7 +78,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
     await expect(homes.raft.settle(read)).rejects.toMatchObject({ code: "wrong_state" });
   });
 
-  it("leaves the Lease without a holder once the state has moved back", async () => {
+  it("can be reversed without leaving the leader election Lease held", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.moveToKubernetes();
     await homes.startTakeover(5, () => undefined);
@@ -113,7 +113,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
     await homes.commit(await kubernetesPlane(), indexCreate("logs"));
   });
 
-  it("does not overwrite another cluster's data, even when cancelled", async () => {
+  it("does not erase another cluster's data during the cleanup after a cancellation", async () => {
     await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
     await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
     const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
@@ -125,7 +125,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
 
   // 520 writes go once around the ring.
   it.each([1, 520])(
-    "aborts if another master writes there meanwhile (writes: %i)",
+    "aborts if another master makes %i concurrent write(s) to the target log",
     async (count) => {
       const [log, there] = [homes.openLog(0), await kubernetesPlane()];
       await homes.pass(500);
