@@ -38,8 +38,8 @@ const texts = [
   ...["Dockerfile", "oxlint.config.ts", ".dependency-cruiser.cjs", "package.json"],
 ].filter((file) => existsSync(join(root, file)));
 
-describe("a numeric value", () => {
-  it("in the configuration has its unit in its name", () => {
+describe("units in names", () => {
+  it("the name of each numeric configuration field includes a unit", () => {
     const file = "src/config/model.ts";
     const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest);
     const numeric: string[] = [];
@@ -55,7 +55,7 @@ describe("a numeric value", () => {
     expect(numeric.filter((name) => !unit.test(name))).toEqual([]);
   });
 
-  it("exported from a limits.ts file has its unit in its name", () => {
+  it("the name of each numeric constant that a limits.ts file exports includes a unit", () => {
     // A plural is a unit: messages, entries, bytes, ms, heartbeatsForwarded.
     const unit =
       /(s([A-Z][a-z]+ed)?|Count|Percent|Length|Id)(Per[A-Z]\w+?)?(Max|Min|Target|Default)?$/;

@@ -96,7 +96,7 @@ it.each<[string, (started: Started) => void]>([
   ["SIGKILL to npm", ({ npm }) => npm.kill("SIGKILL")],
   ["SIGKILL to bootstrap.mjs", ({ bootstrap }) => process.kill(bootstrap, "SIGKILL")],
   ["SIGKILL to the demo", ({ demo: pid }) => process.kill(pid, "SIGKILL")],
-])("npm start leaves no process after %s", async (name, end) => {
+])("npm start, which runs a demo cluster, leaves no process behind after %s", async (name, end) => {
   const started = await start(name.replaceAll(" ", "-"));
   end(started);
   await eventually("all processes have ended", () =>

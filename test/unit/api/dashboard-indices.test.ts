@@ -42,7 +42,7 @@ describe("the dashboard's page for an index", () => {
   });
 
   it.each(["index", "fields", "explanation"])(
-    "%s returns status 404 for an unknown index",
+    "returns status 404 for an unknown index (API route '%s')",
     async (route) => {
       const { request } = await startDashboard();
       expect((await request(`${route}?index=__proto__`)).status).toBe(404);
@@ -57,7 +57,7 @@ describe("the dashboard's list of the fields of an index", () => {
     return (await get<Page<FieldRow>>(`fields?index=logs${query}`)).rows;
   }
 
-  it("has nested fields by their path, and keeps all digits of numbers", async () => {
+  it("shows a nested field with its dotted path and its exact mapping parameters", async () => {
     const id = '{"null_value":1524753829371840599,"type":"long"}';
     expect(await fieldsOf(`{"constructor":{"properties":{"id":${id}}}}`)).toEqual([
       { name: "constructor", type: "object", value: "" },
@@ -90,7 +90,7 @@ describe("the dashboard's page for a shard", () => {
     expect(unassigned[0]?.nodes.map(({ name }) => name)).toContain("n1");
   });
 
-  it("gives the reason from the cluster state if there is no leader", async () => {
+  it("shows why a copy is unassigned even if the cluster has no leader", async () => {
     const { controlPlane, get } = await withLostReplica();
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "", isSelf: false });
     expect(await get<Explanation>("explanation?index=logs&shard=0")).toMatchObject({
@@ -99,7 +99,7 @@ describe("the dashboard's page for a shard", () => {
     });
   });
 
-  it.each(["1", "-1", "x"])("returns status 400 for shard %s of a single shard", async (shard) => {
+  it.each(["1", "-1", "x"])("returns status 400 for the shard number '%s' if the index has only shard 0", async (shard) => {
     const { request } = await withLostReplica();
     expect((await request(`explanation?index=logs&shard=${shard}`)).status).toBe(400);
   });
@@ -143,14 +143,14 @@ describe("the dashboard's list of deleted indices", () => {
     for (const line of commands) expect(() => parseAdminArguments(line.split(" "))).not.toThrow();
   });
 
-  it("counts the shards that are on no running node", async () => {
+  it("shows how many shards of each index have no copy on a running node", async () => {
     const { setup, get } = await withDeleted(["logs"]);
     setup.loseNode("n1");
     const { rows } = await get<Page<DeletedIndexRow>>("deleted");
     expect(rows).toMatchObject([{ shardsCount: 1, unavailableCount: 1 }]);
   });
 
-  it("can pause after each row, because a row checks all shards of its index", async () => {
+  it("is built incrementally, so that other requests can run after each row", async () => {
     const names = Array.from({ length: rowsPerPageCount }, (_, at) => `i${String(at)}`);
     const { controlPlane } = await withDeleted(names);
     const steps = deletedIndexPage(controlPlane.state, { from: 0, find: "" });

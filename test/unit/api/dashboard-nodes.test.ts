@@ -11,7 +11,7 @@ import { countedSteps } from "../../support/counted-steps.js";
 
 const noReports = { nodes: new Map(), intents: [] };
 
-describe("the dashboard's map", () => {
+describe("the dashboard's map of zones and nodes", () => {
   it("counts the active, arriving and leaving copies of each node and zone", async () => {
     const { setup, get } = await startDashboard();
     setup.commit(labelledNode("n1", { zone: "a" }), labelledNode("n2", { zone: "b" }));
@@ -54,7 +54,7 @@ describe("the dashboard's map", () => {
     expect(await get<ZoneMap>("map")).toMatchObject({ label: "rack", zones: [{ name: "r7" }] });
   });
 
-  it("omits healthy zones and nodes of a large cluster, but no offline node", async () => {
+  it("still shows an offline node if the cluster is too large to show in full", async () => {
     const { setup, controlPlane } = await startDashboard();
     const zonesCount = mapZonesMax + 1;
     for (let number = 0; number < 60 * zonesCount; number += 1)
@@ -67,7 +67,7 @@ describe("the dashboard's map", () => {
     expect(nodes.find(({ nodeId }) => nodeId === "n999")?.status).toBe("offline");
   });
 
-  it("is built in more steps if one zone has more nodes", async () => {
+  it("is built incrementally even if all 2000 nodes are in one zone", async () => {
     const { setup, controlPlane } = await startDashboard();
     for (let number = 0; number < 2_000; number += 1)
       setup.commit(labelledNode(`n${String(number)}`, { zone: "a" }));
@@ -77,7 +77,7 @@ describe("the dashboard's map", () => {
 });
 
 describe("the dashboard's page for a node", () => {
-  it("lists its copies with their sizes, those that are not started first", async () => {
+  it("lists the node's recovering shard copies before its started copies", async () => {
     const { setup, get } = await startDashboard();
     setup.commit(labelledNode("constructor", { zone: "a" }), labelledNode("n2", {}));
     setup.createStartedIndex("logs", ["constructor"]);
@@ -113,7 +113,7 @@ describe("the dashboard's page for a node", () => {
   });
 
   it.each(["node", "node?node=__proto__", "node?node=n9"])(
-    "%s returns status 404",
+    "returns status 404 if the URL names no known node (relative URL '%s')",
     async (path) => {
       const { request } = await startDashboard();
       expect((await request(path)).status).toBe(404);
@@ -121,7 +121,7 @@ describe("the dashboard's page for a node", () => {
   );
 });
 
-it("the overview gives the age of the nodes' figures if the leader sends no new ones", async () => {
+it("the dashboard overview shows the age of the node statistics if the leader stops sending updates", async () => {
   const { setup, clock, get } = await startDashboard();
   setup.registerNodes("n1");
   const first = await get<Overview>("overview");

@@ -25,7 +25,7 @@ async function withLostNode(): Promise<RunningDashboard> {
 }
 
 describe("the dashboard's timeline", () => {
-  it("lists nodes, indices and copies without a journal, the newest first", async () => {
+  it("derives node, index and shard events from the cluster state alone, newest first", async () => {
     expect(await linesOf(await withLostNode())).toEqual([
       "2 copies (a/0 and b/0) lost on n2: node n2 is offline: silent",
       "n2 became offline: silent",
@@ -45,7 +45,7 @@ describe("the dashboard's timeline", () => {
     ["find=BECAME", ["n2 became offline: silent"]],
     ["index=a&find=lost", ["a copy of shard 0 lost on n2: node n2 is offline: silent"]],
     ["node=constructor", []],
-  ])("filters by %s", async (query, lines) => {
+  ])("lists only the events that match the filter in the URL (query string ?%s)", async (query, lines) => {
     expect(await linesOf(await withLostNode(), query)).toEqual(lines);
   });
 
@@ -56,7 +56,7 @@ describe("the dashboard's timeline", () => {
     expect(lines).toEqual(["n2 joined", "n1 joined"]);
   });
 
-  it("lists an event once if both the journal and the state have it", async () => {
+  it("lists an event only once if it is in both the master's event journal and the cluster state", async () => {
     const dashboard = await withLostNode();
     const atMs = dashboard.controlPlane.state.nodes.get("n1")?.joinedAtMs ?? 0;
     dashboard.journal.add({ atMs, kind: "node", subject: "n1", text: "joined at 10.0.0.1:9303" });
@@ -72,7 +72,7 @@ describe("the dashboard's timeline", () => {
     expect([...(await linesOf(dashboard)), ...second]).toEqual(names.toReversed());
   });
 
-  it("says 'at least' if the history of copies has dropped a part of a group", async () => {
+  it("shows the number of lost shard copies as 'at least N' if older records were discarded", async () => {
     const dashboard = await withLostNode();
     const { controlPlane } = dashboard;
     // Of the four records, the two of the loss become the oldest that the history retains.
@@ -97,7 +97,7 @@ describe("the dashboard's timeline", () => {
     ]);
   });
 
-  it("shows the start and the end of a rollout, but not its stored progress", async () => {
+  it("shows only the start and the end of a rolling restart of the data nodes", async () => {
     const dashboard = await startDashboard();
     for (const value of ["first", "second", null]) {
       const changes = { "cluster.metadata.rollout.0": value };

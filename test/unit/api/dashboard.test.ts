@@ -113,7 +113,7 @@ it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", (
 });
 
 describe("the dashboard overview", () => {
-  it("lists five findings of a kind, and leaves the others to the page of their node", async () => {
+  it("lists at most five health problems of the same kind", async () => {
     const nodeIds = Array.from({ length: 8 }, (_, at) => `n${String(at)}`);
     scene.registerNodes(...nodeIds);
     for (const nodeId of nodeIds) scene.commit({ ...intentSet(nodeId), intent: "exclude" });
@@ -125,7 +125,7 @@ describe("the dashboard overview", () => {
     }
   });
 
-  it("does not show the findings of a node on the page of an index with the same name", async () => {
+  it("does not attribute a node's health problems to an index with the same name", async () => {
     scene.registerNodes("logs");
     scene.createStartedIndex("logs", ["logs"]);
     scene.commit({ ...intentSet("logs"), intent: "exclude" });
@@ -142,7 +142,7 @@ describe("the dashboard overview", () => {
     expect(findings[0]?.advice).toMatch(/^It was set by bob .* ago, and does not expire/);
   });
 
-  it("knows which masters respond only while the leader sends its list of members", async () => {
+  it("marks the reachability of the masters as unknown while the leader's member list is unavailable", async () => {
     const memberAdmin = new FakeMemberAdmin();
     const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);
     const withMasters = createHttpServer({ host: "127.0.0.1", port: 0 }, own);

@@ -61,7 +61,7 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
 ];
 
 describe("date math in index names", () => {
-  it.each(cases)("%s: %s becomes %s", (_case, given, name) => {
+  it.each(cases)("%s: the input '%s' becomes '%s'", (_case, given, name) => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
@@ -143,11 +143,11 @@ describe("a long date math expression", () => {
     ["operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
     ["index names", "<{now}>,".repeat(3_000)],
-  ])("is rejected if its many %s exceed 16384 characters", (_kind, given) => {
+  ])("is rejected if it has so many %s that the input is longer than 16384 characters", (_kind, given) => {
     expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
   });
 
-  it("may exceed the length limit if the excess is index names without date math", () => {
+  it("is accepted if only ordinary index names take it over the length limit", () => {
     const plain = "a,".repeat(20_000);
     expect(resolveNames(`${plain}<{now}>`, nowMs)).toBe(`${plain}2026.12.22`);
   });

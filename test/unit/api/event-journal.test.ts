@@ -24,10 +24,10 @@ function copy(from: EventJournal, to: EventJournal, cursor: string): string {
   return page.hasMore ? copy(from, to, page.cursor) : page.cursor;
 }
 
-describe("the journal of events", () => {
+describe("a master's event journal", () => {
   const seeds = Array.from({ length: casesCount({ all: 5, long: 200 }) }, (_, seed) => seed);
 
-  it.each(seeds)("has the newest events of each kind after random copies (seed %i)", (seed) => {
+  it.each(seeds)("holds the newest events of each kind after it syncs with another journal at random times (seed %i)", (seed) => {
     const random = createRandom(seed);
     const [first, second] = [new EventJournal("first"), new EventJournal("second")];
     const times = { leader: new Set<number>(), index: new Set<number>() };
@@ -54,7 +54,7 @@ describe("the journal of events", () => {
     expect(second.after(ofSecond).events).toEqual([]);
   });
 
-  it("stops exchanging events with another full journal whose events have the same time", () => {
+  it("does not exchange events with a peer endlessly if both journals are at capacity and all timestamps are equal", () => {
     const [first, second] = [new EventJournal("first"), new EventJournal("second")];
     for (let count = 0; count < eventsPerKindMax; count += 1) {
       first.add({ ...eventAt(5), subject: `a${String(count)}` });
@@ -66,7 +66,7 @@ describe("the journal of events", () => {
   });
 
   it.each(["", "earlier/1", "run/x", "run"])(
-    "starts at the beginning for cursor '%s'",
+    "is read from the beginning if the pagination cursor is empty, outdated or malformed (cursor '%s')",
     (cursor) => {
       const journal = new EventJournal("run");
       journal.add(eventAt(5));
@@ -74,7 +74,7 @@ describe("the journal of events", () => {
     },
   );
 
-  it("shortens a long text, so that a copy of the event is not a new event", () => {
+  it("recognizes a duplicate of an event whose long text was truncated", () => {
     const journal = new EventJournal("run");
     journal.add({ ...eventAt(5.5), text: "😀".repeat(eventTextLengthMax) });
     const [{ atMs, text } = eventAt(0)] = journal.all();

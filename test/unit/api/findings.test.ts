@@ -266,7 +266,7 @@ const rows: readonly Row[] = [
     says: ["only 2 voting masters", "member add HOST:9300"],
   },
   {
-    name: "that losing one more master stops the cluster if one of three is lost",
+    name: "that a three-master cluster with one lost master cannot tolerate another loss",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
     }),
@@ -327,7 +327,7 @@ const rows: readonly Row[] = [
     finds: [],
   },
   {
-    name: "that a lost master is not replaced during an upgrade",
+    name: "that an ongoing upgrade delays the replacement of a lost master",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
       waitsForUpgrade: true,
@@ -394,7 +394,7 @@ const rows: readonly Row[] = [
     says: ["upgrade finish"],
   },
   {
-    name: "only the migration after the cluster has migrated from Raft to Kubernetes storage",
+    name: "a completed migration from Raft to Kubernetes storage as the only problem",
     facts: () => ({ movedTo: "ask the masters in Kubernetes" }),
     finds: ["critical cluster_moved"],
     says: ["ask the masters in Kubernetes"],
@@ -445,7 +445,7 @@ describe("the cluster health check", () => {
     ["primaries", []],
     ["none", ["plain"]],
   ])(
-    "reports allocation.enable=none on an index separately from the cluster-wide value '%s'",
+    "reports an index's own allocation.enable=none as a separate problem if the cluster-wide value is '%s'",
     (value, blocked) => {
       scene.registerNodes("n1");
       const changes = { "cluster.routing.allocation.enable": value };
@@ -491,7 +491,7 @@ describe("the cluster health check", () => {
     ["critical", "no leader", undefined, /^$/],
     ["warning", "the leader", "m1", /leader of the cluster is m1/],
   ])(
-    "reports severity '%s' for a master that has not joined yet and has reached %s",
+    "reports a master's pending join with severity '%s' if that master has reached %s",
     (severity, _what, leaderId, advice) => {
       const state = { ...controlPlane.state, clusterUuid: "" };
       const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));

@@ -33,7 +33,7 @@ function situationOf({ unplanned, moving }: (typeof rows)[number]): string {
   if (unplanned === 0) return "the shard allocator has not processed the latest cluster state";
   return moving.length === 0
     ? "no relocation is pending"
-    : "a shard of the index `logs` is about to move";
+    : "the only pending work is a relocation in the index `logs`";
 }
 
 it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as const))(

@@ -804,7 +804,7 @@ describe("the query parameter ?pretty", () => {
   );
 
   it.each(["/_cluster/health", "/_cluster/health?pretty=false"])(
-    "is off for %s, so the JSON stays on one line",
+    "leaves the JSON on one line if the parameter is absent or false (URL %s)",
     async (path) => {
       const { text } = await get(path);
       expect(text).not.toContain("\n");

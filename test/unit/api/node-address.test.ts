@@ -29,12 +29,12 @@ describe("the address that a master stores for a registering node", () => {
       "fd00::7",
     ],
     [
-      "the master's advertised host if the node connects from 127.0.0.1",
+      "the master's own advertised host if the node runs on the same machine and connects from 127.0.0.1",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
     [
-      "the master's advertised host if the node connects from ::1",
+      "the master's own advertised host if the node runs on the same machine and connects from ::1",
       { claimed: "", peerHost: "::1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
@@ -65,7 +65,7 @@ describe("parsing of a caller's address", () => {
     ["::1:5000", "::1"],
     ["[fd00::1]:5000", "fd00::1"],
     ["unknown", "unknown"],
-  ])("extracts the host from %j", (peer, host) => {
+  ])("returns the host '$1' for the address string '%s'", (peer, host) => {
     expect(hostOf(peer)).toBe(host);
   });
 });

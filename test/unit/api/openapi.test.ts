@@ -57,7 +57,7 @@ describe("the OpenAPI document", () => {
     ).toEqual(served.sort());
   });
 
-  it("describes supported parameters, such as group_by of /_tasks, without the note 'no effect'", () => {
+  it("does not describe a supported parameter as having no effect", () => {
     const byRoute = new Map(operations());
     const descriptionOf = (route: string, name: string): unknown =>
       byRoute.get(route)?.parameters?.find((one) => one["name"] === name)?.["description"];

@@ -24,7 +24,7 @@ it.each([
   ["terms", { terms: { "book.title.keyword": ["a"] } }],
   ["exists", { exists: { field: "title.keyword" } }],
 ])(
-  "an alias filter with an invalid nested query is accepted if a preceding %s query uses an unmapped field",
+  "the validation of an alias filter skips nested paths if a required '%s' query on an unmapped field can never match",
   (_case, query) => {
     const title = { type: "text", fields: { keyword: { type: "keyword" } } };
     const nested = { nested: { path: "comments", query: { match_all: {} } } };

@@ -6,7 +6,7 @@ import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("query parameter parsing", () => {
-  it("accepts only known parameters, using the last value of a repeated one", () => {
+  it("rejects an unknown parameter but accepts a repeated one", () => {
     expect(queryOf({ level: ["a", "b"], pretty: "" }, ["level"])).toEqual({
       level: "b",
       pretty: "",
@@ -78,9 +78,9 @@ describe("resolving an index expression", () => {
     ["applies inclusions and exclusions in order", "logs-1,*2,-logs-*,logs-2", ["logs-2"]],
     ["treats a dot as a literal character", "a.*", ["a.b"]],
     ["matches a pattern that starts with a wildcard", "*g*-*1", ["logs-1"]],
-    ["does not match one character of a name both before and after a wildcard", "metrics*s", []],
+    ["does not select a name in which the pattern's prefix and suffix would overlap", "metrics*s", []],
     ["matches two wildcards inside a name", "m*t*s", ["metrics"]],
-  ])("%s: %j", (_case, expression, selected) => {
+  ])("%s (expression %j)", (_case, expression, selected) => {
     expect(select(expression, names)).toEqual(selected);
   });
 

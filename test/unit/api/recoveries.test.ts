@@ -72,7 +72,7 @@ it("the recovery source of a relocated copy is the node that held the primary be
   ]);
 });
 
-it("the recovery source of a promoted replica is the previous primary", () => {
+it("the shard recovery list still shows a replica's original peer recovery after the replica becomes the primary", () => {
   const lose = (cluster: StateFixture): void => {
     cluster.ok(nodeOffline("n1"));
   };
@@ -80,10 +80,10 @@ it("the recovery source of a promoted replica is the previous primary", () => {
 });
 
 it.each([
-  ["once", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
-  ["twice", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
+  ["one role swap", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
+  ["two role swaps", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
 ])(
-  "each shard copy keeps its listed recovery source after primary and replica swap roles %s",
+  "the shard recovery list keeps each copy's recovery source after %s between the primary and the replica",
   (_case, slots, texts) => {
     const swap = (cluster: StateFixture): void => {
       for (const slot of slots)

@@ -165,7 +165,7 @@ describe("/_cluster/health/{pattern}", () => {
   }
 
   it.each(["new-*", "other,n*,-none*", "_all"])(
-    "a waiting request for %j includes an index that is created later",
+    "a request that waits for active shards also counts an index that is created during the wait (index pattern %j)",
     async (names) => {
       const count = names === "_all" ? "2" : "1";
       const query = `wait_for_active_shards=${count}&expand_wildcards=open&timeout=5s`;
@@ -179,7 +179,7 @@ describe("/_cluster/health/{pattern}", () => {
     },
   );
 
-  it("a waiting request includes an index that later gets a matching alias", async () => {
+  it("a request that waits for active shards also counts an index that gets a matching alias during the wait", async () => {
     controlPlane.state = { ...controlPlane.state, featureVersion: 6 };
     const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
     await untilWaiting();
@@ -194,7 +194,7 @@ describe("/_cluster/health/{pattern}", () => {
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
   ])(
-    "with allow_no_indices=false and no matching index, ?%s returns %i with health red",
+    "allow_no_indices=false makes the health of an unmatched pattern red, so ?%s returns status %i",
     async (condition, status) => {
       const got = await ask(
         `/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`,

@@ -70,7 +70,7 @@ it("time slicing starts only a few tasks per event loop iteration if 100 tasks a
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("time slicing pauses a long task for more event loop iterations while a write request is in progress", async () => {
+it("a long task waits several event loop iterations between its time slices while a write request is in progress", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   let turnsCount = 0;

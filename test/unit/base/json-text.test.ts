@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("parseJson agrees with JSON.parse on random values that follow a number needing exact digits, such as 1.0", () => {
+it("the lossless JSON parser returns the same result as JSON.parse for random values in an array that starts with 1.0", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

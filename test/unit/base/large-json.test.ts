@@ -128,7 +128,7 @@ describe("processing of large JSON values", () => {
       expect(stepsCount).toBeGreaterThan(15);
   });
 
-  it("reuses the parser's list of an object's keys instead of listing them again", () => {
+  it("caches the keys of a large object during parsing instead of enumerating them again", () => {
     const text = JSON.stringify(manyKeys(5_000)).replace(/\}$/, ',"k1":0,"__proto__":0}');
     const value = runToEnd(parseJsonSteps(text)) as object;
     const expected = Object.keys(value);

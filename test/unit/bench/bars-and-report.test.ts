@@ -14,23 +14,23 @@ function standing(p50Ms: number, perSecond: number): Standing {
 describe("the benchmark's performance targets", () => {
   it.each([
     {
-      name: "are met if the results are exactly at the target values",
+      name: "are met if the write results equal the target values",
       ours: standing(1.5, 2500),
       met: [true, true, true],
     },
-    { name: "fail if latency is too high", ours: standing(1.51, 2500), met: [false, true, true] },
-    { name: "fail below etcd's throughput", ours: standing(1.5, 2499), met: [true, false, true] },
-    { name: "fail below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
-  ])("for writes $name", ({ ours, met }) => {
+    { name: "are missed if write latency is too high", ours: standing(1.51, 2500), met: [false, true, true] },
+    { name: "are missed if write throughput is below etcd's", ours: standing(1.5, 2499), met: [true, false, true] },
+    { name: "are missed if throughput is below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
+  ])("$name", ({ ours, met }) => {
     const verdicts = judgeWrites(ours, standing(1.25, 2500));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
   it.each([
-    { name: "are met at exactly the target values", ours: standing(0.7, 5200), met: [true, true] },
-    { name: "fail if latency is too high", ours: standing(0.71, 5200), met: [false, true] },
-    { name: "fail below etcd's throughput", ours: standing(0.7, 5199), met: [true, false] },
-  ])("for reads $name", ({ ours, met }) => {
+    { name: "are met if the read results equal the target values", ours: standing(0.7, 5200), met: [true, true] },
+    { name: "are missed if read latency is too high", ours: standing(0.71, 5200), met: [false, true] },
+    { name: "are missed if read throughput is below etcd's", ours: standing(0.7, 5199), met: [true, false] },
+  ])("$name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });

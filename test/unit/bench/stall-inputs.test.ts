@@ -12,7 +12,7 @@ function requestOf(title: string): Request | undefined {
   return inputs.find((input) => titleOf(input) === title)?.requests()[0];
 }
 
-describe("the benchmark requests that try to stall the event loop", () => {
+describe("the inputs of the benchmark for event loop stalls", () => {
   it("cover each HTTP route and each gRPC method", () => {
     expect(targets).toEqual(expect.arrayContaining(["PUT /:index", "GET /_dashboard", "Reroute"]));
     expect(targetsWithoutInput(inputs)).toEqual([]);
@@ -25,7 +25,7 @@ describe("the benchmark requests that try to stall the event loop", () => {
     expect(named.filter((target) => !targets.includes(target))).toEqual([]);
   });
 
-  it("cover a new route's path, parameters and body automatically", () => {
+  it("are generated automatically for the path, parameters and body of a new route", () => {
     const schema = { type: "object", properties: { tags: { type: "array" } } };
     const body = { schema, required: true };
     const route = { paths: ["/_new/:id"], parameters: ["owner"], body };
@@ -48,7 +48,7 @@ describe("the benchmark requests that try to stall the event loop", () => {
   it.each([
     ["many settings", "settings.custom: many keys"],
     ["deeply nested mappings", "mappings.value.properties.value: deep nesting"],
-  ])("reach the gRPC size limit with %s", (_, name) => {
+  ])("include a gRPC request that is filled to the size limit with %s", (_, name) => {
     const request = requestOf(`CreateIndex (${name})`);
     const length = request !== undefined && "message" in request ? request.message.length : 0;
     expect(length).toBeGreaterThan(requestBytesMax * 0.99);

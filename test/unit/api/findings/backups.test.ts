@@ -24,18 +24,18 @@ function rounds(count: number, everyHours: number, mastersCount = 1): number[] {
 
 describe("the backup health check", () => {
   it.each<readonly [string, readonly number[], number]>([
-    ["a single backup", [0], 72],
-    ["three manual backups within minutes", [0, minute, 2 * minute], 72],
-    ["hourly backups", rounds(20, 1), 3],
-    ["backups every 5 minutes", rounds(20, 5 * minute), 3],
-    ["daily backups", rounds(20, 24), 72],
-    ["two weekly backups", rounds(2, 168), 504],
-    ["hourly backups by three masters", rounds(10, 1, 3), 3],
-    ["daily backups by three masters", rounds(10, 24, 3), 71.5],
-    ["two days of daily backups by three masters", rounds(2, 24, 3), 72],
-    ["hourly backups with two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
+    ["only one backup was ever taken", [0], 72],
+    ["the only earlier backups were one minute apart", [0, minute, 2 * minute], 72],
+    ["backups used to run hourly", rounds(20, 1), 3],
+    ["backups used to run every 5 minutes", rounds(20, 5 * minute), 3],
+    ["backups used to run daily", rounds(20, 24), 72],
+    ["the only two earlier backups were a week apart", rounds(2, 168), 504],
+    ["each master used to take a backup every hour", rounds(10, 1, 3), 3],
+    ["each master used to take a backup every day", rounds(10, 24, 3), 71.5],
+    ["each master has taken only two daily backups so far", rounds(2, 24, 3), 72],
+    ["backups used to run hourly, apart from two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
   ])(
-    "warns once the last backup is $2 hours old, given a history of %s",
+    "warns after $2 hours without a backup if %s",
     (_case, backups, overdueHours) => {
       expect(findingsAfter(overdueHours, backups)).toEqual([]);
       expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);

@@ -129,7 +129,7 @@ describe("the connectivity check of data nodes", () => {
   it.each([
     ["is a legacy Go node, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
     [
-      "is unreachable, which another check reports",
+      "is completely unreachable, because a different check covers that case",
       { isReachable: false, heartbeatAgeMs: 60_000 },
       false,
     ],
@@ -145,11 +145,11 @@ describe("the connectivity check of data nodes", () => {
 });
 
 it.each([
-  ["names the address of a running but unreachable node", {}, "no answer at n1.example:9303"],
-  ["is omitted for a node that is down", { heartbeatAgeMs: 60_000 }, ""],
-  ["is omitted for a node that was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
-  ["is omitted if a node sent no heartbeat to this leader", { hasSentHeartbeat: false }, ""],
-])("the hint to check for a firewall %s", (_name, changes, advice) => {
+  ["names the node's address if its heartbeats still arrive", {}, "no answer at n1.example:9303"],
+  ["does not mention a firewall if the node's heartbeats stopped a minute ago", { heartbeatAgeMs: 60_000 }, ""],
+  ["does not mention a firewall if the node's heartbeats stopped only 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
+  ["does not mention a firewall if the current leader has never received the node's heartbeat", { hasSentHeartbeat: false }, ""],
+])("the health check's advice for an unreachable node %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
   const found = unreachableAdvice({ dataNodes }, [node("n1")]);
@@ -157,7 +157,7 @@ it.each([
   else expect(found).toContain(advice);
 });
 
-it("the hint to check for a firewall is omitted if a lost node has sent no heartbeat since its loss", () => {
+it("the health check's advice for an unreachable node mentions a firewall only if a heartbeat arrived after the node's shards were lost", () => {
   const dataNodes = new Map([
     ["n1", { access: { ...healthy, isReachable: false, heartbeatAgeMs: 2_500 } }],
   ]);
@@ -195,9 +195,9 @@ describe("the warning that two data nodes cannot connect", () => {
   });
 
   it.each([
-    ["a shard recovery failed on a full disk", { failures: [{ ...failure, detail: "disk full" }] }],
+    ["a shard recovery between the nodes failed only because a disk was full", { failures: [{ ...failure, detail: "disk full" }] }],
     [
-      "a failed recovery's source node is offline",
+      "a shard recovery between the nodes failed and one of them is offline",
       { nodes: [node("n1", { status: "offline" }), node("n2")], failures: [failure] },
     ],
     [
@@ -209,7 +209,7 @@ describe("the warning that two data nodes cannot connect", () => {
   });
 });
 
-it("a thousand data nodes without heartbeats share one finding, unless a reason is known", () => {
+it("the health check combines all data nodes with unexplained missing heartbeats into one warning", () => {
   const nodes = Array.from({ length: 1_000 }, (_, at) => node(`n${String(at)}`));
   const late = { heartbeatAgeMs: 60_000 };
   const access = Object.fromEntries(nodes.map(({ nodeId }) => [nodeId, late]));

@@ -23,23 +23,23 @@ it.each([
   ],
   [
     "old_master",
-    "it has rejected a peer with data from before the cluster was restored",
+    "it has rejected a peer whose data predates a cluster restore",
     oldMasters(false),
     { severity: "critical" },
   ],
   [
     "old_master",
-    "a peer with data from before the cluster was restored is about to rejoin",
+    "a peer is about to rejoin with data that predates a cluster restore",
     oldMasters(true),
     { severity: "warning" },
   ],
-])("a master reports a problem of kind %s if %s", (kind, _situation, status, rest) => {
+])("a master reports a health problem if $1", (kind, _situation, status, rest) => {
   const deps = { memberStatus: () => status };
   const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
   expect(found).toMatchObject([{ kind, ...rest }]);
 });
 
-it("a master reports a peer with an unknown CA as a distrusted peer, not as a general warning", () => {
+it("a master reports a peer's unknown CA only once, as a trust problem", () => {
   const deps = {
     memberStatus: () => ({}),
     warnings: () => ["m2 has an unknown CA", "the clock is wrong"],

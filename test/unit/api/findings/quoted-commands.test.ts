@@ -17,7 +17,7 @@ it("a shell reads each value in a suggested command as one unchanged word", () =
   expect(words.slice(0, -1)).toEqual(names);
 });
 
-it("a suggested command has no quotes around ordinary names and empty values", () => {
+it("a shell command that the health check suggests leaves ordinary names and empty values unquoted", () => {
   const line = commandLine`index settings ${"bücher-1.a"} ${"index.blocks.write"}=${""} ${3}`;
   expect(line).toBe("index settings bücher-1.a index.blocks.write= 3");
 });
@@ -26,7 +26,7 @@ it("a suggested command separates a name with a leading hyphen from the flags", 
   expect(commandFor("node drain", "-x;")).toBe("node drain -- '-x;'");
 });
 
-it("the API builds every suggested command that contains a value with `commandLine`", () => {
+it("the API source code applies shell quoting to every value that it inserts into a suggested command", () => {
   const folder = fileURLToPath(new URL("../../../../src/api/", import.meta.url));
   const commands = [
     "index (?:settings|adopt|discard|undelete)",

@@ -55,14 +55,14 @@ it.each([
 
 it.each([
   ["a port scan", 1, plain],
-  ["a client of the HTTP port", 5, { ...plain, listener: "http" }],
+  ["a rejected HTTP client", 5, { ...plain, listener: "http" }],
   [
-    "a client that is not a data node",
+    "a user with a revoked client certificate",
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
 ])(
-  "a master does not report a rejected data node for failed connections from %s",
+  "a master does not mistake %s for a data node that fails to connect",
   (_name, times, peer) => {
     expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
   },

@@ -5,7 +5,7 @@ import { hasFlag } from "../../../../src/base/finding-kinds.js";
 import type { Finding__Output } from "../../../../src/generated/quidditch/master/Finding.js";
 
 it.each(["kind_of_a_newer_release", "constructor"])(
-  "a problem report of the unknown kind %j survives a protobuf round trip",
+  "a health check result survives a protobuf round trip even if its type is unknown (type name %j)",
   (kind) => {
     const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };
     const message = { ...content, consequences: [], commands: [], severity: "SEVERITY_NEW" };

@@ -20,11 +20,11 @@ beforeEach(() => {
   events = new MemberEvents();
 });
 
-it("the members of the first list are not reported as added", () => {
+it("a master that has just started records no 'added' events for the existing members", () => {
   expect(nextLines()).toEqual([]);
 });
 
-it("the leader reports an added, promoted, moved and removed member once", async () => {
+it("the leader records one event for each addition, promotion, address change or removal of a member", async () => {
   nextLines();
   await admin.administer(
     { kind: "add", peerAddress: "m4:9300", suffrage: "voter" },
@@ -42,7 +42,7 @@ it("the leader reports an added, promoted, moved and removed member once", async
   expect(nextLines()).toEqual([]);
 });
 
-it("a new leader does not repeat the changes that it saw as a follower", () => {
+it("a new leader records no events for membership changes that it saw as a follower", () => {
   nextLines({ isSelf: false });
   admin.edit(102, { suffrage: "learner" });
   expect(nextLines({ isSelf: false })).toEqual([]);
@@ -50,7 +50,7 @@ it("a new leader does not repeat the changes that it saw as a follower", () => {
 });
 
 it.each(["raft", "kubernetes"] as const)(
-  "the leader reports once that a member is silent, and that it responds again (%s)",
+  "the leader records one event when a member stops responding and one when the member returns (%s backend)",
   (backend) => {
     admin.view = { ...admin.view, backend };
     admin.edit(102, { lastContactMs: memberSilentMs[backend] - 1 });
@@ -62,14 +62,14 @@ it.each(["raft", "kubernetes"] as const)(
   },
 );
 
-it("a new leader waits before it reports a member that has sent no message", () => {
+it("a new leader records a member as unresponsive only after a grace period from the election", () => {
   const nowMs = leader.electedAtMs + memberSilentMs.raft;
   nextLines();
   expect(nextLines({ nowMs: nowMs - 1 })).toEqual([]);
   expect(nextLines({ nowMs })).toEqual(["m3 does not respond to the leader m1"]);
 });
 
-it("the leader waits before it reports a new member that has sent no message", async () => {
+it("the leader records a newly added member as unresponsive only after a grace period", async () => {
   admin.edit(103, { lastContactMs: 0 });
   nextLines();
   await admin.administer(

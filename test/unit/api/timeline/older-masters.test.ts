@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { GrpcMemberLink } from "../../../../src/api/grpc/grpc-member-link.js";
 import { systemClock } from "../../../../src/host/system-clock.js";
 
-it("a master of a release without a journal gives no events, and causes no error", async () => {
+it("fetching timeline events causes no error if the other master is too old to support the call", async () => {
   const server = new Server();
   const link = new GrpcMemberLink(systemClock, undefined);
   onTestFinished(() => {

@@ -65,12 +65,12 @@ function linesOf(kind: JournalKind): string[] {
   return events.map(({ subject, text }) => `${subject} ${text}`);
 }
 
-describe("a master records", () => {
-  it("its start", () => {
+describe("a master's event recorder", () => {
+  it("records the start of the master", () => {
     expect(linesOf("master")).toEqual(["m1 started with release 1.2.3"]);
   });
 
-  it("each election once, and the loss of a leader, without a change of the state", () => {
+  it("records each election and each loss of the leader once", () => {
     const { state } = controlPlane;
     const next = { ...unknownLeader, epoch: 2, nodeId: "m2" };
     const elected = { ...next, electedAtMs: 1_700_000_000_500 };
@@ -86,7 +86,7 @@ describe("a master records", () => {
     expect(controlPlane.state).toBe(state);
   });
 
-  it("the life of a data node from its registration to its removal", () => {
+  it("records each status change of a data node, from registration to removal", () => {
     setup.commit(nodeRegister("n1", { processUuid: "first" }));
     setup.loseNode("n1");
     setup.commit(
@@ -106,7 +106,7 @@ describe("a master records", () => {
     ]);
   });
 
-  it("the life of an index from its creation to its restoration", () => {
+  it("records when an index is created, changed, closed, deleted and undeleted", () => {
     setup.registerNodes("n1");
     setup.createStartedIndex("logs", ["n1"]);
     const uuid = controlPlane.state.indices.get("logs")?.uuid ?? "";
@@ -129,7 +129,7 @@ describe("a master records", () => {
     ]);
   });
 
-  it("with exactly one new watch after its watch has ended", async () => {
+  it("opens exactly one new watch on the cluster state after the previous watch ends", async () => {
     controlPlane.endWatches();
     // Unlike a member, the fake retains a watch that has ended.
     const endedCount = controlPlane.watchCount;
@@ -137,7 +137,7 @@ describe("a master records", () => {
     expect(controlPlane.watchCount).toBe(endedCount + 1);
   });
 
-  it("nothing, and calls no other master, after it was closed", async () => {
+  it("stops recording and fetching events after it is closed", async () => {
     await clock.settle();
     recorder.close();
     const [events, { callsCount }] = [journal.all(), peer];
@@ -148,17 +148,17 @@ describe("a master records", () => {
   });
 });
 
-describe("a master copies from the other masters", () => {
+describe("event replication between masters", () => {
   const event = { atMs: 5, kind: "index", subject: "logs", text: "was deleted" } as const;
 
-  it("all pages of their events, although one master does not respond", async () => {
+  it("a master fetches all events from one peer even if another peer does not respond", async () => {
     const count = 2 * eventsPerPageMax + 1;
     for (let atMs = 0; atMs < count; atMs += 1) peer.journal.add({ ...event, atMs });
     await clock.advance(7_000);
     expect(journal.all().filter(({ kind }) => kind === "index")).toHaveLength(count);
   });
 
-  it("the first events after their restart", async () => {
+  it("a master fetches the new events of a peer that has restarted", async () => {
     peer.journal.add(event);
     await clock.advance(7_000);
     peer.journal = new EventJournal("restarted");
@@ -167,7 +167,7 @@ describe("a master copies from the other masters", () => {
     expect(linesOf("index")).toEqual(["logs was deleted", "shop was deleted"]);
   });
 
-  it("no events of another cluster", async () => {
+  it("a master ignores events from a peer that belongs to another cluster", async () => {
     await clock.settle();
     peer.clusterUuid = "other";
     peer.journal.add(event);

@@ -33,25 +33,25 @@ function textsOfSettings(from: Partial<IndexSettings>, to: Partial<IndexSettings
   return [...eventsOfDelta({ before: state, after: state, changes }, 1)].map(({ text }) => text);
 }
 
-it("the event of an adopted index says that its files existed before", () => {
+it("the timeline shows that an imported dangling index was created from existing files", () => {
   expect(textsOf(indexAdopt("logs", ["n1"]))).toEqual([
     "was created with 1 shard, from adopted files",
   ]);
 });
 
-it("the event of a coordination node that unregisters does not claim that it stopped", () => {
+it("the timeline shows an unregistered coordination node as 'left' instead of 'stopped'", () => {
   const register = nodeRegister("c1", { nodeType: "coordination" });
   expect(textsOf(register, { kind: "node.unregister", nodeId: "c1" })).toEqual(["left"]);
 });
 
-it("a change of an index's tier rules has an event", () => {
+it("the timeline shows a change to the rules that assign an index to a storage tier", () => {
   const tiering = { defaultTier: "hot", tierRules: { "30d": "cold" } };
   expect(textsOfSettings({}, { tiering })).toEqual([
     "changed tier rule 30d from its default to cold",
   ]);
 });
 
-it("a long old value of a setting does not hide the new value", () => {
+it("the timeline truncates a setting's long old value so that the new value stays visible", () => {
   const [text] = textsOfSettings({ custom: { a: "x".repeat(9_000) } }, { custom: { a: "new" } });
   expect(text).toMatch(/^changed a from x{1,200}… to new$/);
 });

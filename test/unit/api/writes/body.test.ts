@@ -209,8 +209,8 @@ describe("the YAML parser", () => {
   );
 
   it.each([
-    ["lists in brackets", (count: number) => `${"[".repeat(count)}1${"]".repeat(count)}`],
-    ["lists with dashes", (count: number) => `${"- ".repeat(count)}1`],
+    ["flow-style lists", (count: number) => `${"[".repeat(count)}1${"]".repeat(count)}`],
+    ["block-style lists", (count: number) => `${"- ".repeat(count)}1`],
     ["maps", (count: number) => `${"{a: ".repeat(count)}1${"}".repeat(count)}`],
   ])("rejects %s that are nested more than 100 levels deep", (_kind, nested) => {
     expect(refusal(`v:\n ${nested(99)}`, yaml)).toBe("taken");

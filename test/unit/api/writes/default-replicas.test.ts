@@ -105,7 +105,7 @@ describe("the replica count of an index", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("if only hot-tier nodes support replicas", () => {
+  describe("in a cluster whose cold-tier nodes lack peer recovery", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -113,10 +113,10 @@ describe("the replica count of an index", () => {
     });
 
     it.each([
-      ["cold", { [preference]: "cold" }, 0],
-      ["warm,cold,hot", { [preference]: "warm,cold,hot" }, 0],
-      ["hot,cold", { [preference]: "hot,cold" }, 1],
-    ])("defaults to $2 for _tier_preference=%s", async (_case, settings, replicas) => {
+      ["the index prefers the cold tier", { [preference]: "cold" }, 0],
+      ["cold is the index's first preferred tier that has nodes", { [preference]: "warm,cold,hot" }, 0],
+      ["the index prefers the hot tier to the cold tier", { [preference]: "hot,cold" }, 1],
+    ])("defaults to $2 if %s", async (_case, settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
       await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
       await ask("PUT /reset/_settings", { number_of_replicas: null });
@@ -127,15 +127,15 @@ describe("the replica count of an index", () => {
 
     it.each([
       ["the index's default tier is cold", "cold", {}, 0],
-      ["the index's default tier is warm,cold", "warm,cold", {}, 0],
-      ["_tier_preference=hot overrides a cold default tier", "cold", { [preference]: "hot" }, 1],
+      ["cold is the index's first default tier that has nodes", "warm,cold", {}, 0],
+      ["a preference for the hot tier overrides the index's cold default tier", "cold", { [preference]: "hot" }, 1],
     ])("defaults to $3 if %s", (_case, defaultTier, named, replicas) => {
       const fields = { tiering: { defaultTier, tierRules: {} } };
       const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
       expect(settings.numberOfReplicas).toBe(replicas);
     });
 
-    it("becomes 1 if number_of_replicas and _tier_preference are reset together", async () => {
+    it("becomes 1 if one request resets both the count and the preference for the cold tier", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);

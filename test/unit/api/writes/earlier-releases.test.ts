@@ -40,7 +40,7 @@ describe("an invalid template that an earlier release stored", () => {
       { aliases: { x: { filter: "tenant=1" } } },
       { aliases: { x: "tenant=1" } },
     ],
-    ["an empty alias routing", { aliases: { x: { routing: "" } } }, { aliases: { x: "" } }],
+    ["an alias with an empty routing value", { aliases: { x: { routing: "" } } }, { aliases: { x: "" } }],
     [
       "an invalid value of `dynamic`",
       { mappings: { dynamic: "maybe" } },
@@ -60,7 +60,7 @@ describe("an invalid template that an earlier release stored", () => {
     ],
   ];
 
-  it.each(parts)("applies to new indices despite %s", async (_case, part, stored) => {
+  it.each(parts)("still applies to new indices if it contains %s", async (_case, part, stored) => {
     await http.start();
     store("index", "composed", { index_patterns: ["a*"], template: part });
     store("legacy", "legacy", { index_patterns: ["b*"], order: 0, ...part });
@@ -74,7 +74,7 @@ describe("an invalid template that an earlier release stored", () => {
     await accepted("GET /_template/legacy");
   });
 
-  it("does not prevent index creation although its index.sort.field is a text field", async () => {
+  it("still allows index creation if the template sorts the index by a text field", async () => {
     await http.start();
     const mappings = { properties: { a: { type: "text" } } };
     store("legacy", "sorted", {
@@ -129,7 +129,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({});
   });
 
-  it("can be removed by a transient reset while a rolling upgrade is unfinished", async () => {
+  it("can be removed with a null value in the `transient` section during a rolling upgrade", async () => {
     await http.start(featureVersions.transientSettings - 1);
     set({ [enable]: "none" });
     await accepted("PUT /_cluster/settings", { transient: { [enable]: null } });
@@ -138,7 +138,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("counts as persistent after an upgrade, so a transient reset returns a warning", async () => {
+  it("causes a warning if a request sets it to null in the `transient` section after the upgrade", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

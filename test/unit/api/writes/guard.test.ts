@@ -62,7 +62,7 @@ describe("the check that a web page came from this master", () => {
     ["Origin and Host are the same IPv4 address", "http://10.1.2.3:9400", "10.1.2.3:9400", true],
     ["Origin and Host are the same IPv6 address", "http://[fd00::1]:9400", "[fd00::1]:9400", true],
     [
-      "Origin and Host are the same host name without dots",
+      "Origin and Host are the same unqualified host name, such as master-1",
       "http://master-1:9400",
       "master-1:9400",
       true,

@@ -49,10 +49,10 @@ describe("aliases in index expressions", () => {
     ["an alias selects all of its indices", "both", ["a", "b"]],
     ["a list can mix aliases and indices", "both,c", ["a", "b", "c"]],
     ["a wildcard matches alias names", "bo*", ["a", "b"]],
-    ["an exclusion pattern removes all indices of an alias", "*,-bo*", ["c"]],
-    ["an exclusion pattern removes the only index of an alias", "*,-on*", ["a", "b"]],
+    ["excluding an alias by wildcard excludes all indices of that alias", "*,-bo*", ["c"]],
+    ["excluding a single-index alias by wildcard excludes that index", "*,-on*", ["a", "b"]],
     ["an alias selects its only index", "one", ["c"]],
-  ])("%s (/%s)", async (_case, expression, indices) => {
+  ])("%s", async (_case, expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });
     await ok(`PUT /${expression}/_mapping`, { properties: { at: { type: "date" } } });
     const changed = names().filter((name) => {

@@ -193,7 +193,7 @@ describe("DELETE /{index}", () => {
       ["a1", "a2", "c"],
     ],
     ["nothing if a pattern has no match", "x*", ["a1", "a2", "b", "c"]],
-  ])("deletes %s (/%s)", async (_case, expression, left) => {
+  ])("deletes %s (request path /%s)", async (_case, expression, left) => {
     await create("a1", "a2", "b", "c");
     const { status, json } = await http.sendJson(`DELETE /${expression}`);
     expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
@@ -246,7 +246,7 @@ describe("changes to existing indices", () => {
     ["read_only_allow_delete", 429, 200],
     ["read_only", 403, 403],
     ["metadata", 403, 403],
-  ])("the index block %s rejects changes with status %i", async (block, status, statusOfDelete) => {
+  ])("a change is rejected with status $1 if index.blocks.%s is true", async (block, status, statusOfDelete) => {
     await create("logs");
     const set = (value: boolean | null): Promise<{ readonly status: number }> =>
       http.sendJson("PUT /logs/_settings", { [`index.blocks.${block}`]: value });

@@ -110,7 +110,7 @@ it.each([
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])("$1 rejects %s before it validates the content", async (_case, request, body, message) => {
+])("a body with %s is rejected before its content is validated (request: $1)", async (_case, request, body, message) => {
   const { status, text } = await http.send(request, JSON.stringify(body));
   expect([status, text]).toEqual([400, expect.stringContaining(message)]);
 });

@@ -197,7 +197,7 @@ describe("a request body", () => {
     ["gzip", "GZIP", gzipSync(body)],
     ["zlib", "deflate", deflateSync(body)],
     ["raw deflate", "deflate", deflateRawSync(body)],
-    ["plain", "identity", Buffer.from(body)],
+    ["uncompressed", "identity", Buffer.from(body)],
   ])("is accepted in %s format with Content-Encoding: %s", async (_format, encoding, bytes) => {
     const { status } = await http.send(`PUT /a?${now}`, bytes, encoded(encoding));
     expect(status).toBe(200);

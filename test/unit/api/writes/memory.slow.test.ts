@@ -84,7 +84,7 @@ it("a master at its memory limit rejects requests that add metadata, but not ind
 });
 
 it.each([1, 100, 400])(
-  "low memory does not purge a restorable deleted index for a new %i-shard index with the same mapping",
+  "a master that is low on memory does not purge a restorable deleted index whose mapping a new %i-shard index needs",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
@@ -257,7 +257,7 @@ it("the memory estimate of a mapping is two bytes per character if its text is n
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 
-it("a master lowers its size limit for the cluster state while its heap usage stays above the estimate", () => {
+it("a master lowers its size limit for the cluster state while its heap stays nearly full", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const after = (liveMib: number): number => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, 0);
@@ -266,7 +266,7 @@ it("a master lowers its size limit for the cluster state while its heap usage st
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("a heap peak of less than a minute does not lower the long-term size limit for the cluster state", () => {
+it("a master ignores heap usage peaks under a minute when it computes how much cluster state it can hold in the long term", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

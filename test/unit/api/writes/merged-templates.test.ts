@@ -67,7 +67,7 @@ it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
 ])(
-  "if $source overrides a field's type from a lower-order template, the index creation error names both",
+  "an index creation error names both sources of a field type conflict: legacy template [low] and $source",
   async ({ name, source }) => {
     const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(

@@ -76,7 +76,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "the error for the unknown setting routing.allocation.%s suggests no include, exclude or require filter",
+  "the spelling suggestion for an unknown setting is not an allocation filter (setting 'routing.allocation.%s')",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -88,7 +88,7 @@ it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "incl
 );
 
 it.each(["127.0.0.0/8", "10.0.0.1,10.1.0.0/16", "fe80::/10", "300.0.0.1"])(
-  "the allocation filter exclude._ip rejects a value that is not an IP address: %s",
+  "the allocation filter exclude._ip rejects a value that contains a CIDR range or a malformed address (value '%s')",
   async (value) => {
     for (const scope of scopes) {
       const { status, json } = await change(scope, {
@@ -125,7 +125,7 @@ it.each([
   ["index", "index.blocks.read", "true"],
   ["index", "index.default_pipeline", "p"],
 ] as const)(
-  "a change of $1 returns a warning about its effect on data nodes (quidditch-node)",
+  "a change of $1 returns a warning that explains how data nodes handle this setting",
   async (scope, key, value) => {
     const { headers } = await change(scope, { [key]: value });
     expect(headers.get("warning")).toContain("quidditch-node");

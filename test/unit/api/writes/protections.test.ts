@@ -87,7 +87,7 @@ it.each([
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
 ])(
-  "%s, if set during a rolling upgrade, has no effect until it is set again afterwards",
+  "a value of %s that was set during a rolling upgrade must be set again afterwards to take effect",
   async (key, value) => {
     await start(featureVersions.protections - 1);
     const { headers } = await http.sendJson("PUT /_cluster/settings", {
@@ -106,7 +106,7 @@ it.each([
   },
 );
 
-it("very long setting values and alias filters are rejected until a rolling upgrade is finished", async () => {
+it("a very long setting value or a very long alias filter is rejected until the rolling upgrade is finished", async () => {
   await start(featureVersions.longValues - 1);
   const words = Array.from({ length: 2000 }, (_, at) => `event.field_number_${String(at)}`);
   const requests = (): Promise<string[]> =>

@@ -83,7 +83,7 @@ describe("setting names", () => {
     });
   });
 
-  it("a request may name a setting of OpenSearch or its plugins, or reset any stored setting", () => {
+  it("the names of OpenSearch settings, plugin settings and already stored settings are accepted", () => {
     const given = { search: { max_keep_alive: "24h" }, plugins: { index_state_management: "x" } };
     expect(known({ ...given, "made.up": null })).toEqual({
       "search.max_keep_alive": "24h",

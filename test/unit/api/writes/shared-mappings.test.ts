@@ -61,10 +61,10 @@ it("a new index gets its template's current mapping plus the fields in the creat
 });
 
 it.each([
-  { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "omits" },
-  { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "repeats" },
+  { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "refers to an identical existing mapping instead of repeating it" },
+  { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "contains the full mapping if the cluster's version is too old for references to existing mappings" },
 ])(
-  "at cluster feature version $featureVersion, the log entry for a new index $verb a mapping that another index already has",
+  "the log entry for a new index $verb",
   async (one) => {
     await http.start(one.featureVersion);
     await putTemplate("a");
@@ -123,7 +123,7 @@ it("random changes to indices with equal mappings corrupt neither a mapping nor 
 });
 
 it.each(["text", "fields"])(
-  "equal index mappings that are stored as %s share memory after a master restarts",
+  "identical index mappings share memory after a master restarts (storage format '%s')",
   async (form) => {
     await http.start();
     const random = createRandom(3);

@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "a request to exclude a second of three masters from voting is rejected (%s)",
+  "a voting exclusion is rejected if one of the three masters is already excluded (URL suffix '%s')",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
@@ -67,7 +67,7 @@ it("the voting exclusion of an unknown node shows the missing ID or name as '_ab
   ]);
 });
 
-it("exclusions do not appear in GET /_cluster/settings", async () => {
+it("voting exclusions do not appear in GET /_cluster/settings", async () => {
   await http.sendJson(`POST ${path}?node_names=m3`);
   expect((await http.sendJson("GET /_cluster/settings")).json).toEqual({
     persistent: {},
