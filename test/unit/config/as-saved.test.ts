@@ -81,9 +81,9 @@ const saves: readonly (readonly [string, (text: string) => Uint8Array | string])
 
 describe.each([
   ["the shipped master.yml", shipped],
-  ["a customized master.yml", filled],
+  ["a master.yml with custom settings", filled],
 ])("%s", (_name, text) => {
-  it.each(saves)("gives the same configuration if saved with %s", (...[, save]) => {
+  it.each(saves)("keeps its meaning if an editor saves it with %s", (...[, save]) => {
     const { config, warnings } = load(save(text));
     expect(config).toEqual(load(text).config);
     expect(warnings).toEqual(load(text).warnings);
@@ -132,7 +132,7 @@ describe("a malformed configuration file", () => {
   });
 });
 
-describe("YAML merge keys", () => {
+describe("YAML merge keys and aliases", () => {
   const base = "x-base: &base\n  peers: [a:1, b:2, c:3]\n  log_level: warn\n";
   const hosts = (text: string): readonly string[] => load(text).config.peers.map((p) => p.host);
 
@@ -160,7 +160,7 @@ describe("YAML merge keys", () => {
     expect(refusal("x: &x 1\n<<: *x")).toMatch(/^m\.yml:2: << merges a map or a list of maps/);
   });
 
-  it("a YAML alias works as a list item, but a list that contains itself is rejected", () => {
+  it("an alias is accepted as a list item unless the list would contain itself", () => {
     expect(hosts("x-first: &first a:1\npeers: [*first, b:2, c:3]")).toEqual(["a", "b", "c"]);
     expect(refusal("peers: &peers [a:1, *peers]")).toMatch(/^m\.yml:1: peers: a list is not host/);
   });

@@ -81,13 +81,13 @@ describe("the command `config check`", () => {
   });
 
   it.each([
-    ["without a subcommand", ["config"], "the command after 'config' must be check"],
+    ["no subcommand", ["config"], "the command after 'config' must be check"],
     [
-      "with a misspelled subcommand",
+      "a misspelled subcommand",
       ["config", "chek"],
       "the command after 'config' must be check",
     ],
-  ])("is named in the usage error for `config` %s", (_label, argv, message) => {
+  ])("is suggested in a usage error if the user types `config` with %s", (_label, argv, message) => {
     const failed = (): unknown => load(argv, "");
     expect(failed).toThrow(message);
     expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
@@ -160,7 +160,7 @@ describe("an unknown configuration key", () => {
     ]);
   });
 
-  it("in an environment variable or a flag gets a 'did you mean' suggestion", () => {
+  it("gets a 'did you mean' suggestion even in an environment variable or a flag", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");
@@ -169,13 +169,13 @@ describe("an unknown configuration key", () => {
 
   const known = ["peers", "grpc_port", "raft_port", "raft.election_timeout", "cluster.join"];
   it.each([
-    ["grpc_port", "grpc-port", "grpc_port"],
-    ["grpc_port", "grcp_port", "grpc_port"],
-    ["raft.election_timeout", "election_timeout", "raft.election_timeout"],
-    ["raft.election_timeout", "raft.electon_timeout", "raft.election_timeout"],
-    ["no key", "raft.speed", undefined],
-    ["no key", "colour", undefined],
-  ])("gets %s as a suggestion if it is spelled %j", (_label, written, meant) => {
+    ["gets the suggestion grpc_port", "grpc-port", "grpc_port"],
+    ["gets the suggestion grpc_port", "grcp_port", "grpc_port"],
+    ["gets the suggestion raft.election_timeout", "election_timeout", "raft.election_timeout"],
+    ["gets the suggestion raft.election_timeout", "raft.electon_timeout", "raft.election_timeout"],
+    ["gets no suggestion if no known key is similar", "raft.speed", undefined],
+    ["gets no suggestion if no known key is similar", "colour", undefined],
+  ])("%s (unknown key: %j)", (_label, written, meant) => {
     expect(nearestKey(written, known)).toBe(meant);
   });
 });

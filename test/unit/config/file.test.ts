@@ -115,7 +115,7 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("reads %j as no keys", (text) => {
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("uses all defaults for the file content %j", (text) => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
@@ -234,9 +234,9 @@ describe("environment variable expansion", () => {
   const env = { A: "m1", PORT: "77", EMPTY: "", LIST: "a:1, b:2" };
   it.each([
     ["expands a variable", "node_id: ${A}", { nodeId: "m1" }],
-    ["ignores the default of a variable that is set", "node_id: ${A:-x}", { nodeId: "m1" }],
-    ["uses the default of an empty variable", "node_id: ${EMPTY:-x}", { nodeId: "x" }],
-    ["uses the default of an unset variable", "node_id: ${NONE-x}", { nodeId: "x" }],
+    ["ignores the default if the variable is set", "node_id: ${A:-x}", { nodeId: "m1" }],
+    ["uses the default if the variable is empty", "node_id: ${EMPTY:-x}", { nodeId: "x" }],
+    ["uses the default if the variable is unset", "node_id: ${NONE-x}", { nodeId: "x" }],
     ["expands two variables in one value", "node_id: '${NONE:-x}-${A}'", { nodeId: "x-m1" }],
     ["expands a variable to a number", "raft_port: ${PORT}", { raftPort: 77 }],
     [

@@ -181,7 +181,7 @@ const raftTable: typeof table = [
 
 describe.each(table)("the key %s", (...row) => {
   const [key, read, written, loaded, wrong, message] = row;
-  it("is read from the file", () => {
+  it("is read from the configuration file", () => {
     expect(read(serve({ yaml: `# first\n${key}: ${written}` }))).toEqual(loaded);
   });
   it("is rejected with file name and line number if its value is invalid", () => {
@@ -208,7 +208,7 @@ describe.each(table)("the key %s", (...row) => {
 
 describe.each(raftTable)("the key raft.%s", (...row) => {
   const [key, read, written, loaded, wrong, message] = row;
-  it("is read from the file", () => {
+  it("is read from the configuration file", () => {
     expect(read(serve({ yaml: `raft:\n  ${key}: ${written}` }))).toBe(loaded);
   });
   it("is rejected with file name and line number if its value is invalid", () => {
@@ -556,7 +556,7 @@ describe("validation across settings", () => {
   });
 });
 
-describe("the health subcommand", () => {
+describe("the command `quidditch-master health`", () => {
   it("queries the configured HTTP port on the local host by default", () => {
     expect(health({ argv: ["health"] })).toEqual({
       http: { host: "127.0.0.1", port: 9400 },
@@ -566,7 +566,7 @@ describe("the health subcommand", () => {
     expect(health({ argv: ["health"], yaml }).http).toEqual({ host: "127.0.0.1", port: 2 });
     expect(health({ argv: ["health", "--bind-addr", "10.0.0.1"] }).http.host).toBe("10.0.0.1");
   });
-  it("queries the address given by its flags", () => {
+  it("takes the master's HTTP address and the timeout from its flags", () => {
     const argv = ["health", "--http-addr=[::1]", "--timeout", "500ms"];
     expect(health({ argv })).toEqual({
       http: { host: "::1", port: 9400 },

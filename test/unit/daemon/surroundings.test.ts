@@ -52,7 +52,7 @@ describe("storage backend detection", () => {
     "set-aside",
     "suspect",
     "raft/raft-log.db",
-  ])("chooses Raft if the data directory has the Raft file or folder '%s'", async (name) => {
+  ])("chooses Raft if the data directory holds any Raft data, such as the path '%s'", async (name) => {
     const dataDir = scratchDirectory();
     const auto = configured(
       `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
@@ -138,7 +138,7 @@ describe("access to the Kubernetes API", () => {
   });
 });
 
-describe("the startup check of the peers setting", () => {
+describe("the startup check that the configuration says how to form a cluster", () => {
   const refusal = (yaml: string): string => {
     try {
       refuseUnnamedPeers(configured(yaml));
@@ -157,7 +157,7 @@ describe("the startup check of the peers setting", () => {
   });
 
   it.each(["peers: []", "peers: [host-a:9300]", "cluster.from_kubernetes: true"])(
-    "passes if the configuration has '%s'",
+    "accepts the setting '%s' as sufficient",
     (line) => {
       expect(refusal(`data_dir: ${scratchDirectory()}\n${line}`)).toBe("");
     },

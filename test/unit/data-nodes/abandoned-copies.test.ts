@@ -60,7 +60,7 @@ describe.each<[string, Command]>([
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
-  it("is kept as dangling if it reappears on a node where it was once started", async () => {
+  it("is kept as dangling if a previously started copy reappears on its node", async () => {
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 

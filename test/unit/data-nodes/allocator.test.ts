@@ -91,7 +91,7 @@ describe("the shard allocator", () => {
     );
   });
 
-  it("assigns new indices in batches only while recoveries are running", async () => {
+  it("assigns the first new index at once, then batches those created during its recovery", async () => {
     const { harness } = await leading(2);
     await harness.clock.advance(1_000);
     const placed = (): string[] =>
@@ -254,7 +254,7 @@ describe("the shard allocator", () => {
 });
 
 describe("shard rebalancing", () => {
-  it("evens out primaries without relocating copies after a short node restart", async () => {
+  it("responds to a short node restart by evening out primaries, without relocating copies", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);

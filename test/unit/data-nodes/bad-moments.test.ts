@@ -31,7 +31,7 @@ it("garbage collection on the leader delays data node probes only for a limited 
   );
 });
 
-it("a leader that delays probes for garbage collection marks only dead nodes offline", async () => {
+it("the leader marks only dead nodes offline while garbage collection delays its probes", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";

@@ -45,8 +45,8 @@ function leaderOf({ controller }: LeaderFixture): LeaderContext {
   };
 }
 
-describe("a new data node's 35 s wait for primaries", () => {
-  it("does not apply to replicas", async () => {
+describe("the rule that a new data node gets no primaries for 35 s", () => {
+  it("still lets the node receive replicas", async () => {
     const harness = await withCoordinationNodes(2);
     await create(harness, 12, 1);
     await join(harness, "e3");
@@ -62,7 +62,7 @@ describe("a new data node's 35 s wait for primaries", () => {
     expect(calls).toHaveLength(1);
   });
 
-  it("delays the drain of another node, even after a leader change", async () => {
+  it("delays moving a primary off a draining node, even after a leader change", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 0);
     await join(harness, "e2");
@@ -86,7 +86,7 @@ describe("a new data node's 35 s wait for primaries", () => {
     expect(harness.primariesPerNode("logs")).toEqual([0, 1]);
   });
 
-  it("ends at once if the setting coordination_delays is turned off", async () => {
+  it("stops applying as soon as an operator turns it off in the cluster settings", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 2, 0);
     await join(harness, "e2");
@@ -98,7 +98,7 @@ describe("a new data node's 35 s wait for primaries", () => {
     expect(harness.primariesPerNode("logs")).toEqual([1, 1]);
   });
 
-  it("is skipped for a new index only if no other node is allowed", async () => {
+  it("is waived for a new index only if no other node may hold the index", async () => {
     const harness = await withCoordinationNodes(1);
     await join(harness, "e2");
     await harness.clock.advance(500);
@@ -110,7 +110,7 @@ describe("a new data node's 35 s wait for primaries", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("delays another node's planned restart, but not a failover", async () => {
+  it("delays a planned restart that would promote the new node's replica, but not a failover", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");
@@ -125,7 +125,7 @@ describe("a new data node's 35 s wait for primaries", () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6])(
-    "is never cut short by random node joins and drains (seed %i)",
+    "holds during random node joins and drains (seed %i)",
     async (seed) => {
       const random = createRandom(seed);
       const harness = await withCoordinationNodes(2);

@@ -40,7 +40,7 @@ describe("a new index", () => {
     expect(await reasons(true)).toEqual(await reasons(false));
   });
 
-  it("is assigned after creation, not with it, until a cluster upgrade is finalized", async () => {
+  it("has its shards assigned in a separate step during a rolling upgrade", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);

@@ -77,63 +77,63 @@ const loaded = { phase: { ok: true, value: "started" } } as const;
 const exists = failure("failed to create shard: shard logs:0 already exists");
 const inTheWay = failure("failed to create Diagon shard: shard at path /d already exists");
 
-describe("a request to a data node", () => {
+describe("the leader's requests to data nodes", () => {
   it.each([
-    ["succeeds if a legacy Go node created the shard copy", run(create, done), "done"],
-    ["to create an empty copy finishes at once", run(create, done, { peerRecovery: true }), "done"],
-    ["to recover a copy stays pending", run(fromPeer, done, { peerRecovery: true }), "recovering"],
-    ["to create a copy succeeds if it is already started", run(create, exists, loaded), "done"],
-    ["to create a copy fails if old files are in the way", run(create, inTheWay), "refused"],
+    ["creating a shard copy succeeds as soon as a legacy Go node confirms the request", run(create, done), "done"],
+    ["creating an empty shard copy finishes without a recovery", run(create, done, { peerRecovery: true }), "done"],
+    ["creating a shard copy from a peer is still in progress after the node accepts the request", run(fromPeer, done, { peerRecovery: true }), "recovering"],
+    ["creating a shard copy succeeds if that copy is already started", run(create, exists, loaded), "done"],
+    ["creating a shard copy fails if its directory holds old files", run(create, inTheWay), "refused"],
     [
-      "to create a copy is retried if the copy exists but its state cannot be read",
+      "creating a shard copy is retried if the copy exists but its state cannot be read",
       run(create, exists, { phase: failure("?") }),
       "retry",
     ],
     [
-      "to create a copy fails without a retry if the node is at its shard limit",
+      "creating a shard copy fails without a retry if the node is at its shard limit",
       run(create, failure("max shards limit reached")),
       "refused",
     ],
     [
-      "fails without a retry on the gRPC status INVALID_ARGUMENT",
+      "a request fails without a retry on the gRPC status INVALID_ARGUMENT",
       run(create, failure("bad", grpcStatus.invalidArgument)),
       "refused",
     ],
-    ["is retried after an unrecognized error", run(create, failure("disk is slow")), "retry"],
+    ["a request is retried after an unrecognized error", run(create, failure("disk is slow")), "retry"],
     [
-      "is retried after a timeout",
+      "a request is retried after a timeout",
       run(create, failure("", grpcStatus.deadlineExceeded, "timeout")),
       "retry",
     ],
     [
-      "is retried if the node is unreachable",
+      "a request is retried if the node is unreachable",
       run(create, failure("", grpcStatus.unavailable, "unreachable")),
       "retry",
     ],
     [
-      "is dropped without a retry if the gRPC call was cancelled",
+      "a request is dropped without a retry if the gRPC call was cancelled",
       run(create, failure("", grpcStatus.cancelled, "cancelled")),
       "dropped",
     ],
     [
-      "counts as fenced off if the node knows a newer leader",
+      "a request counts as fenced off if the node knows a newer leader",
       run(create, failure("", grpcStatus.failedPrecondition)),
       "fenced",
     ],
-    ["to delete a shard copy succeeds if the node confirms it", run(remove, done), "done"],
+    ["deleting a shard copy succeeds if the node confirms the request", run(remove, done), "done"],
     [
-      "to delete a shard copy succeeds if the copy is not found",
+      "deleting a shard copy succeeds if the copy is not found",
       run(remove, failure("shard logs:0 not found")),
       "done",
     ],
-    ["to delete a shard copy is retried after an error", run(remove, failure("busy")), "retry"],
-    ["ignores UNIMPLEMENTED for an update", run(update, failure("", 12, "unimplemented")), "done"],
-    ["to update a copy retries NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
+    ["deleting a shard copy is retried after an error", run(remove, failure("busy")), "retry"],
+    ["updating a shard copy counts as done if the node does not implement the call", run(update, failure("", 12, "unimplemented")), "done"],
+    ["updating a shard copy is retried after the gRPC status NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
   ] as const)("%s", async (_name, outcome, kind) => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("is refused permanently for leftover files, but temporarily for a shard limit", async () => {
+  it("old shard files make a create request fail permanently, but a shard limit only temporarily", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

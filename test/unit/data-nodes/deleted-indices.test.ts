@@ -60,7 +60,7 @@ function namesOnNodes({ nodes }: DevNodeCluster): string[] {
 }
 
 describe("a soft-deleted index", () => {
-  it("accepts writes again only after it is undeleted, with no shard recovery", async () => {
+  it("rejects writes until it is undeleted", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -108,7 +108,7 @@ describe("a soft-deleted index", () => {
     expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 
-  it("is purged from a nearly full disk unless purging older ones frees enough", async () => {
+  it("is purged from a nearly full disk, oldest index first, until enough space is free", async () => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 100_000 };
     const cluster = await clusterOf(1, { equipment });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name);
@@ -137,7 +137,7 @@ describe("a soft-deleted index", () => {
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
   });
 
-  it("is not purged for an unassigned replica that more disk space would not help", async () => {
+  it("is kept if another index's replica is unassigned for a reason other than disk space", async () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
     await cluster.createIndex("live", 1, 1);
     await createAndDelete(cluster, "old");
@@ -232,7 +232,7 @@ describe("soft-deleted indices", () => {
     expect(harness.shardRequests().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
-  it("do not block reuse of their name on a legacy Go node whose disk was wiped", async () => {
+  it("let a new index reuse their name after their legacy Go data node is wiped", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     const node = harness.node("g1");
     for (let round = 0; round < 2; round += 1) {

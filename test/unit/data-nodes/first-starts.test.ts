@@ -77,7 +77,7 @@ describe("the shard-started report of a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("does not wait for the report of a failed replica", () => {
+  it("is submitted at once when the last replica that is still starting fails", () => {
     for (const slot of [0, 1]) starts.started(key, item(slot));
     const lost = { ...cluster.ref("logs"), allocationId: "id2", detail: "" };
     apply({

@@ -57,7 +57,7 @@ function look({ cluster }: Forced, nodeId: string, held: readonly ReportedShard[
 }
 
 describe("a force-allocated primary", () => {
-  it("from a stale copy starts only if its node can open that copy", () => {
+  it("starts from a stale copy only if its node can open that copy", () => {
     const forced = force("stalePrimary", "n2");
     const { cluster, allocationId, old } = forced;
     expect(look(forced, "n2", [old]).shardRequest).toMatchObject({
@@ -77,7 +77,7 @@ describe("a force-allocated primary", () => {
     });
   });
 
-  it("that starts empty is requested with acceptDataLoss, unlike a new index's primary", () => {
+  it("is created empty by a request that accepts data loss, unlike a new index's primary", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).shardRequest).toMatchObject({
       source: "empty",
@@ -127,12 +127,12 @@ describe("a force-allocated primary", () => {
   });
 });
 
-describe("a write block", () => {
+describe("write blocks", () => {
   const blocks = ["write", "read_only", "read_only_allow_delete"].map(
     (one) => `index.blocks.${one}`,
   );
 
-  it.each(blocks)("set by %s is sent only to the primary", (name) => {
+  it.each(blocks)("the setting %s makes the leader block writes on the primary, but not on the replica", (name) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -158,18 +158,18 @@ describe("a write block", () => {
   });
 
   const blockers: Readonly<Record<string, Command>> = {
-    "a blocked index": {
+    "the index has a write block": {
       kind: "index.settings",
       name: "logs",
       patch: { custom: { "index.blocks.write": "true" } },
     },
-    "a read-only cluster": {
+    "the cluster is read-only": {
       kind: "cluster.settings",
       changes: { "cluster.blocks.read_only": "true" },
     },
   };
 
-  it.each(Object.entries(blockers))("of %s reaches a primary whose node returns", (_, blocker) => {
+  it.each(Object.entries(blockers))("the leader blocks writes on a primary that was offline if %s", (_, blocker) => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -184,7 +184,7 @@ describe("a write block", () => {
     expect(orderFor({ ...lost, writeBlocked: true })).toBeUndefined();
   });
 
-  it.each(Object.entries(blockers))("of %s is sent to a former primary's node", (_, blocker) => {
+  it.each(Object.entries(blockers))("the leader also blocks writes on a replaced primary if %s", (_, blocker) => {
     const forced = force("emptyPrimary", "n3");
     forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -198,7 +198,7 @@ describe("a write block", () => {
     });
   });
 
-  it("is set when an index is closed, but not when one is created or deleted", () => {
+  it("closing an index sets a write block, but creating or deleting one does not", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");

@@ -39,13 +39,13 @@ it.each(["initializing", "started"] as const)(
   },
 );
 
-it("a copy whose allocation was cancelled is kept while no in-sync copy is active", () => {
+it("the data of a cancelled shard copy stays on disk while no in-sync copy is active", () => {
   const { cluster, late } = afterCancellation();
   cluster.ok(nodeOffline("n1"));
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("an unknown shard copy is dangling unless its allocation to that node was cancelled", () => {
+it("a node's unexpected shard copy counts as dangling unless it stems from a cancelled allocation to that node", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
@@ -79,7 +79,7 @@ describe("cancelling allocate-stale-primary", () => {
     return { cluster, cancelled: late, stale: { ...late, allocationId } };
   }
 
-  it.each(["cancelled", "stale"] as const)("keeps files that have the %s copy's ID", (id) => {
+  it.each(["cancelled", "stale"] as const)("does not delete shard data that the node reports under the %s copy's allocation ID", (id) => {
     const after = afterSecondForce();
     expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
   });

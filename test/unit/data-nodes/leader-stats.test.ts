@@ -50,7 +50,7 @@ describe("the rebalancing trigger", () => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
-  it("fires only 8 times while a shard grows from 1000 to 2000 bytes", () => {
+  it("fires only a few times while a shard doubles in size byte by byte", () => {
     expect(isSizeChanged(0, 0)).toBe(false);
     expect(isSizeChanged(0, 1)).toBe(true);
     let news = 0;
@@ -59,7 +59,7 @@ describe("the rebalancing trigger", () => {
     expect(news).toBe(8);
   });
 
-  it("batches all changes of node and shard statistics within 1 s of the first", () => {
+  it("collects changes in node and shard statistics for 1 s, then fires once", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -75,7 +75,7 @@ describe("the rebalancing trigger", () => {
   });
 });
 
-describe("the highest watermark reached ('roomy' = none)", () => {
+describe("disk watermarks", () => {
   const watermark = "cluster.routing.allocation.disk.watermark";
   const absolute = {
     [`${watermark}.low`]: "300b",
@@ -84,19 +84,19 @@ describe("the highest watermark reached ('roomy' = none)", () => {
   };
 
   it.each([
-    [849, "default", {}, "roomy"],
-    [850, "default", {}, "low"],
-    [899, "default", {}, "low"],
-    [900, "default", {}, "high"],
-    [949, "default", {}, "high"],
-    [950, "default", {}, "flood"],
-    [1_000, "default", {}, "flood"],
-    [699, "300/200/100 bytes free", absolute, "roomy"],
-    [700, "300/200/100 bytes free", absolute, "low"],
-    [800, "300/200/100 bytes free", absolute, "high"],
-    [900, "300/200/100 bytes free", absolute, "flood"],
+    [849, "is below the default low watermark", {}, "roomy"],
+    [850, "reaches the default low watermark", {}, "low"],
+    [899, "reaches only the default low watermark", {}, "low"],
+    [900, "reaches the default high watermark", {}, "high"],
+    [949, "reaches the default high watermark, but not the flood stage", {}, "high"],
+    [950, "reaches the default flood-stage watermark", {}, "flood"],
+    [1_000, "is past the default flood-stage watermark", {}, "flood"],
+    [699, "does not reach a low watermark of 300 free bytes", absolute, "roomy"],
+    [700, "reaches a low watermark of 300 free bytes", absolute, "low"],
+    [800, "reaches a high watermark of 200 free bytes", absolute, "high"],
+    [900, "reaches a flood-stage watermark of 100 free bytes", absolute, "flood"],
   ] as const)(
-    "is '$3' if %i of 1000 disk bytes are used (watermarks: %s)",
+    "a disk with %i of 1000 bytes in use %s",
     (usedBytes, _, settings, stage) => {
       expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
     },

@@ -5,18 +5,18 @@ import type { Command } from "../../../src/state/commands.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const blocks: Record<string, Command> = {
-  "a cluster write block": {
+  "the whole cluster": {
     kind: "cluster.settings",
     changes: { "cluster.blocks.read_only": "true" },
   },
-  "an index write block": {
+  "an index": {
     kind: "index.settings",
     name: "logs",
     patch: { custom: { "index.blocks.write": "true" } },
   },
 };
 
-it.each(Object.entries(blocks))("%s lost in transit is resent within 13 s", async (_, command) => {
+it.each(Object.entries(blocks))("the leader resends a lost request to block writes to %s within 13 s", async (_, command) => {
   const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
   await harness.clock.advance(5_000);

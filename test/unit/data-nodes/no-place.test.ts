@@ -56,7 +56,7 @@ describe("the health of a new index", () => {
     );
   });
 
-  it("without data nodes turns from yellow to red once an upgrade is finalized", async () => {
+  it("turns red for lack of data nodes only after a rolling upgrade is finalized", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -66,7 +66,7 @@ describe("the health of a new index", () => {
     expect(health(harness)).toBe("RED 2");
   });
 
-  it("without data nodes turns red, even if the first attempt to record that fails", async () => {
+  it("turns red for lack of data nodes, even if the leader must retry its Raft proposal", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -127,7 +127,7 @@ describe("the health of a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("that no node may hold stays yellow until a cluster upgrade is finalized", async () => {
+  it("stays yellow during a rolling upgrade, even if allocation rules reject every node", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

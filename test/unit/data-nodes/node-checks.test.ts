@@ -55,7 +55,7 @@ describe("the leader's statistics", () => {
     });
   });
 
-  it("use the largest copy's size as the shard size, even after its nodes are lost", async () => {
+  it("use the largest copy's last reported size as the shard size", async () => {
     const harness = await withNodes(2);
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     const leaderStats = harness.controller.leader().leaderStats();
@@ -105,7 +105,7 @@ describe("the flood-stage disk watermark", () => {
     expect(settingsProposed(harness)).toBe(2);
   });
 
-  it("lifts its write block even if another node of the index omits its disk usage", async () => {
+  it("unblocks an index once the full disk has space, even if a second node reports no disk usage", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     fill(harness, "n1", 100);
     const custom = { "index.routing.allocation.total_shards_per_node": "1" };

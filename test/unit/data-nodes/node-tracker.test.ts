@@ -24,7 +24,7 @@ it("the leader keeps a node's last disk usage and CPU load if a heartbeat omits 
 it.each([
   ["temporary", 60_000],
   ["permanent", Infinity],
-])("a new failure does not shorten a node's %s ban on hosting a shard", (_label, untilMs) => {
+])("a node's %s ban on hosting a shard stays unchanged if the shard fails there again", (_label, untilMs) => {
   const tracker = newTracker();
   tracker.refuseUntil("logs/0", 10);
   tracker.refuseUntil("logs/0", untilMs);

@@ -43,7 +43,7 @@ function verdicts(harness: LeaderFixture): string[] {
 
 describe("a failing data node", () => {
   it.each([0, 300, 700, 1_000])(
-    "is marked offline within 2 s of a crash (crash time shifted by %i ms)",
+    "is marked offline within 2 s of a crash (crash at 5 s + %i ms after startup)",
     async (ms) => {
       const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
@@ -95,7 +95,7 @@ describe("a failing data node", () => {
     );
   });
 
-  it("is marked offline only after an extra delay if all nodes stop responding", async () => {
+  it("is marked offline later than usual if all other data nodes stop responding too", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
@@ -181,7 +181,7 @@ describe("a leader that was paused", () => {
     expect(verdicts(harness)).toEqual([]);
   });
 
-  it("many times in a row marks no data node offline for late probe responses", async () => {
+  it("marks no data node offline for late probe responses during a series of short pauses", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
@@ -237,7 +237,7 @@ describe("a data node process", () => {
     expect(node.received.at(-1)?.processUuid).toBe("process-2");
   });
 
-  it("is identified by its UUID in the log entry that marks its shards as started", async () => {
+  it("is named in the Raft log entry that marks its shards as started", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);

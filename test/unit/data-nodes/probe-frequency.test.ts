@@ -55,14 +55,14 @@ async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<num
   return harness.clock.nowMs - startMs;
 }
 
-describe("a data node that answers", () => {
+describe("a healthy data node", () => {
   it("is probed every second if it sends no heartbeats", async () => {
     const harness = await started({ capable: 2 });
     // One more report, now and then, is for the review of a node.
     expect(await probesIn(harness, "n2", 60_000)).toBeGreaterThanOrEqual(54);
   });
 
-  it("is probed every two seconds if it sends heartbeats, at any heartbeat rate", async () => {
+  it("is still probed every two seconds if it sends frequent heartbeats", async () => {
     const harness = await started({ capable: 1 });
     await pass(harness, 10_000);
     const count = await probesIn(harness, "n1", 60_000);
@@ -84,7 +84,7 @@ describe("a data node that answers", () => {
 describe("marking a data node offline", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("takes at most 4 s if it hangs %i ms after a heartbeat", async (ms) => {
+  it.each(phases)("takes at most 4 s if the node freezes %i ms into a heartbeat interval", async (ms) => {
     const harness = await started({ capable: 1 });
     await pass(harness, 90_000 + ms);
     harness.node("n1").condition = "hung";
@@ -93,7 +93,7 @@ describe("marking a data node offline", () => {
     );
   });
 
-  it.each(phases)("takes at most 1.2 s if it crashes %i ms after a heartbeat", async (ms) => {
+  it.each(phases)("takes at most 1.2 s if the node crashes %i ms into a heartbeat interval", async (ms) => {
     const harness = await started({ capable: 1, go: 1 });
     await pass(harness, 10_000 + ms);
     harness.node("n1").kill();

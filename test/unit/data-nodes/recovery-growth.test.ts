@@ -24,17 +24,17 @@ function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]):
 
 describe("a shard recovery", () => {
   it.each([
-    ["is not stalled if it has just begun", [{}], false],
-    ["is stalled if no bytes arrive for 30 min", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
-    ["is not stalled if its size grows", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
-    ["is not stalled if its document count grows", [{ docsCount: 1 }, { docsCount: 2 }], false],
-    ["is not stalled if it has just restarted", [{ allocationId: "a0" }, {}], false],
-    ["is not stalled after it has ended", [{}, undefined], false],
+    ["does not count as stalled if it has just begun", [{}], false],
+    ["counts as stalled if no bytes arrive for 30 min", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
+    ["does not count as stalled while the new copy grows in size", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
+    ["does not count as stalled while the new copy gains documents", [{ docsCount: 1 }, { docsCount: 2 }], false],
+    ["does not count as stalled if it has just restarted", [{ allocationId: "a0" }, {}], false],
+    ["does not count as stalled once the node stops reporting it", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {
     expect(idleAfter(...reports)).toBe(expected);
   });
 
-  it("is stalled after exactly 30 min without progress since the node first reported it", () => {
+  it("counts as stalled after exactly 30 min without progress, and no earlier", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
     growth.note([shardReport("logs", 0, copy)], 0);

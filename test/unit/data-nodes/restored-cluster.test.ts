@@ -28,25 +28,25 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("restoring a master backup with an unstarted shard", () => {
+describe("a shard that had not yet started when the masters were backed up", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
 
-  it("treats the shard as new if every node reports no copy of it", () => {
+  it("is treated as new after a restore if no data node holds a copy", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
   });
 
-  it("raises the primary term above any term used since the backup", () => {
+  it("gets a primary term on restore that exceeds any term used since the backup", () => {
     const { cluster } = settled(created(), new Map());
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a restarted node has it", "a node is silent"])("creates no empty copy if %s", (why) => {
+  it.each(["a node reports a non-primary copy", "a node is silent"])("is not recreated empty if %s when the restore queries the data nodes", (why) => {
     const before = created();
     const isHeld = why !== "a node is silent";
     const copy = held(before, { allocationId: "later", primaryTerm: 1 });
@@ -57,7 +57,7 @@ describe("restoring a master backup with an unstarted shard", () => {
     expect(undecidedCount).toBe(1);
   });
 
-  it("takes the index's storage engine from the node that now holds the shard", () => {
+  it("gives its index the storage engine of the node that holds the shard at restore time", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
@@ -67,7 +67,7 @@ describe("restoring a master backup with an unstarted shard", () => {
     expect(["e1", "n1"].map(kindWith)).toEqual(["sqlite-1", undefined]);
   });
 
-  it("adopts a primary that was assigned after the backup", () => {
+  it("keeps a primary that was assigned between the backup and the restore", () => {
     const before = created();
     const copy = held(before, { allocationId: "later", primaryTerm: 1, isPrimary: true });
     const { cluster, undecidedCount } = settled(before, new Map([["n1", [copy]]]));
@@ -76,7 +76,7 @@ describe("restoring a master backup with an unstarted shard", () => {
   });
 });
 
-it("restoring a master backup reverts a force-allocated primary that no node holds", () => {
+it("restoring a master backup returns to the previous primary if no node holds the force-allocated one", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

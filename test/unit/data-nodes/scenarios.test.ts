@@ -197,7 +197,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.node(holder).shardRequests.slice(2)).toEqual(["delete logs/0"]);
   });
 
-  it("allows reuse of a deleted index's name once a node restarts without the files", async () => {
+  it("starts a recreated index only after its node restarts without the deleted index's files", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     const restart = async (): Promise<void> => {
@@ -414,7 +414,7 @@ describe("the leader's data node controller", () => {
     expect(await harness.controller.mayRegister("n1", moved)).toBe(true);
   });
 
-  it("accepts a node's new address if the same process also answers at the old one", async () => {
+  it("accepts a node's new address if one process answers at both the old and the new address", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     const mayMove = (id: string, from = id): Promise<boolean> =>
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });

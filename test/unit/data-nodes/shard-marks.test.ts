@@ -248,7 +248,7 @@ function pick<T>(random: Random, list: readonly T[]): T {
 
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
-it.each(seeds)("nodes match the cluster state after random faults (seed %i)", async (seed) => {
+it.each(seeds)("data nodes hold the shards that the cluster state lists after random faults (seed %i)", async (seed) => {
   const history = new RandomHistory(seed);
   await history.begin();
   for (let step = 0; step < 150; step += 1) await history.step();
@@ -258,9 +258,9 @@ it.each(seeds)("nodes match the cluster state after random faults (seed %i)", as
 });
 
 it.each([
-  ["records that a node has deleted a relocated shard's old copy", true],
-  ["does not record a copy as deleted while its node may still obey an old leader", false],
-])("batched shard reconciliation %s", async (_, isFenced) => {
+  ["records the deletion of a relocated shard's old copy", true],
+  ["does not record a copy as deleted until the copy's node has fenced off earlier leaders", false],
+])("a leader that checks many shards in batches %s", async (_, isFenced) => {
   const plane = FakeControlPlane.withInvariantChecks();
   const { fixture } = plane;
   fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });

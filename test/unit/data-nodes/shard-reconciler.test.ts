@@ -17,8 +17,8 @@ import {
   createIndexOn,
 } from "../../support/data-nodes/report-builders.js";
 
-describe("the shard reconciler, for a missing copy,", () => {
-  it("requests an empty copy if it is a new primary", () => {
+describe("a shard copy that is missing from its assigned node", () => {
+  it("is created empty if it is a new primary", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
@@ -31,7 +31,7 @@ describe("the shard reconciler, for a missing copy,", () => {
     });
   });
 
-  it("requests a recovery from the primary if it is a replica", () => {
+  it("is recovered from the primary if the missing copy is a replica", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -45,7 +45,7 @@ describe("the shard reconciler, for a missing copy,", () => {
     });
   });
 
-  it("reports a failure instead of recreating it if it was already started", () => {
+  it("is marked as failed, not recreated, if it had already started", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const { shardRequest, failed } = reconcileShard(nodeContextOf(cluster, "n1", []), "logs/0");
@@ -53,14 +53,14 @@ describe("the shard reconciler, for a missing copy,", () => {
     expect(failed).toMatchObject({ reason: "copy_missing" });
   });
 
-  it("does nothing if the node's report predates the shard's last change", () => {
+  it("causes no action if the node's report predates the shard's last change", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const found = reconcileShard(nodeContextOf(cluster, "n1", [], { versionsBehind: 1 }), "logs/0");
     expect(found).toEqual({ stale: true });
   });
 
-  it("reports a failure if the copy was in sync before its node went offline", () => {
+  it("is marked as failed if it was in sync before the node went offline", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     cluster.ok(nodeOffline("g1"));
@@ -325,7 +325,7 @@ describe("the leader", () => {
     }
   });
 
-  it("records a replaced shard copy as deleted only if its node's report is up to date", () => {
+  it("records an obsolete shard copy as deleted only if an up-to-date shard list from its node omits it", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);

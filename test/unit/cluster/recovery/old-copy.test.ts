@@ -21,7 +21,7 @@ function at(term: number, logIndex: number, more: Partial<DurablePosition> = {})
   return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
 }
 
-describe("the check for data loss on peers", () => {
+describe("a member that checks whether a restarted peer has lost data", () => {
   const route = { from: 2, to: 1, term: 4 };
   const hints = { hintLogIndex: 0, hintTerm: 0 };
   const acknowledged: Message = {
@@ -46,59 +46,59 @@ describe("the check for data loss on peers", () => {
 
   it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
     [
-      "admits a restarted peer that has all entries it had reported as durable",
+      "finds no loss if the peer has all entries that it had reported as durable",
       at(4, 9),
       at(4, 9),
       true,
     ],
     [
-      "rejects a restarted peer that lacks an entry it had reported as durable",
+      "finds a loss if the peer lacks an entry that it had reported as durable",
       at(4, 9),
       at(4, 8),
       false,
     ],
-    ["rejects a restarted peer that lacks an acknowledged entry", acknowledged, at(4, 8), false],
-    ["rejects a restarted peer whose Raft term has decreased", acknowledged, at(3, 20), false],
-    ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
-    ["admits a restarted peer that has kept its vote", voted, at(4, 0, { vote: 1 }), true],
+    ["finds a loss if the peer lacks an acknowledged entry", acknowledged, at(4, 8), false],
+    ["finds a loss if the peer's Raft term has decreased", acknowledged, at(3, 20), false],
+    ["finds a loss if the peer has forgotten its vote", voted, at(4, 9), false],
+    ["finds no loss if the peer still has its vote on record", voted, at(4, 0, { vote: 1 }), true],
     [
-      "rejects a restarted peer whose log is longer but ends in an earlier term",
+      "finds a loss if the peer's log is longer but ends in an earlier term",
       at(4, 9),
       at(4, 12, { logTerm: 3 }),
       false,
     ],
     [
-      "admits a restarted peer whose log was truncated by a later leader",
+      "finds no loss if a later leader truncated the peer's log",
       at(4, 9),
       at(5, 6, { logTerm: 2 }),
       true,
     ],
     [
-      "admits a restarted peer whose log was truncated by the current leader",
+      "finds no loss if the current leader truncated the peer's log",
       at(4, 9, { logTerm: 3 }),
       at(4, 6, { logTerm: 2 }),
       true,
     ],
     [
-      "rejects a restarted peer that lacks a committed entry, even if its term is higher",
+      "finds a loss if the peer lacks a committed entry, even in a higher term",
       at(4, 9, { commitLogIndex: 7 }),
       at(5, 6),
       false,
     ],
     [
-      "admits a restarted peer that lacks only entries that it had rejected",
+      "finds no loss if the peer never acknowledged the missing entries",
       { ...acknowledged, reject: true },
       at(4, 2),
       true,
     ],
     [
-      "admits a restarted peer that has forgotten only a pre-vote",
+      "finds no loss if the peer has forgotten only a pre-vote",
       { ...voted, kind: "preVoteResponse" },
       at(3, 2),
       true,
     ],
     [
-      "admits a restarted peer whose older release reports no log position",
+      "finds no loss if the peer runs an older release that reports no log position",
       at(4, 9),
       undefined,
       true,
@@ -147,7 +147,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     return { members, a, b, c };
   }
 
-  it("cannot help elect an outdated leader after its disk is restored from a copy", async () => {
+  it("exits instead of helping to elect an outdated leader if its own disk was rolled back", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);

@@ -134,12 +134,12 @@ describe("a member that fails to start", () => {
   });
 });
 
-describe("a member whose disk fills up at any write", () => {
+describe("a member whose disk fills up during startup or shutdown", () => {
   it.each([
-    ["first", (): MemoryDisk => new MemoryDisk()],
-    ["second", formed],
+    ["new", (): MemoryDisk => new MemoryDisk()],
+    ["existing", formed],
   ] as const)(
-    "exits with a restartable error if this happens in its %s run",
+    "exits with an error and can start again later (%s data directory)",
     async (_, prepare) => {
       const before = await prepare();
       const whole = before.restart();

@@ -94,7 +94,7 @@ describe("a member that finds its own data untrustworthy", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("stops after a timeout if its leadership transfer does not finish", () => {
+  it("stops after a timeout if it is the leader and cannot transfer leadership", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);

@@ -19,7 +19,7 @@ async function add(at: number): Promise<void> {
   await members.settle(members.joined(at));
 }
 
-it("a joining master's status names the leader that it waits for only until it is added", async () => {
+it("a master stops reporting that it waits for a leader once it has joined the cluster", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   members.network.drops = () => true;

@@ -407,9 +407,9 @@ describe("a member that starts a disaster recovery from its own data", { timeout
   });
 
   it.each([
-    ["set", "that"],
-    ["not set", "no"],
-  ])("keeps wiped peers from forming another cluster (cluster_uuid %s)", async (_, named) => {
+    ["present", "that"],
+    ["absent", "no"],
+  ])("prevents peers with empty disks from forming a new cluster if the setting cluster_uuid is %s", async (_, named) => {
     const members = await formed();
     await initWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
@@ -443,7 +443,7 @@ describe("a member that starts a disaster recovery from its own data", { timeout
   });
 });
 
-describe("a member about to restart the cluster from its own data", () => {
+describe("a member that probes its peers before a disaster recovery", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -474,8 +474,8 @@ describe("a member about to restart the cluster from its own data", () => {
   const replaces = { memberId: 3, reason: "revival" };
 
   it.each([
-    ["proceeds if no peer responds", [silent], "begin"],
-    ["proceeds if less than a quorum responds", [at(2), silent], "begin"],
+    ["starts the recovery if no peer responds", [silent], "begin"],
+    ["starts the recovery if too few peers respond to elect a leader", [at(2), silent], "begin"],
     ["waits if the responding peers could elect a leader", [at(2), at(3)], "wait"],
     [
       "rejoins instead if there is a leader with a majority",
@@ -484,17 +484,17 @@ describe("a member about to restart the cluster from its own data", () => {
     ],
     ["waits if a leader responds but its followers do not", [leader, silent], "wait"],
     [
-      "proceeds if only members of another cluster respond",
+      "starts the recovery if only members of another cluster respond",
       [2, 3].map((id) => at(id, { bootstrapRecord: { clusterUuid: "d", members: founders } })),
       "begin",
     ],
     [
-      "waits if another member attempts the same",
+      "waits if another member also attempts a recovery",
       [at(3, { bootstrapRecord: undefined, joining: true, replaces })],
       "wait",
     ],
     [
-      "rejoins a working cluster even if another member attempts a restart",
+      "rejoins a working cluster even if another member attempts a recovery",
       [
         at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
@@ -503,7 +503,7 @@ describe("a member about to restart the cluster from its own data", () => {
       "rejoin",
     ],
     [
-      "proceeds if only its own address responds to its probes",
+      "starts the recovery if the only response comes from the member itself",
       [at(9, { bootstrapRecord: undefined, joining: true, replaces }), silent],
       "begin",
     ],

@@ -142,7 +142,7 @@ describe("a member's status report to its peers", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("has, on a follower, the state hash at the log index that the leader last reported", () => {
+  it("contains a follower's state hash for the log index in the leader's latest report", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -170,7 +170,7 @@ describe("a member's status report to its peers", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("has, on the leader, the state hash at the last applied log index", () => {
+  it("contains the leader's state hash for its last applied log index", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -183,7 +183,7 @@ describe("a member's status report to its peers", () => {
 });
 
 describe("a member that compares state hashes with its peers", () => {
-  it("distrusts its own state if both peers agree on a different hash", () => {
+  it("reports its own state as diverged if both peers agree on a different hash", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -199,7 +199,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(detail).toContain(comparableHash(stateAt(5)));
   });
 
-  it("does not combine mismatches at different log positions into a majority", () => {
+  it("still trusts its own state if two peers disagree with it at different log indices", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5, wrong);
@@ -207,7 +207,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(one.suspicions).toEqual([]);
   });
 
-  it("distrusts its own state even if only the member list differs", () => {
+  it("reports its own state as diverged even if only the member list differs", () => {
     const one = watched();
     one.apply(5);
     const other = { ...stateAt(5), directory: emptyMachineState(founders.slice(1)).directory };
@@ -216,7 +216,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("only logs one message if one peer differs from the majority", () => {
+  it("logs a peer's mismatch with the majority once, not at every comparison", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);
@@ -237,7 +237,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(2);
   });
 
-  it("logs a mismatch that no majority resolves only if the mismatch persists", () => {
+  it("logs only persistent mismatches if no hash has a majority", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);

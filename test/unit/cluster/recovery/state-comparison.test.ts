@@ -29,7 +29,7 @@ describe("a member's comparison of state hashes", () => {
       { kind: "selfDiffers", majority: [2, 3] },
     ],
     [
-      "finds a peer's state wrong if the other two of three voters agree",
+      "identifies the one voter of three whose hash differs from the majority's",
       three,
       "1a 2a 3b",
       { kind: "peersDiffer", members: [3] },
@@ -53,19 +53,19 @@ describe("a member's comparison of state hashes", () => {
       { kind: "undecided", members: [2] },
     ],
     [
-      "is undecided if only 2 of 5 voters agree on another hash",
+      "is undecided if only 2 of 5 voters share a hash that differs from the local one",
       five,
       "1a 2b 3b",
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "finds the local state wrong if 3 of 5 voters agree on another hash",
+      "finds the local state wrong if 3 of 5 voters share a hash that differs from the local one",
       five,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "finds two peers' states wrong if the other 3 of 5 voters agree",
+      "identifies the two voters of five whose hashes differ from the majority's",
       five,
       "1a 2a 3a 4b 5c",
       { kind: "peersDiffer", members: [4, 5] },
@@ -77,7 +77,7 @@ describe("a member's comparison of state hashes", () => {
       { kind: "undecided", members: [3, 4, 5] },
     ],
     [
-      "is undecided if only one half of a joint configuration has a majority",
+      "is undecided in a joint configuration if a hash has a majority only among the old voters",
       joint,
       "1a 2b 3b",
       { kind: "undecided", members: [2, 3] },

@@ -14,7 +14,7 @@ describe("the IDs by which a leader detects duplicate proposals", () => {
     expect(tags.has({ member: 1, boot: 2, sequence: 4 })).toBe(false);
   });
 
-  it("count as seen even after they are evicted from the cache", () => {
+  it("are still recognized after the leader's list of recent IDs overflows", () => {
     const tags = new AppendedTags(2);
     for (const sequence of [5, 6, 7, 8]) tags.add({ member: 1, boot: 1, sequence });
     for (const sequence of [4, 5, 6, 7, 8]) {

@@ -50,46 +50,46 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("the level of free disk space (low below 100 bytes, critical below 50)", () => {
+describe("a member's disk space level", () => {
   it.each([
-    ["stays normal at 1000 free bytes", "room", 1000, "room"],
-    ["stays normal at 100 free bytes", "room", 100, "room"],
-    ["changes from normal to low at 99 free bytes", "room", 99, "low"],
-    ["changes from normal to low at 50 free bytes", "room", 50, "low"],
-    ["changes from normal to critical at 49 free bytes", "room", 49, "critical"],
-    ["stays low at 100 free bytes", "low", 100, "low"],
-    ["stays low at 149 free bytes", "low", 149, "low"],
-    ["changes from low to normal at 150 free bytes", "low", 150, "room"],
-    ["changes from critical to low at 60 free bytes", "critical", 60, "low"],
-    ["changes from critical to low at 149 free bytes", "critical", 149, "low"],
-    ["changes from critical to normal at 150 free bytes", "critical", 150, "room"],
+    ["stays normal if free space is far above the low threshold", "room", 1000, "room"],
+    ["stays normal if free space equals the low threshold", "room", 100, "room"],
+    ["changes from normal to low just below the low threshold", "room", 99, "low"],
+    ["becomes low, not critical, exactly at the critical threshold", "room", 50, "low"],
+    ["changes from normal to critical just below the critical threshold", "room", 49, "critical"],
+    ["stays low if free space rises only to the low threshold", "low", 100, "low"],
+    ["stays low just below 1.5 times the low threshold", "low", 149, "low"],
+    ["changes from low to normal at 1.5 times the low threshold", "low", 150, "room"],
+    ["changes from critical to low if free space rises above the critical threshold", "critical", 60, "low"],
+    ["changes from critical to low, not to normal, just below 1.5 times the low threshold", "critical", 149, "low"],
+    ["changes from critical to normal at 1.5 times the low threshold", "critical", 150, "room"],
   ] as const)("%s", (_, before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);
   });
 });
 
-describe("a follower in a three-voter cluster", () => {
+describe("a member that receives new log entries", () => {
   it.each([
-    ["accepts new log entries if its own disk has free space", view("room", [2, 3]), false],
-    ["discards new log entries if only its own disk is nearly full", view("low", []), true],
+    ["accepts them if its own disk has free space", view("room", [2, 3]), false],
+    ["discards them if only its own disk is nearly full", view("low", []), true],
     [
-      "accepts new log entries if both its disk and one peer's are nearly full",
+      "accepts them despite a nearly full disk if too few peers have space to form a quorum",
       view("low", [2]),
       false,
     ],
-    ["accepts new log entries if all members' disks are nearly full", view("low", [2, 3]), false],
+    ["accepts them if all members' disks are nearly full", view("low", [2, 3]), false],
     [
-      "discards new log entries on a critically full disk, even if a peer's is nearly full",
+      "discards them on a critically full disk, even if the quorum needs this member",
       view("critical", [2]),
       true,
     ],
     [
-      "accepts new log entries on a nearly full disk if a peer is down",
+      "accepts them despite a nearly full disk if one of its two peers is down",
       { ...view("low", []), peersWithSpace: new Set([2]) },
       false,
     ],
     [
-      "discards new log entries if it is a non-voter with a nearly full disk",
+      "discards them if it is a non-voter with a nearly full disk",
       view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }),
       true,
     ],
@@ -314,7 +314,7 @@ describe("a member whose disk is nearly full", () => {
     expect(dropsAfter([3, roomy])).toBe(true);
   });
 
-  it("accepts log entries as soon as a peer with free space disconnects", () => {
+  it("accepts log entries again to preserve the quorum as soon as a peer disconnects", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -381,7 +381,7 @@ describe("a member whose disk is nearly full", () => {
     expect(one.watch.refusal).toBeUndefined();
   });
 
-  it("assumes that the disk stays nearly full while reading the free space fails", () => {
+  it("still treats the disk as nearly full if the free space check fails", () => {
     const one = watched();
     one.freeBytes = 60;
     one.watch.check();

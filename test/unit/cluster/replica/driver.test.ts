@@ -375,7 +375,7 @@ describe("the commit of a membership change", () => {
   });
 
   it.each([0, 3])(
-    "is sent to the followers at once by a new leader (%i large entries precede it)",
+    "is sent to the followers at once by a new leader with a backlog of %i large entries",
     (count) => {
       const { driver, hear, sent, fatal } = follower();
       const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));

@@ -46,7 +46,7 @@ function followersOf(members: SimCluster, leader: number): [number, number] {
 }
 
 describe("low disk space", () => {
-  it("on the leader makes it step down without failing any write", async () => {
+  it("a leader that is low on space steps down without failing any write", async () => {
     const members = await formed();
     const leader = await members.leader();
     members.freeBytes.set(leader, lowBytes - 1);
@@ -63,7 +63,7 @@ describe("low disk space", () => {
     }
   });
 
-  it("on a follower pauses replication to that follower until space is freed", async () => {
+  it("a follower that is low on space stops appending entries until space is freed", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -106,7 +106,7 @@ describe("low disk space", () => {
   });
 
   it.each(["the leader", "the other follower"])(
-    "on one of two followers blocks neither writes nor reads, even if %s dies",
+    "a cluster with one follower low on space serves reads and writes, even if %s dies",
     async (who) => {
       const members = await formed();
       const leader = await members.leader();
@@ -125,7 +125,7 @@ describe("low disk space", () => {
     },
   );
 
-  it("on a follower fails the reads and writes that are pending on that follower", async () => {
+  it("a follower that runs low on space fails its pending reads and writes", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full] = followersOf(members, leader);
@@ -142,7 +142,7 @@ describe("low disk space", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("on a majority of members blocks writes, but not reads or elections", async () => {
+  it("writes fail, but reads and elections work, if most members are low on space", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -171,7 +171,7 @@ describe("low disk space", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("on all three members blocks writes until two of them have space again", async () => {
+  it("writes fail until two of the three members have space again", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -185,7 +185,7 @@ describe("low disk space", () => {
     expect((await write(members, a, "again")).result.ok).toBe(true);
   });
 
-  it("blocks writes, but not reads, in a single-member cluster", async () => {
+  it("writes fail, but reads work, if the only member is low on space", async () => {
     const members = await formed(1);
     await write(members, 0, "before");
     members.freeBytes.set(0, lowBytes - 1);
@@ -201,7 +201,7 @@ describe("low disk space", () => {
     expect((await write(members, 0, "after")).result.ok).toBe(true);
   });
 
-  it("blocks writes, but not reads, if both followers have almost no space left", async () => {
+  it("writes fail, but reads work, if both followers have almost no space left", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -216,7 +216,7 @@ describe("low disk space", () => {
 
 describe("a follower with a nearly full disk", () => {
   it.each(["leader", "other follower"])(
-    "accepts log entries at once if the quorum needs it because the %s stopped",
+    "helps the remaining member commit a write within 500 ms after the %s stops",
     async (gone) => {
       const members = await formed();
       const leader = await members.leader();
@@ -231,7 +231,7 @@ describe("a follower with a nearly full disk", () => {
     },
   );
 
-  it("blocks writes if the quorum needs it and it has almost no space left", async () => {
+  it("no longer counts toward the write quorum once its disk becomes critically full", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);

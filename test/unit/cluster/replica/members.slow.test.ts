@@ -102,7 +102,7 @@ describe("a member that joins", () => {
     await members.waitForAgreement([0, 1, 2, 3]);
   });
 
-  it("as a learner does not vote until an operator promotes it", async () => {
+  it("stays a learner until an operator promotes it, if it was added as a learner", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -302,7 +302,7 @@ describe("a cluster", () => {
     await members.waitForAgreement(rest);
   });
 
-  it("that grew from one member to three still works after the first is removed", async () => {
+  it("still works if it grows from one member to three and then removes the first", async () => {
     const members = await formed({ size: 1 });
     await write(members, 5);
     await grow(members, 1);
@@ -516,7 +516,7 @@ describe("a member that was removed", () => {
     expect(again.message).toBe(`member ${String(memberId)} was already removed`);
   });
 
-  it("while it was down exits after its restart without causing an election", async () => {
+  it("exits without causing an election if it restarts unaware of its removal", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -544,7 +544,7 @@ describe("a member that was removed", () => {
 });
 
 describe("a membership change", () => {
-  it("that times out is reported as having an unknown result", async () => {
+  it("is reported as having an unknown result if it times out", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, asked = 0] = members.others(leader);

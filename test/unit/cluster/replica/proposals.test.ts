@@ -159,8 +159,8 @@ describe("a proposal", () => {
   });
 });
 
-describe("a proposal that loses contact with the leader", () => {
-  it("is, if accepted, resent only after a new leader's first entry is applied", async () => {
+describe("proposal retries", () => {
+  it("a follower resends a proposal that the old leader accepted only after applying the new leader's first entry", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -177,7 +177,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("is not resent if it is in the new leader's log", async () => {
+  it("a follower does not resend a proposal that is in the new leader's log", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(other(4));
@@ -187,7 +187,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(host.forwards).toHaveLength(1);
   });
 
-  it("is resent with the same deduplication tag if only the reply was lost", async () => {
+  it("a follower resends a proposal with the same deduplication tag if the reply was lost", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -200,7 +200,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("is, if unanswered, resent only after a new leader's first entry is applied", async () => {
+  it("a follower resends an unanswered proposal to a new leader only after applying that leader's first entry", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -216,7 +216,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("fails with leader_lost if one reply is lost and all retries are rejected", async () => {
+  it("a proposal fails with leader_lost if the leader's first reply is lost and no retry succeeds", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 1000 });
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -227,7 +227,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("fails with leader_lost if a snapshot is installed after it was accepted", async () => {
+  it("a proposal that the leader accepted fails with leader_lost if the follower installs a snapshot", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await turn();
@@ -235,7 +235,7 @@ describe("a proposal that loses contact with the leader", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("survives a snapshot installation if it has not been sent yet", async () => {
+  it("a proposal that has not been sent yet survives a snapshot installation", async () => {
     const { host, outcome } = await start(undefined);
     host.proposals.onSnapshotInstalled();
     await host.lead(self(4));
@@ -276,7 +276,7 @@ describe("a proposal with a deadline", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("fails with no_leader if a later leader's log does not contain it", async () => {
+  it("fails at the deadline with no_leader, not leader_lost, if it is known to be uncommitted", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 100 });
     host.last.answer(taken);
     await host.lead(undefined);
@@ -292,11 +292,11 @@ describe("a proposal with a deadline", () => {
   });
 });
 
-describe("a proposal that is valid only for one leadership term of its member", () => {
+describe("a proposal that a leader restricts to its own term", () => {
   it.each<[string, KnownLeader | undefined]>([
     ["there is no leader", undefined],
     ["another member is the leader", other(3)],
-    ["that member leads in a later term", self(4)],
+    ["the same leader was re-elected in a later term", self(4)],
   ])("is refused at once when %s", async (_, target) => {
     const { host, outcome } = await start(target, { epoch: 3 });
     expect(await outcome).toBe("not_leader");

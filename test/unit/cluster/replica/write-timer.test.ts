@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("write latency metrics sample the log, commit and apply time of one write per interval", () => {
+it("a member measures the append, commit and apply latency of only one write per interval", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
