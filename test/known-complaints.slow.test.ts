@@ -132,7 +132,7 @@ describe("node maintenance", patient, () => {
   });
 
   // Reported in es#107909.
-  it("restarting all nodes reported as safe to stop together does not turn the cluster red", async () => {
+  it("cluster health never turns red when the nodes that the safe-to-restart check lists all restart at once", async () => {
     const harness = await withDocs(6, 6);
     const places = placesOf(harness);
     const { view, leaderStats } = leaderQueriesOf(harness);

@@ -67,26 +67,26 @@ describe("the parser of etcd-style Raft test files", () => {
   });
 });
 
-describe("etcd-style test files for quorum calculations", () => {
+describe("the runner of etcd-style quorum test files", () => {
   const chart = ["    idx", "x>    4    (id=1)", "?     0    (id=2)", ">     3    (id=5)"];
   it.each([
-    { name: "a majority", lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"] },
-    { name: "an empty quorum", lines: ["committed", "----", "<empty majority quorum>∞"] },
-    { name: "a won vote", lines: ["vote cfg=(1,2,3) votes=(y,_,y)", "----", "VoteWon"] },
-    { name: "a joint quorum", lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"] },
+    { name: "computes the commit index of a majority", lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"] },
+    { name: "computes an infinite commit index for an empty quorum", lines: ["committed", "----", "<empty majority quorum>∞"] },
+    { name: "reports an election as won if two of three voters vote yes", lines: ["vote cfg=(1,2,3) votes=(y,_,y)", "----", "VoteWon"] },
+    { name: "reports an election as pending if only one half of a joint quorum has voted", lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"] },
     {
-      name: "a joint quorum with an empty half",
+      name: "reports an election as lost if the only voter of a joint quorum votes no",
       lines: ["vote cfg=(1) cfgj=zero votes=(n)", "----", "VoteLost"],
     },
     {
-      name: "an input with fewer log indexes than voters",
+      name: "reports an error if the input has fewer log indexes than voters",
       lines: [
         "committed cfg=(1,2) idx=(4)",
         "----",
         "error: mismatched input (explicit or _) for voters [1 2]: [4]",
       ],
     },
-  ])("pass if they expect the correct result for $name", ({ lines }) => {
+  ])("$name", ({ lines }) => {
     expect(counts(run(quorumSuite, lines))).toEqual([1, 0]);
   });
 
@@ -97,23 +97,23 @@ describe("etcd-style test files for quorum calculations", () => {
       "index 0 for a voter that has reported no index",
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
-    ["a chart of log indexes that lacks one voter", [...chart.slice(0, 3), "3"]],
-    ["an extra output line marked 'via symmetry'", [...chart, "4 <-- via symmetry", "3"]],
-    ["empty output", []],
-  ])("fail if they expect %s", (_, expected) => {
+    ["the log indexes of only two of the three voters", [...chart.slice(0, 3), "3"]],
+    ["an extra output line with a second commit index", [...chart, "4 <-- via symmetry", "3"]],
+    ["no output from a commit index calculation", []],
+  ])("reports a mismatch if a file expects %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
     expect(counts(run(quorumSuite, lines))).toEqual([0, 1]);
   });
 
-  it("are rejected if a directive or a value is unknown", () => {
+  it("rejects a file with an unknown directive or value", () => {
     expect(() => run(quorumSuite, ["count cfg=(1) idx=(1)", "----"])).toThrow(FormatError);
     expect(() => run(quorumSuite, ["committed cfg=(x) idx=(1)", "----"])).toThrow(FormatError);
   });
 });
 
-describe("etcd-style test files for membership changes", () => {
+describe("the runner of etcd-style test files for membership changes", () => {
   const first = ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=1"];
-  it("apply each directive to the configuration that the previous one produced", () => {
+  it("applies each directive to the configuration that the previous one produced", () => {
     const report = run(
       membershipSuite,
       first,
@@ -152,11 +152,11 @@ describe("etcd-style test files for membership changes", () => {
     ["a wrong next index", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
     ["an error for a valid change", ["simple", "v1", "----", "removed all voters"]],
     ["success for an invalid change", ["enter-joint", "v1", "----", "voters=(1)"]],
-  ])("fail if they expect %s", (_, lines) => {
+  ])("reports a mismatch if a file expects %s", (_, lines) => {
     expect(counts(run(membershipSuite, lines))).toEqual([0, 1]);
   });
 
-  it("are rejected if they contain an unknown kind of membership change", () => {
+  it("rejects a file with an unknown kind of membership change", () => {
     expect(() => run(membershipSuite, ["simple", "x1", "----"])).toThrow("not a step");
   });
 });
@@ -219,8 +219,8 @@ const two: readonly (readonly string[])[] = [
   ["status 1", "----", "1: StateReplicate match=5 next=6", "2: StateProbe match=4 next=5"],
 ];
 
-describe("etcd-style test files for Raft message exchanges", () => {
-  it("pass if the members behave as the file expects", () => {
+describe("the runner of etcd-style test files for Raft message exchanges", () => {
+  it("reports success if the members behave as a file expects", () => {
     expect(describeReport(run(interactionSuite, ...alone))).toEqual([
       "ok      own.txt: 5 passed, 0 failed",
     ]);
@@ -233,12 +233,12 @@ describe("etcd-style test files for Raft message exchanges", () => {
     ["a wrong MustSync flag", "MustSync=true", "MustSync=false"],
     ["a follower instead of a candidate", "StateCandidate", "StateFollower"],
     ["a wrong commit index", "Commit:4", "Commit:5"],
-    ["a hard state without the vote", "Vote:1 ", ""],
+    ["a candidate not to persist its own vote", "Vote:1 ", ""],
     ["committed entries to be uncommitted", "  CommittedEntries:", "  Entries:"],
     ["wrong data in an entry", '1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
-    ["'receiving' instead of 'handling Ready'", "> 1 handling Ready", "> 1 receiving messages"],
+    ["a member to receive messages when it does not", "> 1 handling Ready", "> 1 receiving messages"],
     ["a wrong leader ID", "Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
-  ])("fail if they expect %s (cluster of one member)", (_, was, is) => {
+  ])("reports a mismatch if a file expects %s (cluster of one member)", (_, was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -250,13 +250,13 @@ describe("etcd-style test files for Raft message exchanges", () => {
     ["a message without its commit index", "Commit:4 Entries", "Entries"],
     ["a wrong number of messages in flight", "inflight=1", "inflight=2"],
     ["a wrong next index for a follower", "StateProbe match=4 next=5", "StateProbe match=4 next=6"],
-    ["the output 'ok' instead of 'no messages'", "no messages", "ok"],
-  ])("fail if they expect %s (cluster of two members)", (_, was, is) => {
+    ["a delivery although no message is pending", "no messages", "ok"],
+  ])("reports a mismatch if a file expects %s (cluster of two members)", (_, was, is) => {
     const blocks = two.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
 
-  it("fail if the expected output lacks a line or has an extra message", () => {
+  it("reports a mismatch if the expected output lacks a line or has an extra message", () => {
     for (const line of ["> 1 handling Ready", "  Entries:"]) {
       const fewer = alone.map((lines) => {
         const at = lines.lastIndexOf(line);
@@ -270,7 +270,7 @@ describe("etcd-style test files for Raft message exchanges", () => {
     expect(counts(run(interactionSuite, ...more))).toEqual([11, 1]);
   });
 
-  it("report the failed line, with expected and actual output", () => {
+  it("reports the failed line, with expected and actual output", () => {
     const report = run(
       interactionSuite,
       ["add-nodes 1 voters=(1) index=4", "----"],
@@ -286,7 +286,7 @@ describe("etcd-style test files for Raft message exchanges", () => {
     ]);
   });
 
-  it("fail if they expect 'ok' for a dropped proposal, even with logging off", () => {
+  it("reports a mismatch if a file expects a dropped proposal to succeed, even with logging off", () => {
     const report = run(
       interactionSuite,
       ["log-level none", "----", "ok"],
@@ -297,7 +297,7 @@ describe("etcd-style test files for Raft message exchanges", () => {
     expect(report.failures.map(({ directive }) => directive.line)).toEqual([9]);
   });
 
-  it("count a directive that throws, and all later directives, as failed", () => {
+  it("counts a directive that throws, and all later directives, as failed", () => {
     const broken: Suite = {
       name: "broken",
       leftOut: () => undefined,
@@ -311,7 +311,7 @@ describe("etcd-style test files for Raft message exchanges", () => {
     expect(describeReport(report).at(-1)).toContain("line 4 stopped with Error: no");
   });
 
-  it.each(leftOutFeatures)("are skipped if they use $name (unsupported)", ({ name, reason }) => {
+  it.each(leftOutFeatures)("skips a file that needs the unsupported etcd feature '$name'", ({ name, reason }) => {
     const members = (setting: string): readonly string[] => {
       return [`add-nodes 1 voters=(1) ${setting}`, "----"];
     };
@@ -327,21 +327,21 @@ describe("etcd-style test files for Raft message exchanges", () => {
   });
 
   it.each(["explode 1", "add-nodes 1 voters=(1) index=4 colour=red", "campaign 3"])(
-    "are rejected if they contain the invalid directive %j",
+    "rejects a file that names an unknown directive, option or member, as in the line %j",
     (line) => {
       expect(() => run(interactionSuite, [line, "----"])).toThrow(FormatError);
     },
   );
 });
 
-describe("the rules for comparing output with etcd-style Raft test files", () => {
-  it("ignore only logging output, such as INFO and DEBUG lines", () => {
+describe("the comparison of Raft output with an etcd-style test file", () => {
+  it("ignores only logging output, such as INFO and DEBUG lines", () => {
     const kept = ["1->2 MsgApp Term:1 Log:0/0", "  HardState Term:1 Commit:2"];
     const logged = ["INFO 1 is here", "  DEBUG 2 is there", "WARN x", "ERROR y", "ok"];
     expect(comparable([...logged, ...kept])).toEqual(kept);
   });
 
-  it("ignore MustSync=true only for a Ready that has a snapshot and no entries", () => {
+  it("ignores the fsync flag (MustSync) only if a batch has a snapshot and no log entries", () => {
     const ready = ["  Ready MustSync=true:", "  Snapshot Index:4 Term:1"];
     expect(comparable(["> 1 x", ...ready])[1]).toBe("  Ready MustSync=false:");
     const entries = [...ready, "  Entries:", '  1/5 EntryNormal ""'];
@@ -350,7 +350,7 @@ describe("the rules for comparing output with etcd-style Raft test files", () =>
     expect(comparable(other)[0]).toBe("  Ready MustSync=true:");
   });
 
-  it("are each printed with a reason in the explanatory text", () => {
+  it("can print each of its rules together with the reason for that rule", () => {
     const explained = explainRules().join("\n");
     for (const { name, reason } of [...memberRules, ...textRules, ...leftOutFeatures]) {
       expect(explained).toContain(`${name}: ${reason}`);
@@ -358,8 +358,8 @@ describe("the rules for comparing output with etcd-style Raft test files", () =>
   });
 });
 
-describe("a folder of etcd-style Raft test files", () => {
-  it("gets one report per file, unless it is empty or has an invalid file", () => {
+describe("the runner of etcd-style Raft test files", () => {
+  it("returns one report per file in a folder, and rejects an empty folder or an invalid file", () => {
     const folder = mkdtempSync(join(tmpdir(), "conformance-"));
     try {
       expect(() => runFolder(quorumSuite, folder)).toThrow("holds no .txt file");

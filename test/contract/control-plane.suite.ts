@@ -75,13 +75,13 @@ export function controlPlaneContract(
     for (const fixture of fixtures) await fixture.close();
   });
   for (const size of [1, 3]) {
-    describe(`${name}: a ${String(size)}-member control plane`, () => {
+    describe(`a ${String(size)}-member control plane backed by ${name}`, () => {
       describeCalls(() => start(size));
       describeWatches(() => start(size));
       describeLeadership(() => start(size));
     });
   }
-  describe(`${name}: a 3-member control plane`, () => {
+  describe(`a 3-member control plane backed by ${name}`, () => {
     describeFailures(() => start(3));
   });
 }
@@ -212,7 +212,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     expect(third).toBeLessThan(fourth);
   });
 
-  it("a member's shutdown sends one end event, and only to watches that are open", async () => {
+  it("a member that shuts down notifies each open watch exactly once", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     await write(fixture, 0, "a");
@@ -238,7 +238,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
-  it("every member reports the same elected leader to its leader-change listeners", async () => {
+  it("all listeners for leader changes are notified of the same elected leader", async () => {
     const fixture = await start();
     const told: LeaderView[][] = fixture.planes.map((plane) => {
       const seen: LeaderView[] = [];
@@ -262,7 +262,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("an unsubscribed listener is not notified of leader changes", async () => {
+  it("a listener for leader changes is not notified after it unsubscribes", async () => {
     const fixture = await start();
     const seen: LeaderView[] = [];
     planeOf(fixture, 0)
@@ -345,7 +345,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("after")).toBeDefined();
   });
 
-  it("writes on an isolated follower fail with 'leader lost', later with 'no leader'", async () => {
+  it("writes on a follower fail while that follower is cut off from the other members", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     await write(fixture, leader, "before");

@@ -131,7 +131,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(await store.findRequests(["a"])).toEqual([]);
     });
 
-    it("keeps documents, deletion markers, the log and the progress after reopening", async () => {
+    it("keeps documents, deletion markers, the operation log and metadata when a store is reopened", async () => {
       const { store, reopen, documentOf } = await setUp();
       const documents = [{ ...documentOf("a", 2 ** 52), term: 2 ** 40 }, markerOf("b", 0)];
       const log = [recordOf(0), { ...recordOf(1), bytes: new Uint8Array() }];
@@ -145,7 +145,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(plain(await reopened.readLog(-1, everything))).toEqual(plain(log));
     });
 
-    it("keeps a batch's last write to an ID, even with a lower sequence number", async () => {
+    it("stores the last version of a document in a batch, even if earlier versions have higher sequence numbers", async () => {
       const { store, documentOf } = await setUp();
       await store.apply(batchOf({ documents: [documentOf("a", 9)] }));
       const documents = [documentOf("a", 7), markerOf("a", 8), documentOf("a", 3)];

@@ -30,9 +30,9 @@ async function fixtureOf(
   };
 }
 
-controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelEnvironment(), { size }));
+controlPlaneContract("Kubernetes", (size) => fixtureOf(new ModelEnvironment(), { size }));
 // With so few slots, the log fills up in each test, and slow members need snapshots.
-controlPlaneContract("kubernetes (log kept in only 8 custom resources)", (size) =>
+controlPlaneContract("Kubernetes with frequent log compaction", (size) =>
   fixtureOf(new ModelEnvironment(), { size, ringSize: 8 }),
 );
 
@@ -43,7 +43,7 @@ if (apiServerSkipReason === undefined) {
       server = await RealServer.start();
     }, 90_000);
     afterAll(() => server?.close(), 30_000);
-    controlPlaneContract("kubernetes", (size) =>
+    controlPlaneContract("Kubernetes", (size) =>
       fixtureOf(new RealEnvironment(assertDefined(server, "the API server")), { size }),
     );
   });

@@ -2,7 +2,7 @@
 import { SimCluster } from "../support/cluster/sim-cluster.js";
 import { controlPlaneContract } from "./control-plane.suite.js";
 
-controlPlaneContract("raft", async (size) => {
+controlPlaneContract("Raft", async (size) => {
   const cluster = await SimCluster.start({ size });
   const planes = cluster.members.map((at) => cluster.plane(at));
   return {

@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("the bit-flip test tool does not count a rebuilt state store as a repaired Raft log", () => {
+it("the bit-flip test tool counts a corruption as repaired only if the master repairs the kind of file that was corrupted", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();
@@ -57,7 +57,7 @@ it.each([
   ["log", "wal"],
   ["snapshot", "snapshots"],
   ["state store", "state/gen-2"],
-] as const)("the bit-flip test tool fails if a master misses %s damage", async (kind, folder) => {
+] as const)("the bit-flip test tool reports a failure if a master does not detect corruption in its %s", async (kind, folder) => {
   const dataDir = join(base.folder, "m1");
   const names = readdirSync(join(dataDir, folder)).filter((name) => /\.(wal|snap|log)$/.test(name));
   const file = join(folder, names.sort().at(-1) ?? "");

@@ -112,8 +112,8 @@ async function checkViews(picture: string): Promise<void> {
 
 function testEveryPage(state: string, isOld: boolean): void {
   for (const [name, address, text] of pages) {
-    const age = isOld ? "marked as old" : "current";
-    browserTest(`the page "${name}" is ${age}, accessible and not cut off`, async () => {
+    const result = isOld ? "with a stale-data warning" : "without layout or accessibility errors";
+    browserTest(`renders the ${name} page (URL ${address}) ${result}`, async () => {
       await visit(page, address);
       await shows("main", text);
       await checkViews(`${state}-${name}`);
@@ -127,7 +127,7 @@ function testEveryPage(state: string, isOld: boolean): void {
 describe("the dashboard of a healthy cluster", () => {
   testEveryPage("healthy", false);
 
-  browserTest("opens the page of a node from its address alone", async () => {
+  browserTest("opens a node's page directly from the page's URL", async () => {
     await visit(page, "#/nodes/node-4");
     await page.reload();
     await shows("#node", /Node node-4.*healthy.*Zone\s+a.*CPU\s+41 %/s);
@@ -140,7 +140,7 @@ describe("the dashboard of a healthy cluster", () => {
     await shows("#masters", "has been the leader");
   });
 
-  browserTest("shows names that users chose as text, and quotes them in commands", async () => {
+  browserTest("escapes user-supplied names in HTML and in suggested shell commands", async () => {
     const path = `/${encodeURIComponent(oddIndex)}`;
     await scene.send(`PUT ${path}`, {
       mappings: {
@@ -204,7 +204,7 @@ describe("the dashboard of a cluster that has lost a zone", () => {
   testEveryPage("lost-zone", false);
 
   browserTest(
-    "filters the timeline by kind, text and time, and keeps that in the address",
+    "filters the event timeline by kind, text and time",
     async () => {
       await visit(page, "#/timeline");
       await page.getByLabel("Show").selectOption("node");
@@ -225,8 +225,8 @@ describe("the dashboard of a cluster that has lost a zone", () => {
   );
 });
 
-describe("the dashboard of a master without a leader", () => {
-  browserTest("says since when the data is old", async () => {
+describe("the dashboard of a cluster that has lost its leader", () => {
+  browserTest("shows the time at which its data became stale", async () => {
     await visit(page, "#/");
     await Promise.all([scene.cluster.master(1).kill(), scene.cluster.master(2).kill()]);
     await shows(".old-data", /no leader since \d{4}-.*Disks and load are from \d{4}-/);
@@ -235,7 +235,7 @@ describe("the dashboard of a master without a leader", () => {
 
   testEveryPage("no-leader", true);
 
-  browserTest("has the earlier events on a master that restarted since", async () => {
+  browserTest("still shows past events in a master's timeline after that master restarts", async () => {
     scene.cluster.master(1).start();
     await page.goto("about:blank");
     const url = `http://127.0.0.1:${String(scene.cluster.config(1).httpPort)}/#/timeline`;

@@ -178,7 +178,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     expect(looked.stdout).toContain('"template/');
   });
 
-  it("refuse to restore over existing data, a running cluster, or from a bad file", async () => {
+  it("refuse to restore if the data directory is not empty, the cluster is running or the backup is damaged", async () => {
     await expect(restore()).rejects.toThrow(/is not empty .*Nothing was changed/);
     await cluster.master(0).kill();
     rmSync(cluster.config(0).dataDir, { recursive: true });

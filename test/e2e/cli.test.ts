@@ -221,7 +221,7 @@ describe("a long-running quidditch-admin command", () => {
   );
 
   it(
-    "prints the elapsed time and colours only if the output is a terminal",
+    "uses colours and an elapsed-time counter only if its output is a terminal",
     { timeout: patienceMs },
     async () => {
       const silent = createServer(() => undefined);
@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("error handling of quidditch-admin", () => {
-  it.each(unknownNames)("explains the invalid argument in the command '%s'", async (line, says) => {
+  it.each(unknownNames)("says what does not exist or is still in use when it refuses the command '%s'", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,

@@ -206,7 +206,7 @@ describe("simulated legacy (Go) data nodes", () => {
     expect(ordersIn(victim)).toEqual([]);
   }, 120_000);
 
-  it("leave the cluster RED if one of them returns with an empty disk", async () => {
+  it("do not recreate lost shards after a restart with an empty disk, so cluster health stays RED", async () => {
     const made = await start(2, ["--mode", "go"]);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 4, replicas: 0 });

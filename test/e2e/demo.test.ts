@@ -87,7 +87,7 @@ describe("the demo cluster", () => {
   );
 
   it(
-    "uses the older data node program if an earlier release created its data directory",
+    "keeps running the legacy data node (quidditch-devnode) if an earlier release set up the demo",
     async () => {
       const plan = await planWithFreePorts(1, 1);
       const nodes = plan.nodes.map(({ id, grpcPort }) => ({ id, grpcPort }));

@@ -41,7 +41,7 @@ function copy(more: Readonly<Record<string, string>> = {}): Promise<BlockOutput>
   return runBlock("docs/backup.md", "python3 copy-index.py export", { directory, replaced });
 }
 
-it("copy-index.py copies the mapping, settings and documents, with exact numbers", async () => {
+it("copy-index.py copies an index's mapping, settings and documents without losing numeric precision", async () => {
   const node = cluster.node();
   await send(node, "PUT /books/_settings", { "index.blocks.write": true });
   const { stdout } = await copy();

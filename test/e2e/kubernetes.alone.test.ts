@@ -119,7 +119,7 @@ function describeDaemons(): void {
 describe("masters that store their log in a real Kubernetes API server", () => {
   if (apiServerSkipReason === undefined) describeDaemons();
   else {
-    it("are tested only if an API server is available", (context) => {
+    it("form a healthy cluster and keep all indices through a leader crash", (context) => {
       context.skip(apiServerSkipReason);
     });
   }

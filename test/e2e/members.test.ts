@@ -224,7 +224,7 @@ describe("the command 'quidditch-admin member'", () => {
 });
 
 describe("a new master that has not been added to the cluster yet", () => {
-  it("shows a warning with the cluster's leader in 'quidditch-admin status'", async () => {
+  it("answers 'quidditch-admin status' with a warning and the name of the cluster's leader", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {

@@ -99,7 +99,7 @@ it("masters that swap addresses reconnect and lose nothing", async () => {
   client.close();
 }, 120_000);
 
-it("a lone master joins, without a restart, other masters that list it as a peer", async () => {
+it("a master that was started without peers needs no restart to join masters that list it as a peer", async () => {
   const all = await places();
   const ports = await freePorts(3);
   const [first, ...others] = all;

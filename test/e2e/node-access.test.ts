@@ -131,7 +131,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a request forwarded to a master keeps a client's role, but not a server's role", async () => {
+  it("a master authorizes a forwarded request with the original caller's role, unless that caller has a master or node certificate", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -209,7 +209,7 @@ describe("a cluster in which TLS is optional", () => {
   };
 
   it.each(Object.entries(cases))(
-    "a data node with TLS limits plain-text calls according to '--plain-text-roles %s'",
+    "a data node with TLS gives plain-text clients only the permissions of the role configured for them (role: %s)",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
       const node = await secured.addNode(`for-${role}`, true, flags);
@@ -217,7 +217,7 @@ describe("a cluster in which TLS is optional", () => {
     },
   );
 
-  it("a data node without TLS gives anonymous clients the same roles as masters do", async () => {
+  it("a data node without TLS limits anonymous clients to the roles that the masters' configuration grants them", async () => {
     const node = await secured.addNode("plain-node", false);
     const client = secured.client("plain", false);
     expect(await allowedRoutes(client, node)).toEqual(lines.filter(having("reader", rolesOfRoute)));

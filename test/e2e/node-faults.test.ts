@@ -116,7 +116,7 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
 
 describe("a data node killed during shard creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "loses no document (killed after change number %i to its files)",
+    "loses no document if each kill comes after the node has changed its files %i time(s)",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];

@@ -59,7 +59,7 @@ it("a document can be stored, replaced, read and deleted over gRPC through any n
   expect(await call("GetDocument", placeOf("a"))).toMatchObject({ found: false });
 });
 
-it("a bulk write to one shard rejects only the documents of other shards", async () => {
+it("a bulk write sent to one shard rejects only the documents whose IDs route to another shard", async () => {
   const ids = ["b", "c", "d", "e"];
   const items = ids.map((id) => ({ doc_id: id, document: structOfSource(`{"n":"${id}"}`) }));
   const response = await call("BulkIndex", { index_name: "books", shard_id: 0, items });

@@ -41,7 +41,7 @@ describe("a document", () => {
     }
   });
 
-  it("is returned with its original JSON text, including spaces and digits", async () => {
+  it("is returned with its original JSON text, preserving whitespace and numeric precision", async () => {
     const source = '{ "big": 12345678901234567890, "one": 1.0 }';
     await send(cluster.node(), "PUT /exact/_doc/a%2Fb", source);
     const response = await fetch(`${cluster.node(1).url}/exact/_doc/a%2Fb`);
@@ -148,7 +148,7 @@ describe("a search", () => {
     expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
   });
 
-  it("includes hidden aliases and indices in a wildcard only with expand_wildcards", async () => {
+  it("expands a wildcard to hidden indices and aliases only if expand_wildcards asks for them", async () => {
     const aliases = {
       logs: { filter: { term: { n: 1 } } },
       "logs-secret": { filter: { term: { n: 2 } }, is_hidden: true },

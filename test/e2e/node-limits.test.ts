@@ -32,7 +32,7 @@ describe("an unsupported or oversized request", () => {
       undefined,
     ],
     [
-      "a target index with a default search pipeline",
+      "a search pipeline (unsupported) that comes from the index settings",
       "[index.search.default_pipeline]",
       "GET /piped/_search",
       undefined,

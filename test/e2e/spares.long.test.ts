@@ -33,7 +33,7 @@ async function indicesOf({ grpcPort }: MasterProcessConfig): Promise<Set<string>
   }
 }
 
-it("a cluster survives losing three of five masters in turn, until they rejoin with empty disks", async () => {
+it("a cluster loses no write when three of its five masters fail in turn and then rejoin with empty disks", async () => {
   masters = await LostMasters.create();
   const running = masters;
   await running.start();

@@ -125,7 +125,7 @@ describe("a deleted index", () => {
 
 // Faster: unit/data-nodes/expiry
 describe.runIf(runsSlowScenarios)("a change of a cluster setting", () => {
-  it("is undone by 'settings revert', or at its expiry time even if the leader is killed", async () => {
+  it("is undone when it expires or when an operator runs 'settings revert'", async () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);

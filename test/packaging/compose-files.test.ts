@@ -73,7 +73,7 @@ const tls = { cert: "/etc/quidditch/tls/tls.crt" };
 describe.each([
   { name: "without TLS", service: plain, security: {} },
   { name: "with TLS", service: withTls(plain), security: { tls } },
-])("a Docker Compose data node $name", ({ service, security }) => {
+])("the Docker Compose service of a data node ($name)", ({ service, security }) => {
   const expected = {
     nodeId: "data-2",
     advertiseAddr: "data-2",
@@ -84,8 +84,8 @@ describe.each([
 
   it.each<[string, string[]]>([
     ["is empty", []],
-    ["has that program's data", ["data-node.json", "shards"]],
-  ])("runs the default program, quidditch-node, if its volume %s", async (_, names) => {
+    ["holds data in the current format", ["data-node.json", "shards"]],
+  ])("starts the current server (quidditch-node) if the data volume %s", async (_, names) => {
     const { calls } = await start(service, names);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
     const sources = {
@@ -102,7 +102,7 @@ describe.each([
     );
   });
 
-  it("runs quidditch-devnode instead of quidditch-node if quidditch-devnode wrote its volume", async () => {
+  it("starts the legacy server (quidditch-devnode) if the data volume holds data in the legacy format", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });

@@ -57,7 +57,7 @@ describe("the Helm chart", () => {
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
   ])(
-    "renders both a Deployment and a StatefulSet of masters if mode %s is selected and mode %s is also enabled",
+    "renders both a Deployment and a StatefulSet of masters for a migration between the control plane modes '%s' and '%s'",
     (from, to, replicas) => {
       const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
       const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -203,7 +203,7 @@ describe("the Helm chart", () => {
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
-  it.each(["operator", "raft"])("sizes the masters from controlPlane.%s values", (name) => {
+  it.each(["operator", "raft"])("takes the masters' replica count, CPU and memory from the values section 'controlPlane.%s'", (name) => {
     const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
     const mode = name === "raft" ? "raft" : "k8s";
     const values = given.map((value) => `controlPlane.${name}.${value}`);
@@ -240,7 +240,7 @@ describe("the Helm chart", () => {
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
 
-  it("suggests --reset-then-reuse-values if an upgrade enables a new feature without its default values", () => {
+  it("suggests --reset-then-reuse-values if values reused from an older release lack the defaults of an enabled feature", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
     const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");
@@ -258,7 +258,7 @@ describe("the Helm chart", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("rejects --set %s with an error that names what to fix", (value, place) => {
+  ])("rejects the invalid or incomplete configuration '%s' with an error that points to '%s'", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

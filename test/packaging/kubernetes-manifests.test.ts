@@ -161,7 +161,7 @@ describe("the masters' configuration", () => {
 });
 
 describe("the Helm chart", () => {
-  it("matches the checksum in the rendered manifests that are checked in", () => {
+  it("has not changed since the manifests in the repository were rendered from it", () => {
     const files = ["Chart.yaml", "values.yaml"].concat(
       readdirSync(`${chartFolder}/templates`)
         .sort()

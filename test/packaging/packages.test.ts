@@ -173,7 +173,7 @@ describe("the release packages", () => {
   });
 });
 
-describe("a release package", () => {
+describe("installation from a release package", () => {
   const work = join(folder, "work");
   let missing: string | undefined;
 
@@ -190,7 +190,7 @@ describe("a release package", () => {
     return stdout;
   }
 
-  it("in .deb format replaces a manual installation when it is installed", async (context) => {
+  it("the .deb package replaces a manual installation", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -211,7 +211,7 @@ describe("a release package", () => {
     expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
   }, 60_000);
 
-  it("in .deb format keeps configuration and data when it is reinstalled or removed", async (context) => {
+  it("the .deb package keeps configuration and data when it is reinstalled or removed", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -232,7 +232,7 @@ describe("a release package", () => {
     expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
   }, 60_000);
 
-  it("in tarball format installs the systemd service in place of an older release's files", async (context) => {
+  it("the tarball's installer removes an older release's files and enables the systemd service", async (context) => {
     if (missing !== undefined) skipOptional(context, missing);
     const { stdout } = await runBlock("docs/install.md", "install.sh", {
       before: `cd ${packages}

@@ -74,14 +74,14 @@ function widened(permission: Permission, calls: string): readonly AccessRole[] {
 describe("API authorization", () => {
   const routes = [...httpPermissions].filter(([, permission]) => changing.has(permission));
 
-  it.each(routes)("%s is as restricted as its gRPC equivalents", (route, permission) => {
+  it.each(routes)("a role may send the HTTP request %s only if it may make the same change over gRPC", (route, permission) => {
     const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
     expect(calls, "say in the table above which calls do the same").not.toBe("");
     expect(widened(permission, calls)).toEqual([]);
   });
 
   it.each(callsOfCalls)(
-    "the gRPC call %s is as restricted as the calls whose effect it includes (%s)",
+    "no role can use the gRPC method %s to bypass the permission check of a related method",
     (call, calls) => {
       expect(widened(permissionOf(call), calls)).toEqual([]);
     },
@@ -142,36 +142,36 @@ describe("HTTP authorization", () => {
   const singles = ["PUT /none/_alias/x", "PUT /none/_mapping", "PUT /none/_settings"];
   it.each([
     [
-      "deleting an index through POST /_aliases",
+      "delete an index through POST /_aliases as through DELETE /:index",
       "POST /_aliases",
       { actions: [{ remove_index: { index: "none" } }] },
       ["DELETE /none"],
     ],
     [
-      "adding and removing an alias in one request",
+      "add and remove an alias in one request as in two requests",
       "POST /_aliases",
       { actions: [{ add: alias }, { remove: alias }] },
       ["PUT /none/_alias/x", "DELETE /none/_alias/x"],
     ],
     [
-      "creating an index with settings, mappings and aliases",
+      "create an index with settings, mappings and aliases as to set them in separate requests",
       "PUT /made?wait_for_active_shards=0",
       parts,
       singles,
     ],
     [
-      "storing an index template (settings, mappings, aliases)",
+      "store an index template as to update an index's settings, mappings and aliases",
       "PUT /_index_template/t",
       { index_patterns: ["t*"], template: parts },
       singles,
     ],
     [
-      "storing a component template (settings, mappings, aliases)",
+      "store a component template as to update an index's settings, mappings and aliases",
       "PUT /_component_template/c",
       { template: parts },
       singles,
     ],
-  ])("%s needs the same permissions as one request per action", async (_, request, body, alone) => {
+  ])("a caller needs the same permissions to %s", async (_, request, body, alone) => {
     for (const role of accessRoles) {
       const taken = await Promise.all(alone.map((one) => isTaken(role, one, {})));
       expect([role, await isTaken(role, request, body)]).toEqual([role, !taken.includes(false)]);

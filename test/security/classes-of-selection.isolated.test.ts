@@ -71,7 +71,7 @@ const part = fc.oneof(
 );
 const expressions = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(","));
 
-describe("an index expression in an HTTP request", () => {
+describe("index expressions in HTTP requests", () => {
   const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   addIndices(controlPlane);
@@ -99,21 +99,21 @@ describe("an index expression in an HTTP request", () => {
       .map((one) => (one === alias ? aliased : one))
       .join(",");
 
-  it("to delete indices selects only matching indices, never alias targets", async () => {
+  it("a delete request selects only the matching indices and never resolves an alias", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectNamedIndices(expression, {}, state)),
       meant,
     );
   });
 
-  it("to modify indices selects only matching indices and alias targets", async () => {
+  it("an update request selects only the matching indices and the targets of named aliases", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("to read indices selects only matching indices and alias targets", async () => {
+  it("a read request selects only the matching indices and the targets of named aliases", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();

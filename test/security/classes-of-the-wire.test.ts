@@ -136,7 +136,7 @@ describe.each(listeners)("%s", (_, start) => {
   const times = (count: number, make: (n: number) => Buffer): Buffer =>
     Buffer.concat(Array.from({ length: count }, (_unused, n) => make(n)));
 
-  describe("under an HTTP/2 attack", () => {
+  describe("when a client abuses the protocol", () => {
     const block = (): Buffer => encodeHeaders([...requestHeaders, ...grpcFields]);
     const floods: readonly (readonly [string, () => readonly Buffer[]])[] = [
       [
@@ -196,7 +196,7 @@ describe.each(listeners)("%s", (_, start) => {
         "a flood of empty DATA frames",
         () => [head(1), ...Array<Buffer>(20).fill(times(500, () => frame(frameType.data, 0, 1)))],
       ],
-      ["an HTTP/1.1 request", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
+      ["a request in HTTP/1.1 instead of HTTP/2", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
     ];
 
     it.each(floods)("keeps serving, with bounded memory, after %s", async (_name, parts) => {
@@ -204,8 +204,8 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("with a gzip bomb", () => {
-    it("rejects the message for exceeding the size limit after decompression", async () => {
+  describe("when a client sends a gzip bomb", () => {
+    it("rejects the call because the decompressed data exceeds the size limit", async () => {
       const before = memoryBytes();
       const client = connect();
       client.send(head(1, server.path, [["grpc-encoding", "gzip"]]));
@@ -220,7 +220,7 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("with an oversized request", () => {
+  describe("when a client sends an oversized request", () => {
     it("rejects a message whose length prefix exceeds the size limit", async () => {
       const client = connect();
       const length = server.messageBytesMax + 1;
@@ -235,7 +235,7 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("with a malformed request", () => {
+  describe("when a client sends malformed data", () => {
     const bodies: readonly (readonly [string, Buffer, readonly Header[]])[] = [
       [
         "invalid gzip data",
@@ -255,7 +255,7 @@ describe.each(listeners)("%s", (_, start) => {
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
     it.each(bodies)(
-      "keeps serving after it rejects a call with %s",
+      "rejects a call with %s and keeps serving",
       async (_name, body, fields) => {
         const client = connect();
         client.send(head(1, server.path, fields), data(1, body));
@@ -265,7 +265,7 @@ describe.each(listeners)("%s", (_, start) => {
     );
   });
 
-  describe("with a non-canonical request path", () => {
+  describe("when a client sends a non-canonical request path", () => {
     const variants = (path: string): readonly string[] => [
       path.slice(1),
       `/${path}`,

@@ -30,10 +30,10 @@ const move = { index: "logs", shard: 0, from_node: "n1", to_node: "n2" };
 const state = { ...initialState(), clusterUuid: "c", featureVersion: 6 };
 
 const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])[] = [
-  ["an index", index, (body) => runToEnd(indexBodyOf(body, state))],
-  ["a mapping", index.mappings, (body) => runToEnd(mappingOf(body))],
+  ["a create-index", index, (body) => runToEnd(indexBodyOf(body, state))],
+  ["a put-mapping", index.mappings, (body) => runToEnd(mappingOf(body))],
   [
-    "alias actions",
+    "an update-aliases",
     { actions: [{ add: { index: "a*", alias: "b" } }, { remove_index: { index: "c" } }] },
     (body) => runToEnd(actionsOf(body)),
   ],
@@ -43,14 +43,14 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
     (body) => runToEnd(rerouteBodyOf(body)),
   ],
   [
-    "a template",
+    "a put-index-template",
     { index_patterns: ["logs-*"], template: index, priority: 7, composed_of: ["base"] },
     (body) => runToEnd(templateBodyOf("index", body)),
   ],
 ];
 
 describe("REST request parsers", () => {
-  it.each(readers)("accept or cleanly reject a fuzzed body for %s", async (_name, sample, read) => {
+  it.each(readers)("accept or cleanly reject the fuzzed body of %s request", async (_name, sample, read) => {
     await fuzzDecoder({
       inputs: corruptedJson(fc.constant(sample)),
       read,

@@ -142,7 +142,7 @@ describe("file decoders", () => {
     });
   });
 
-  it("read or cleanly reject a fuzzed file with a master's Raft member ID", async () => {
+  it("read or cleanly reject fuzzed contents of the file that stores a master's Raft member ID", async () => {
     const disk = new MemoryDisk();
     const kind = { name: "identity", version: 1, remedy: "restore it" };
     writeSmallFile(disk, "/identity", kind, { memberId: 7, nodeId: "m1" });

@@ -315,7 +315,7 @@ describe("authorization of API calls", () => {
 });
 
 describe("the Raft port", () => {
-  it.each(modes)("accepts only the kinds of caller that TLS mode '%s' allows", async (mode) => {
+  it.each(modes)("accepts only a master's certificate or, unless TLS is required, plain text (TLS mode '%s')", async (mode) => {
     const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
     const running = await startTlsListener("members", tls, (end) => ends.push(end));
     const paths = Object.values(wire.PeerService.service).map(({ path }) => path);

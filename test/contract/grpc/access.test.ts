@@ -70,7 +70,7 @@ describe("the gRPC server", () => {
     expect(denied[0]?.peer).toMatch(/127\.0\.0\.1:\d+$/);
   });
 
-  it("without TLS, trusts a call marked as forwarded only from a known master", async () => {
+  it("trusts a forwarded plain-text call only if the sender is a known master", async () => {
     const marked = new Metadata();
     marked.set("quidditch-forwarded", "10.0.0.9:1234");
     const roles: readonly AccessRole[] = ["node"];

@@ -279,7 +279,7 @@ describe("changes to the Raft membership", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("RemoveMember logs and returns the error code '%s'", async (code, grpc) => {
+  ] as const)("a failed member removal reports its error code '%s' to the caller and in the server log", async (code, grpc) => {
     const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
     admin.failures.push(new MasterError(code, text));
     expect(await refused("RemoveMember", { member_id: 103 })).toEqual({

@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("the operator's name in a request to move shards", () => {
+describe("a request to move shards", () => {
   async function planDrain(): Promise<string> {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -252,14 +252,14 @@ describe("the operator's name in a request to move shards", () => {
   }
 
   it.each([
-    ["letters", "e".repeat(128), "e".repeat(119)],
-    ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is truncated in the move history if ApplyPlan sends many %s", async (_, owner, shown) => {
+    ["ASCII letters", "e".repeat(128), "e".repeat(119)],
+    ["emoji", "🦉".repeat(64), "🦉".repeat(59)],
+  ])("is recorded with a truncated operator name if that name has too many %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });
 
-  it("is truncated in the move history if Reroute sends 1024 characters", async () => {
+  it("is recorded with a truncated operator name if that name is 1024 characters long", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -269,7 +269,7 @@ describe("the operator's name in a request to move shards", () => {
   it.each([
     ["too long", "e".repeat(129)],
     ["not printable", "e\nve"],
-  ])("makes ApplyPlan fail without any effect if the name is %s", async (_, owner) => {
+  ])("is rejected without any effect if it applies a plan under an operator name that is %s", async (_, owner) => {
     const request = { plan_id: await planDrain(), owner };
     const { version } = harness.controlPlane.state;
     expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);

@@ -95,7 +95,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
   it.each([
     ["not set", 0],
     ["2", 2],
-  ])("accepts one node ID for each of two shards if number_of_shards is %s", async (_, count) => {
+  ])("imports two shards from the node that the request names for each, if number_of_shards is %s", async (_, count) => {
     show("n1", { "books/0": copy(), "books/1": copy() });
     const settings = { number_of_shards: count };
     const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
@@ -200,7 +200,7 @@ describe("deleting a dangling index (DiscardIndex)", () => {
     expect(holders).toEqual({ n1: [0], n2: [1] });
   });
 
-  it("discards only the dangling shard copy if the index also exists in the cluster", async () => {
+  it("discards a leftover shard copy of a live index without deleting that index", async () => {
     scene.createStartedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
@@ -237,7 +237,7 @@ describe("deleting a dangling index (DiscardIndex)", () => {
       /node \[g1\] identifies shards/,
     ],
     [
-      "shards on an unreachable node",
+      "to delete shards that are on an unreachable node",
       { index_name: "away", ...accepted },
       /\[n3\] does not answer/,
     ],

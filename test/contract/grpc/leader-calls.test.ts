@@ -148,7 +148,7 @@ describe("a member that is not the leader", () => {
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain(refused.code);
   });
 
-  it("reports that the leader runs an older release if it lacks a forwarded method", async () => {
+  it("reports that the leader runs an older release if the leader does not implement the called method", async () => {
     const old = new Server();
     const port = await new Promise<number>((resolve, reject) => {
       old.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
@@ -165,7 +165,7 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("rejects waiting calls instead of forwarding them late in its own shutdown", async () => {
+  it("rejects a call that still waits for a leader 250 ms after the member began to shut down", async () => {
     const member = new GrpcHarness();
     await member.start();
     const direct = new AllocationOutcomeClient(member.port);
@@ -221,7 +221,7 @@ describe("a follower that cannot append log entries to its disk", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("retries RegisterNode, but not CreateIndex, if the leader is overloaded", async () => {
+  it("retries a data node registration that it forwarded to an overloaded leader", async () => {
     const full = new MasterError("overloaded", "the disks of most members are nearly full");
     leader.controlPlane.failures.push(full, full);
     const refused = await follower.refused("CreateIndex", { index_name: "logs", settings: {} });
@@ -237,7 +237,7 @@ describe("a follower that cannot append log entries to its disk", () => {
 });
 
 describe("the leader", () => {
-  it("delays a query just after its election until it is ready to answer", async () => {
+  it("finishes taking over after an election before it answers a query", async () => {
     leader.deps.leaderQueries.missingViewsCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);

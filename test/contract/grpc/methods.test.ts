@@ -41,7 +41,7 @@ async function startedIndex(name: string, shards = 1): Promise<void> {
 }
 
 describe("CreateIndex", () => {
-  it("uses number_of_replicas, unless the request asks for the default of 1 replica", async () => {
+  it("creates the requested number of replicas, or one replica if the request asks for the default", async () => {
     const requests = [
       { settings: {} },
       { settings: { number_of_replicas: 2 } },
@@ -441,7 +441,7 @@ describe("RegisterNode", () => {
     ["[::1]:9303", "has a port"],
     ["10.0.0", "neither an IP address nor the name of a host"],
     ["::1::", "neither an IP address nor the name of a host"],
-  ])("rejects bind_addr=%s, which is not a plain host name or IP", async (bind_addr, text) => {
+  ])("rejects the node's host address %s with an error that says '%s'", async (bind_addr, text) => {
     const refused = await harness.refused("RegisterNode", {
       ...request,
       capabilities: [],
@@ -481,7 +481,7 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.capabilities).toEqual(["tls"]);
   });
 
-  it("retries a registration, without a deadline, if the leader is lost", async () => {
+  it("retries the registration internally if the leader is lost", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "who knows"));
     const registered = harness.call("RegisterNode", { ...request, capabilities: [] });
     const retried = new Promise<void>((resolve) => {
@@ -624,7 +624,7 @@ describe("the gRPC server", () => {
 });
 
 describe("the server's time limit for a gRPC call", () => {
-  it("is the caller's deadline, capped at 60 s, or 8 s by default", async () => {
+  it("is the caller's deadline (at most 60 s), or 8 s if the caller sets no deadline", async () => {
     await harness.call("DeleteIndex", { index_name: "logs" });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_000 });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_600_000 });

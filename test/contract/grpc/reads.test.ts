@@ -238,7 +238,7 @@ describe("a read of the cluster state", () => {
     expect((await fourth).response).toMatchObject({ stale: true });
   });
 
-  it("times out instead of returning stale data if it is linearizable", async () => {
+  it("times out without a leader if it asks for linearizable consistency", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "GetClusterState",

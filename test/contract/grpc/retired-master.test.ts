@@ -74,7 +74,7 @@ async function startBalancer(portOf: () => number): Promise<string> {
   return `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe.each(["raft", "kubernetes"] as const)("migration to new masters on %s", (to) => {
+describe.each(["raft", "kubernetes"] as const)("migration to new masters that use the '%s' consensus backend", (to) => {
   const moved = {
     code: status.UNAVAILABLE,
     errorCode: "cluster_moved",
@@ -89,7 +89,7 @@ describe.each(["raft", "kubernetes"] as const)("migration to new masters on %s",
     expect((await old.ok("GetClusterState", {})).stale).toBe(true);
   });
 
-  it("a replaced master rejects reads and heartbeats until the migration is undone", async () => {
+  it("an old master rejects reads and heartbeats while the migration is marked as finished", async () => {
     const { leaderView } = old.controlPlane;
     move(to, "finished");
     expect(await old.refused("GetClusterState", {})).toEqual(moved);
@@ -165,7 +165,7 @@ it("after a migration to new masters, an old one sends GOAWAY on idle connection
   expect(code).toBe(0);
 });
 
-it("the CLI reads migration status from old masters, but sends writes to new ones", async () => {
+it("the CLI reads a migration's status from a replaced master, but sends writes to that master's successor", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -178,7 +178,7 @@ it("the CLI reads migration status from old masters, but sends writes to new one
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("'status' reports a migration to new masters even if its second query times out", async () => {
+it("the 'status' command reports a migration to new masters even if the replaced master responds only once", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {

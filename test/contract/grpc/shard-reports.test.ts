@@ -104,7 +104,7 @@ describe("ReportShardFailed", () => {
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("requires the primary's allocation ID if its node reports a failed replica", async () => {
+  it("lets the primary's node fail a replica only if the report includes the primary's allocation ID", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

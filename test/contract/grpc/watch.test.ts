@@ -76,7 +76,7 @@ describe("cluster state changes in a watch", () => {
     watch.cancel();
   });
 
-  it("arrive as BOOKMARK events if they only record a request such as a node drain", async () => {
+  it("arrive as BOOKMARK events if they affect nothing that watchers can see", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(intentSet("n1"));
@@ -150,7 +150,7 @@ describe("full-state snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent at once if the client's higher version came from another cluster", async () => {
+  it("are sent at once if the client resumes from another cluster's higher state version", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("full-state snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("reach a client that watched another cluster once the member has any state", async () => {
+  it("are sent to a client from another cluster as soon as the server has its first cluster state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
