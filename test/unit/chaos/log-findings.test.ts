@@ -14,7 +14,7 @@ describe("the chaos test's check of master logs", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("reports the %s-level event '%s', which no injected fault should cause", (level, event) => {
+  ])("reports a log line with level '%s' and event name '%s' as an unexpected problem", (level, event) => {
     const bad = line(level, event);
     expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
   });
@@ -26,7 +26,7 @@ describe("the chaos test's check of master logs", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("ignores the %s-level event '%s', which injected faults can cause", (level, event) => {
+  ])("accepts a log line with level '%s' and event name '%s' as a normal result of injected faults", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 

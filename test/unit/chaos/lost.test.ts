@@ -39,7 +39,7 @@ describe("the check for lost acknowledged writes", () => {
     ],
     ["an index is missing after an unacknowledged deletion", [created, lostDelete], {}],
     [
-      "a deleted index exists again because of an unacknowledged write",
+      "a later, unacknowledged write explains why a deleted index exists",
       [created, deleted, lostUpdate],
       index(10, "x"),
     ],

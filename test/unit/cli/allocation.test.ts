@@ -157,7 +157,7 @@ describe("commands for data nodes", () => {
     });
   });
 
-  it("'drain', 'exclude', 'restart' and 'replace' each store a cancellable request with the operator's name", async () => {
+  it("the commands 'drain', 'exclude', 'restart' and 'replace' record a cancellable request with the operator's name", async () => {
     scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -180,7 +180,7 @@ describe("commands for data nodes", () => {
   });
 
   it.each(["drain n99", "restart n99", "replace n99 n2"])(
-    "'node %s' accepts a node that has not joined yet only with --future",
+    "'node %s' requires the flag --future because no node named n99 has joined the cluster",
     async (call) => {
       scene.registerNodes("n1", "n2", "data-3");
       const { exit, message } = await failure(`node ${call}`);
@@ -599,7 +599,7 @@ describe("index list and index show", () => {
 });
 
 describe("commands for indices", () => {
-  it("'index settings' shows and changes the settings of an index until it is deleted", async () => {
+  it("'index settings' shows and changes the settings of an existing index, and fails for a deleted index", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     expect(await run("index settings logs")).toMatch(/^index.number_of_replicas +0$/m);

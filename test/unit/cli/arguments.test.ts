@@ -165,7 +165,7 @@ describe("command-line validation", () => {
     ["member add m4:99999", "ADDRESS: "],
     ["member add http://m4:9300", "ADDRESS: "],
     ["member replace m3 m4:x", "ADDRESS: "],
-  ])("rejects the arguments '%s' with an error that contains %j", (line, text) => {
+  ])("rejects the invalid arguments '%s' with a one-line error that explains the mistake", (line, text) => {
     const { exit, message } = refusal(line);
     expect(exit).toBe(exitCode.usage);
     expect(message).toContain(text);
@@ -234,7 +234,7 @@ describe("typographic characters in arguments", () => {
       "an en dash (U+2013)",
       "use - instead",
     ],
-  ])("are named in the error for %s", (_label, args, name, remedy) => {
+  ])("cause an error that names the character if the user enters %s", (_label, args, name, remedy) => {
     const parse = (): unknown => parseAdminArguments(args);
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(name);

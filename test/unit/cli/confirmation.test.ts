@@ -90,7 +90,7 @@ describe("irreversible commands", () => {
   });
 
   it.each(finalCommands)(
-    "'%s' asks for confirmation in a terminal before it changes anything",
+    "the CLI asks for confirmation in a terminal before it runs the command line '%s'",
     async (line, question) => {
       if (line.startsWith("shard ")) scene.loseNode("n1");
       const { version } = harness.controlPlane.state;
@@ -102,7 +102,7 @@ describe("irreversible commands", () => {
   );
 
   it.each(finalCommands)(
-    "'%s' skips its confirmation prompt if --yes is given or there is no terminal",
+    "the CLI runs the command line '%s' without a prompt if --yes is given or there is no terminal",
     async (line) => {
       const withoutTerminal = await run(line);
       expect(withoutTerminal).not.toMatchObject(declined);

@@ -42,7 +42,7 @@ it.each([
   "shard cancel logs 0 n2",
   "index adopt logs --shards 1",
   "index discard logs --accept-data-loss",
-])("with --dry-run, '%s' says that nothing was changed if the leader is lost", async (line) => {
+])("a dry run of the command '%s' that fails on leader loss reports that nothing was changed", async (line) => {
   const args = [...line.split(" "), "--endpoint", endpoint];
   const real = await runAdminInProcess(...args);
   expect(real.stderr).toContain("the change may have been made");

@@ -145,7 +145,7 @@ describe("importing a data node from the legacy master (written in Go)", () => {
     expect(await planned(go(undefined), [], {}, named)).toMatchObject({ at: at("y") });
   });
 
-  it("recognizes a registered node at another address by its shards", async () => {
+  it("compares shards to recognize a node that the new cluster already knows under a different address", async () => {
     const here = [known("10.0.0.1", "NODE_STATUS_HEALTHY")];
     const shown = { x: node("a", "logs/0"), "10.0.0.1": node("a", "logs/0") };
     expect(await planned(go("x"), here, shown)).toMatchObject({ action: "here" });

@@ -126,7 +126,7 @@ describe("moving a cluster between Raft and Kubernetes storage", () => {
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
   });
 
-  it("is reported as not started if no Raft master appears in time", async () => {
+  it("reports that a move to Raft was not started if the wait for a running Raft master times out", async () => {
     const calls = new Set<unknown>();
     const waiting: MoveAdmin = {
       ...recording([]),

@@ -49,7 +49,7 @@ async function run(
 it.each([
   ["member add m3", [removed, ...times(70, silent), noLeader, silent]],
   ["member replace m3 m3", [...times(5, member), ...times(70, silent)]],
-])("'%s' keeps retrying if the new master takes over a minute to start", async (line, errors) => {
+])("the command '%s' keeps retrying if the new master needs more than a minute to start", async (line, errors) => {
   const { failure, callsCount, stderr } = await run(line, errors);
   expect(failure).toBeUndefined();
   expect(callsCount).toBe(errors.length + 1);

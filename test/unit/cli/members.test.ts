@@ -198,7 +198,7 @@ describe("member list", () => {
 
 const noLimit = { deadlineMs: undefined };
 
-describe("the CLI, when it chooses a master to call", () => {
+describe("a 'member' command that contacts the masters", () => {
   it("skips masters that are unreachable or know no leader", async () => {
     const leaderless = new FakeMemberAdmin();
     leaderless.failures.push(new MasterError("no_leader", "no leader is known"));
@@ -246,7 +246,7 @@ describe("the CLI, when it chooses a master to call", () => {
     expect(lines[4]).toMatch(/^ {2}no-such-host.invalid:9301: no (such host|answer)/);
   });
 
-  it("exits with status 1 if that master has no membership API", async () => {
+  it("exits with status 1 if the responding master does not offer the membership API", async () => {
     harness = await startHarness();
     const { exit, message } = await failure("member list", [endpointOf(harness)]);
     expect(exit).toBe(1);
@@ -429,7 +429,7 @@ describe("if the leader is lost during a membership change", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("the CLI confirms the contacted master's removal through another master", async () => {
+  it("the CLI queries a second master to confirm that the master it first contacted was removed", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });

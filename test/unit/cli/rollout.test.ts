@@ -243,7 +243,7 @@ describe("for safety, a rolling restart", () => {
     );
   });
 
-  it("continues past a node that stays down only with --accept-health", async () => {
+  it("requires --accept-health to continue if a restarted node stays down", async () => {
     const scene = await sceneOf();
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
@@ -271,7 +271,7 @@ describe("for safety, a rolling restart", () => {
     expect(rollout.error).toContain("1 more copy is unassigned");
   });
 
-  it("restarts nodes with unreplicated shards only with --allow-downtime", async () => {
+  it("requires --allow-downtime to restart nodes that have unreplicated shards", async () => {
     const scene = await sceneOf({ replicasCount: 0, shardsCount: 2 });
     const first = await scene.run(command, scene.restartAfter(3_000));
     expect(first).toMatchObject({ exit: 1, commands: { length: 1 } });
@@ -325,7 +325,7 @@ describe("a rolling restart that an external script drives", () => {
     return nodes.map((node) => node.node_id);
   }
 
-  it("returns one batch of nodes per CLI call until all are restarted", async () => {
+  it("gives the script one batch of nodes per CLI call until all nodes are restarted", async () => {
     const scene = await sceneOf();
     let call = await scene.run("--json");
     for (; call.exit === 0; call = await scene.run("--json")) {
@@ -338,7 +338,7 @@ describe("a rolling restart that an external script drives", () => {
     expect(nodesOf(call)).toEqual([]);
   });
 
-  it("returns an unfinished batch of nodes again only with --take-over", async () => {
+  it("requires --take-over to give the script an unfinished batch of nodes a second time", async () => {
     const scene = await sceneOf();
     expect(nodesOf(await scene.run("--json"))).toEqual(["n1"]);
     const again = await scene.run("--json --timeout 40s");
@@ -364,7 +364,7 @@ it.each([
   ["--", "COMMAND is missing"],
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
-])("the rolling restart command 'node rollout %s' is rejected with %j", (line, text) => {
+])("the CLI rejects the invalid rolling restart command 'node rollout %s' and names the mistake", (line, text) => {
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 

@@ -117,7 +117,7 @@ describe("the cluster settings command", () => {
     expect(harness.controlPlane.state.settings).toEqual({});
   });
 
-  it("resets a setting that an older release stored under an invalid name", async () => {
+  it("lets an operator unset a misspelled setting that an older release had accepted", async () => {
     const key = "cluster.routing.alocation.enable";
     scene.commit({ kind: "cluster.settings", changes: { [key]: "none" } });
     expect(await run("settings get cluster.routing.al")).toContain(`${key} (not used by masters)`);

@@ -57,7 +57,7 @@ describe("the status command", () => {
     expect(text).toContain("\n  1 copy is missing: logs (1)\n  Add data nodes");
   });
 
-  it("fails with the root cause if the cluster is red", async () => {
+  it("exits with an error and names the offline node that makes the cluster red", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     scene.loseNode("n1");
@@ -80,7 +80,7 @@ describe("the status command", () => {
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
   });
 
-  it("counts a stopped data node only if the cluster waits for its shards to return", async () => {
+  it("omits a stopped data node from the node total unless the cluster still waits for that node's shards", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -93,14 +93,14 @@ describe("the status command", () => {
 
   it.each([
     [
-      "until a fixed time",
+      "the time at which a master with an empty disk will rejoin automatically",
       1_700_000_600_000,
       /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m,
       false,
     ],
-    ["indefinitely", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
+    ["that a master with an empty disk has no scheduled time to rejoin", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
   ])(
-    "reports that a master that lost its data waits %s to rejoin",
+    "shows %s",
     async (_, untilMs, line, isManual) => {
       scene.registerNodes("n1");
       admin.edit(103, { lastContactMs: 60_000 });
@@ -164,7 +164,7 @@ describe("the status command", () => {
     expect(text).toContain("\n  quidditch-admin member replace m3 HOST:9300");
   });
 
-  it("advises an empty data directory for a master that has not rejoined since a backup was restored", async () => {
+  it("suggests starting a master with an empty data directory if that master has not rejoined since a backup was restored", async () => {
     admin.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
     const { text } = await status();
     expect(text).toContain("Master m3 has not joined since the cluster was restored from a backup");

@@ -39,7 +39,7 @@ function order(seen: ClusterFacts): string {
     .join(" ");
 }
 
-describe("the restart order of masters in an upgrade", () => {
+describe("the list of masters that must be restarted for an upgrade", () => {
   const upgrade = { feature_version: 4, newest_feature_version: 5, can_finish: false };
   it.each([
     ["the followers first and the leader last", sight(), "m2 m3 m1"],
@@ -49,9 +49,9 @@ describe("the restart order of masters in an upgrade", () => {
       "m3 m1",
     ],
     ["only the leader if the others are upgraded", sight([{ release: "1.8.0" }]), "m1"],
-    ["a master too old to report its release", sight([{}, {}, { release: "" }]), "m3"],
+    ["a master that is too old to report its software version", sight([{}, {}, { release: "" }]), "m3"],
     [
-      "only the master that supports fewer features if all report the same release",
+      "only the master with the older feature set if all masters report the same software version",
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
@@ -61,11 +61,11 @@ describe("the restart order of masters in an upgrade", () => {
       "m2 m3 m1",
     ],
     [
-      "an unreachable master along with those on the older release",
+      "both the outdated masters and an unreachable master whose software version is unknown",
       sight([{}, { release: undefined }, { release: "2.0.0" }]),
       "m2 m1",
     ],
-  ] as const)("lists %s", (_, seen, expected) => {
+  ] as const)("contains %s", (_, seen, expected) => {
     expect(order(seen)).toBe(expected);
   });
 });
@@ -109,7 +109,7 @@ describe("stopping a master for an upgrade", () => {
     expect(others).toEqual([]);
   });
 
-  it("is allowed if only that master is unresponsive or behind", () => {
+  it("is allowed even if that master itself is unresponsive or behind", () => {
     expect(obstaclesTo("m2", sight([{}, { isSilent: true, behindCount: 9 }]))).toEqual([]);
   });
 

@@ -73,7 +73,7 @@ it("'upgrade finish' fails with the name of a master that is not connected", asy
   expect(refused).toMatchObject({ exit: 1, message });
 });
 
-it("'upgrade finish' enables the new release's features only once if it is run twice", async () => {
+it("'upgrade finish' enables the new release's features, and a second run changes nothing", async () => {
   const { admin, run } = await start();
   admin.view = { ...admin.view, waitsFor: [] };
   expect(await run("member list")).toContain("Run: quidditch-admin upgrade finish");
@@ -157,7 +157,7 @@ describe("the check before stopping a master for an upgrade", () => {
     expect(members.listedCount).toBeGreaterThanOrEqual(40);
   });
 
-  it("reports the obstacle, not a timeout, if --wait is longer than --timeout", async () => {
+  it("reports why the master cannot be stopped, even if the wait (--wait) outlasts the request timeout (--timeout)", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     const text = await refusal(run("upgrade check m2 --wait 12s --timeout 2s"));

@@ -273,12 +273,12 @@ describe("backup restore", () => {
   }
 
   it.each([
-    ["no options", {}, true, ""],
-    ["a directory", { directory: "/copy" }, true, " /copy"],
-    ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
-    ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
+    ["the command", {}, true, ""],
+    ["the command and its directory argument", { directory: "/copy" }, true, " /copy"],
+    ["the command and its --new-uuid flag", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
+    ["the command and its --endpoint flags", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
   ])(
-    "called with %s by the wrong OS user prints the same command with 'runuser'",
+    "tells an OS user who does not own the data directory to rerun %s through 'runuser'",
     async (_, options, isLocal, rest) => {
       const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
       await expect(done).rejects.toThrow(

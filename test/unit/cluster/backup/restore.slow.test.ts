@@ -135,7 +135,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("an interrupted restore", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "must be repeated before the master can start (killed before creating 'set-aside%s' in the data directory)",
+    "keeps the master from starting if the restore had not yet written the path '<data directory>/set-aside%s'",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -291,7 +291,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     ]);
   });
 
-  it("shuts down if it meets a later restore of that backup", async () => {
+  it("shuts down when it contacts a second cluster that was restored later from the same backup", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);

@@ -40,7 +40,7 @@ describe(
 );
 
 describe("restoring the masters from the backup of another cluster", { timeout: 30_000 }, () => {
-  it("waits, and names the data nodes whose data does not belong to that cluster", async () => {
+  it("reports the data nodes whose data does not match the backup's cluster UUID", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

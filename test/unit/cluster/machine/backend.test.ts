@@ -25,12 +25,12 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
-describe("the cluster's storage mode (Raft or Kubernetes)", () => {
+describe("write access to the cluster's log, which is stored in Raft or in Kubernetes", () => {
   it.each([
     // Columns: title; backend of the state, last leader, writer; may write first entry, command
-    ["lets a Raft-mode master write if the mode is Raft", "raft", "raft", "raft", true, true],
+    ["a master configured for Raft may write if the log is stored in Raft", "raft", "raft", "raft", true, true],
     [
-      "blocks writes by a Kubernetes-mode master if the mode is Raft",
+      "a master configured for Kubernetes may not write if the log is stored in Raft",
       "raft",
       "raft",
       "kubernetes",
@@ -38,7 +38,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       false,
     ],
     [
-      "lets a Raft-mode master keep writing during a migration to Kubernetes",
+      "a master configured for Raft may keep writing during a migration to Kubernetes",
       "kubernetes",
       "raft",
       "raft",
@@ -46,7 +46,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       true,
     ],
     [
-      "lets a Kubernetes-mode master write only its leader announcement during a migration to Kubernetes",
+      "a master configured for Kubernetes must first record itself as the leader during a migration to Kubernetes",
       "kubernetes",
       "raft",
       "kubernetes",
@@ -54,7 +54,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       false,
     ],
     [
-      "lets a Kubernetes-mode master write if the mode is Kubernetes",
+      "a master configured for Kubernetes may write if the log is stored in Kubernetes",
       "kubernetes",
       "kubernetes",
       "kubernetes",
@@ -62,7 +62,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       true,
     ],
     [
-      "blocks writes by a Raft-mode master if the mode is Kubernetes",
+      "a master configured for Raft may not write if the log is stored in Kubernetes",
       "kubernetes",
       "kubernetes",
       "raft",
@@ -70,7 +70,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       false,
     ],
     [
-      "lets a Kubernetes-mode master keep writing during a migration to Raft",
+      "a master configured for Kubernetes may keep writing during a migration to Raft",
       "raft",
       "kubernetes",
       "kubernetes",
@@ -78,7 +78,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
       true,
     ],
     [
-      "lets a Raft-mode master write only its leader announcement during a migration to Raft",
+      "a master configured for Raft must first record itself as the leader during a migration to Raft",
       "raft",
       "kubernetes",
       "raft",
@@ -93,7 +93,7 @@ describe("the cluster's storage mode (Raft or Kubernetes)", () => {
     expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
   });
 
-  it("always requires an empty log to begin with a leader announcement", () => {
+  it("the first entry of a new log must record a leader", () => {
     for (const home of homes) {
       const none = { cluster: initialState(), leader: noEpochLeader };
       expect(mayWrite(none, home, "epoch")).toBe(true);
@@ -116,7 +116,7 @@ describe("a migration from Kubernetes storage to Raft storage", () => {
       ...more,
     });
 
-  it("is detected only from the log entry that announces a Raft leader", () => {
+  it("is signalled by the log entry that records a new Raft leader, and by no other entry", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...backendField("kubernetes") };

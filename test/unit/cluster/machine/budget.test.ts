@@ -32,14 +32,14 @@ describe("the time budget of a call", () => {
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("ends a pending wait when it is expired explicitly", async () => {
+  it("ends a pending wait when the caller invokes expire()", async () => {
     const budget = new Budget({ deadlineMs: undefined }, new VirtualClock());
     const wait = budget.wait(never);
     budget.expire();
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("ends a wait with the first of two results that arrive in time", async () => {
+  it("returns the first result to a waiting caller if two results arrive before the deadline", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     let announce: ((value: number) => void) | undefined;
@@ -57,7 +57,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("ends a wait whose result arrives synchronously, as the wait begins", async () => {
+  it("returns a result to a waiting caller even if the result is delivered synchronously", async () => {
     let stopped = 0;
     const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {

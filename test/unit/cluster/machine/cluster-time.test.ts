@@ -9,7 +9,7 @@ const dayMs = 24 * 3_600_000;
 const minuteMs = 60_000;
 
 describe("the clock that stamps log entries", () => {
-  it("equals the wall clock while no log timestamp is ahead of that clock", () => {
+  it("equals the wall clock if the last log timestamp is in the past", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: clock.wallMs() - minuteMs } };
     const time = new ClusterTime(clock, machine);
@@ -17,7 +17,7 @@ describe("the clock that stamps log entries", () => {
     expect(time.nowMs()).toBe(clock.wallMs());
   });
 
-  it("advances from the last log timestamp while the wall clock is behind it", () => {
+  it("advances from the last log timestamp if that timestamp is in the future", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: 0 } };
     const time = new ClusterTime(clock, machine);

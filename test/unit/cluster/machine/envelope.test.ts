@@ -112,7 +112,7 @@ describe("a log entry's envelope (header and payload)", () => {
     expect([...found.payload]).toEqual([1, 2, 3]);
   });
 
-  it("cannot be encoded with a header number beyond the safe integers", () => {
+  it("cannot be encoded if the member ID in the header exceeds the largest safe integer", () => {
     const tag = { member: 2 ** 60, boot: 1, sequence: 1 };
     const head = { kind: "command", epoch: 1, timeMs: 1, tag, uuid: "u".repeat(22) } as const;
     expect(() => encodeEnvelope({ ...head, origin: "", payload: new Uint8Array() })).toThrow(

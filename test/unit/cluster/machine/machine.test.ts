@@ -98,7 +98,7 @@ describe("the state machine", () => {
     expect(machine.state.hash).not.toBe(machineWith(indexCreate("a")).state.hash);
   });
 
-  it("advances only the log position for a rejected command", () => {
+  it("advances its log position but keeps the cluster state when it rejects a command", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const applied = machine.applyEntry(entry(2, command(indexCreate("a"))));
@@ -113,7 +113,7 @@ describe("the state machine", () => {
     ["a rejected command", indexCreate("a")],
     ["a node registration", nodeRegister("n1")],
   ])(
-    "gives the same outcome for %s whether or not it is computed before the commit",
+    "applies %s identically with and without precomputing the outcome before the commit",
     (_, prepared) => {
       const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
       const next = entry(2, command(prepared));
@@ -139,7 +139,7 @@ describe("the state machine", () => {
     { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
-  ])("gives the same outcome for the command $kind if it is computed in steps", (long) => {
+  ])("computes the same outcome for the command $kind in several steps as in a single step", (long) => {
     const next = entry(existing.length + 1, command(long));
     const other = machineWith(...existing);
     const expected = other.applyEntry(next);
@@ -156,7 +156,7 @@ describe("the state machine", () => {
     expect(stepsCount).toBeGreaterThan(5);
   });
 
-  it("drops a partly computed command when the state is replaced", () => {
+  it("discards the partly precomputed outcome of a command when the whole state is replaced", () => {
     const machine = machineWith(indexCreate("a"));
     const next = entry(2, command(indexCreate("b")));
     for (let at = 0; at < 3; at += 1) machine.compute(next, () => true);
@@ -207,7 +207,7 @@ describe("the state machine", () => {
     ["undecodable data", { ...entry(1, new Uint8Array([1])), kind: "membership" }],
     ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
     ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
-    ["metadata that has an invalid origin", membershipEntry(1, "update", 1, { origin: 7 })],
+    ["metadata whose requester name is not a string", membershipEntry(1, "update", 1, { origin: 7 })],
     [
       "an incomplete member update",
       membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" }),
@@ -253,9 +253,9 @@ describe("the state machine", () => {
     ],
     ["an unknown command", envelope('{"kind":"index.fly"}')],
     ["a truncated command", envelope('{"kind":"index.cre')],
-    ["a leader announcement without an epoch number", envelope("{}", { kind: "epoch" })],
-    ["a leader announcement that is not a JSON object", envelope("7", { kind: "epoch" })],
-    ["a truncated leader announcement", envelope("{", { kind: "epoch" })],
+    ["a leader-change entry without an epoch number", envelope("{}", { kind: "epoch" })],
+    ["a leader-change entry that is not a JSON object", envelope("7", { kind: "epoch" })],
+    ["a truncated leader-change entry", envelope("{", { kind: "epoch" })],
   ])("exits with status 79 instead of applying %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;

@@ -110,7 +110,7 @@ describe("a voter that goes offline", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not replaced early because all other masters were paused for a long time", async () => {
+  it("keeps its vote if all other masters were paused for most of its downtime", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -173,7 +173,7 @@ describe("a master with an erased disk", () => {
   });
 
   it.each(["is stopped", "has rejoined"])(
-    "is shown in the member list as waiting to rejoin until it %s",
+    "is no longer listed as waiting to rejoin once it %s",
     async (end) => {
       const members = await formed();
       await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
@@ -327,7 +327,7 @@ describe("a spare (non-voting standby master)", () => {
     expect(spare).toMatchObject({ spare: true, promotes: false, zone: "z" });
   });
 
-  it("replaces the longest-absent spare if the cluster has the maximum of nine members", async () => {
+  it("can join a full cluster of nine members by evicting the spare that has been offline longest", async () => {
     const members = await formed();
     for (const at of [3, 4, 5, 6, 7, 8]) await addSpare(at);
     await expect(addSpare(9)).rejects.toThrow("the cluster already has 9 members, the maximum");

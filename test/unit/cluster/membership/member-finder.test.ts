@@ -51,7 +51,7 @@ it("a member keeps probing a configured peer address at which a removed member r
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("a member treats a probed address as obsolete only if no current member or configured peer uses it", () => {
+it("a member marks a former peer's address as unused unless a current member or a configured peer has that address", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

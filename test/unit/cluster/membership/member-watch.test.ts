@@ -32,32 +32,32 @@ function steadyAt(
   return -1;
 }
 
-describe("promotion of a learner", () => {
+describe("a learner", () => {
   it.each<[string, (check: number) => State, number]>([
     [
-      "is allowed once it has kept up with the log for enough consecutive checks",
+      "is ready for promotion once it has kept up with the log for enough consecutive checks",
       () => ({}),
       steadyChecksMin,
     ],
     [
-      "is allowed if it lags by exactly the maximum number of entries",
+      "is ready for promotion if it lags by exactly the maximum number of entries",
       () => ({ lagEntriesCount: promoteLagEntriesMax }),
       6,
     ],
-    ["is not allowed if it is too far behind", () => behind, -1],
-    ["is not allowed if it does not respond", () => silent, -1],
-    ["is delayed if it falls behind once", (check) => (check === 3 ? behind : {}), 9],
-    ["is delayed if it fails to respond once", (check) => (check === 4 ? silent : {}), 10],
+    ["is not ready for promotion if it is too far behind", () => behind, -1],
+    ["is not ready for promotion if it does not respond", () => silent, -1],
+    ["must wait longer for promotion if it briefly falls behind", (check) => (check === 3 ? behind : {}), 9],
+    ["must wait longer for promotion if it briefly stops responding", (check) => (check === 4 ? silent : {}), 10],
   ])("%s", (_, stateAt, expected) => {
     expect(steadyAt(stateAt)).toBe(expected);
   });
 
   it.each<[string, (check: number) => number, number]>([
-    ["is not allowed if its log is empty", () => 0, -1],
-    ["is delayed if its log was empty at first", (check) => (check < 3 ? 0 : 40 + check), 8],
-    ["is not allowed if it stops accepting entries", (check) => Math.min(43, 40 + check), -1],
-    ["is allowed if it has all entries", (check) => 40 + check, steadyChecksMin],
-  ])("%s, even when the leader's log is short", (_, matchAt, expected) => {
+    ["is not ready for promotion with an empty log, even if its lag is within the limit", () => 0, -1],
+    ["must wait longer for promotion if its first log entries arrive late", (check) => (check < 3 ? 0 : 40 + check), 8],
+    ["is not ready for promotion if it stops accepting entries, even while its lag is within the limit", (check) => Math.min(43, 40 + check), -1],
+    ["is ready for promotion if it keeps up with a log that has few entries", (check) => 40 + check, steadyChecksMin],
+  ])("%s", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });
     expect(steadyAt(stateAt, lastAt)).toBe(expected);
@@ -68,7 +68,7 @@ describe("the leader's periodic health check of members", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("counts a member's absence up while it is unreachable, and down while it keeps up", () => {
+  it("raises the downtime counter of an unreachable member, and lowers that of a caught-up member", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -81,7 +81,7 @@ describe("the leader's periodic health check of members", () => {
   it.each([
     ["an absent member", silent],
     ["a healthy member", {}],
-  ])("resets the counters of %s after a reelection", (_, state) => {
+  ])("resets the uptime and downtime counters of %s when the leader is reelected", (_, state) => {
     const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
     for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
     for (const watch of [reelected, fresh])
@@ -92,17 +92,17 @@ describe("the leader's periodic health check of members", () => {
 
   it.each([
     [
-      "caps a member's counted absence at the replacement timeout if it returns after a day",
+      "cuts a returning member's downtime counter from a full day to the threshold for automatic replacement",
       86_400,
       [9, 8, 7],
     ],
     [
-      "counts a member's absence down if it returns exactly at the replacement timeout",
+      "lowers a returning member's downtime counter even if the counter had reached the threshold for automatic replacement",
       10,
       [9, 8, 7],
     ],
     [
-      "reduces a member's counted absence only gradually if it returns before the replacement timeout",
+      "lowers a member's downtime counter gradually, not at once, after a short outage",
       9,
       [8, 7, 6],
     ],
@@ -118,7 +118,7 @@ describe("the leader's periodic health check of members", () => {
     expect(absences).toEqual(expected);
   });
 
-  it("resets a member's counted absence when the set of voters changes", () => {
+  it("resets a member's downtime counter when the set of voters changes", () => {
     const watch = new MemberWatch();
     for (const at of [1, 2, 3]) {
       watch.check([observe(4, silent)], leader);

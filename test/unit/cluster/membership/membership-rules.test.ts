@@ -127,7 +127,7 @@ describe("a joining master", () => {
       "invalid_argument: m4 at h4:1 already belongs to cluster d",
     ],
     [
-      "it is forming a cluster instead of waiting to join",
+      "it was started without the --join flag",
       three,
       newcomer(4, { joining: false }),
       "h4:1",
@@ -201,7 +201,7 @@ describe("a joining master", () => {
     }
   });
 
-  it("does not replace a member that is unknown or already being replaced", () => {
+  it("is refused as a replacement if the member to replace does not exist or already has a replacement", () => {
     const nobody = planReplace(three, newcomer(5), { ...replaceThird, memberId: 9 });
     expect(refusal(nobody)).toBe("node_not_found: there is no member 9");
     const second = planReplace(replacing, newcomer(5), { ...replaceThird, peerAddress: "h5:1" });
@@ -229,7 +229,7 @@ describe("a member that rejoins with a new ID", () => {
   const back = newcomer(7, { nodeId: "m3" });
   const waiting = after(three, planRejoin(three, back, request, false));
 
-  it("is added once as a learner that will replace its old ID", () => {
+  it("is added as a single learner, even if it repeats its request", () => {
     expect(waiting.directory.members.at(-1)).toEqual({
       memberId: 7,
       nodeId: "m3",
@@ -240,7 +240,7 @@ describe("a member that rejoins with a new ID", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("replaces the learner from its first attempt if it rejoins a second time", () => {
+  it("has its first new ID removed if it rejoins again with a second new ID", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -248,20 +248,20 @@ describe("a member that rejoins with a new ID", () => {
     expect(directory.members.at(-1)?.replaces).toBe(3);
   });
 
-  describe("after two masters restored one backup", () => {
+  describe("because two masters were restored from the same backup", () => {
     const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
     const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
     const placeOf = (name: string): number =>
       restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
     const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
 
-    it("replaces the backup's member of the same name", () => {
+    it("takes the place of the member that has the same node name", () => {
       const { directory } = after(restored, planRejoin(restored, back, misled, false));
       expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
       expect(directory.removed).toContain(placeOf("m3"));
     });
 
-    it("is refused if the leader has its name", () => {
+    it("is refused if the leader has the same node name", () => {
       const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
       expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
     });
@@ -275,7 +275,7 @@ describe("a member that rejoins with a new ID", () => {
 
   it.each<[string, PlanView, PeerProbeResponse, Partial<typeof request>, string]>([
     [
-      "its address differs from that of its old ID",
+      "its address has also changed",
       three,
       back,
       { peerAddress: "h9:1" },
@@ -283,7 +283,7 @@ describe("a member that rejoins with a new ID", () => {
     ],
     ["its old ID is unknown", three, back, { memberId: 9 }, "node_not_found"],
     [
-      "another ID answers at its address",
+      "the process at its address reports an ID other than the new one",
       three,
       newcomer(6),
       {},
@@ -297,7 +297,7 @@ describe("a member that rejoins with a new ID", () => {
       "was removed",
     ],
     [
-      "another master is already replacing it",
+      "another master has already joined as its replacement",
       replacing,
       back,
       {},
@@ -427,7 +427,7 @@ describe("the quorum check of a membership change", () => {
   });
 });
 
-describe("checking a `member` command after a lost response", () => {
+describe("inferring the outcome of a `member` command from the member list after a lost response", () => {
   function described(...members: Partial<MemberView>[]): MembersDescription {
     const nobody: MemberView = {
       memberId: 1,
@@ -463,7 +463,7 @@ describe("checking a `member` command after a lost response", () => {
     ["`add` took effect if the new member is listed", { ...addFourth }, there, true, 4],
     ["`add` had no effect if the new member is missing", { ...addFourth }, described(), false, 0],
     [
-      "`add` had no effect if an earlier member has the requested address",
+      "`add` had no effect if the member at the requested address was already there before the command",
       { ...addFourth, peerAddress: "h1:1" },
       first,
       false,
@@ -484,14 +484,14 @@ describe("checking a `member` command after a lost response", () => {
       4,
     ],
     [
-      "`replace` had no effect if the new member replaces a different member",
+      "`replace` had no effect if the new member is listed as the replacement for a member that the command did not name",
       { ...replaceThird, memberId: 5 },
       there,
       false,
       4,
     ],
     [
-      "`replace` had no effect if an earlier member has the requested address",
+      "`replace` had no effect if the member at the requested address was already there before the command",
       { ...replaceThird, peerAddress: "h1:1" },
       first,
       false,
@@ -561,20 +561,20 @@ describe("checking a `member` command after a lost response", () => {
       4,
     ],
     [
-      "`transfer` without a target took effect if the leader has changed",
+      "a leadership `transfer` to any member took effect if the leader has changed",
       { kind: "transfer", memberId: 0 } as const,
       there,
       true,
       4,
     ],
     [
-      "`transfer` without a target had no effect if there is no leader",
+      "a leadership `transfer` to any member had no effect if there is no leader",
       { kind: "transfer", memberId: 0 } as const,
       learner,
       false,
       0,
     ],
-  ])("finds that %s", (...row) => {
+  ])("%s", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };
     expect(isGoalReached(request, view, asked)).toBe(reached);
@@ -602,7 +602,7 @@ describe("a removed member", () => {
     ["stops once the only other voter rejects its connection", founders(2), [2]],
     ["stops once 1 of 2 remaining voters rejects its connection", founders(3), [2]],
     ["stops once 2 of 3 remaining voters reject its connection", founders(4), [2, 3]],
-    ["stops once a member that joined after the removal rejects its connection", founders(5), [77]],
+    ["stops once it is refused a connection by a master that joined after the removal", founders(5), [77]],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(true);
   });
@@ -615,7 +615,7 @@ describe("a removed member", () => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });
 
-  it("does not stop if only a learner rejects it, because learners do not vote", () => {
+  it("keeps running if its connection is rejected by a learner but by no voter", () => {
     expect(canStop(fourth, new Set([4]))).toBe(false);
     expect(canStop(fourth, new Set([4, 2]))).toBe(true);
   });

@@ -68,14 +68,14 @@ function removedMember(
   return [check, observed];
 }
 
-describe("a member that asks its peers if it was removed", () => {
-  it("stops at once if a known voter rejects its connection", async () => {
+describe("a member that was removed from the cluster while offline", () => {
+  it("shuts down at once if a known voter rejects its connection", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
   });
 
-  it("stops once most of the current voters reject its connection", async () => {
+  it("shuts down once a majority of the current voters has rejected its connections", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 4, 5]));
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
@@ -83,14 +83,14 @@ describe("a member that asks its peers if it was removed", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("keeps voting while only learners know of the removal", async () => {
+  it("keeps running if its connections are rejected by learners but by no voter", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 3]));
     await check.onRejected(4, "h4:1");
     await check.onRejected(5, "h5:1");
     expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
   });
 
-  it("stops when a voter that was added later rejects its connection", async () => {
+  it("shuts down if its connection is rejected by a voter that joined in the meantime", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
     await check.onRejected(4, "h4:1");
     expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });
@@ -130,7 +130,7 @@ describe("a member that asks its peers if it was removed", () => {
     expect(observed.isStopped).toBe(false);
   });
 
-  it("opens no connection to confirm its removal after it has shut down", async () => {
+  it("stops contacting peers about the removal once its shutdown has begun", async () => {
     const closed = new AbortController();
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]), closed.signal);
     const checking = check.onRejected(4, "h4:1");
@@ -139,7 +139,7 @@ describe("a member that asks its peers if it was removed", () => {
     expect(observed).toEqual({ isStopped: false, probesCount: 1, found: [] });
   });
 
-  it("sends a peer one probe at a time to confirm its removal", async () => {
+  it("never sends one peer two concurrent requests to confirm the removal", async () => {
     const answers = [undefined, answerOf(4, [4])];
     const [check, observed] = removedMember(() => answers.shift());
     await Promise.all([check.onRejected(4, "h4:1"), check.onRejected(4, "h4:1")]);

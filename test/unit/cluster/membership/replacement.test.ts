@@ -138,7 +138,7 @@ describe("automatic replacement of lost masters", () => {
     ]);
   });
 
-  it("uses a former voter that has returned to replace the next lost voter", () => {
+  it("promotes a demoted master that is back online when another voter is lost", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expectSteps(model, [
       [stop(4, 5), "123 | d4x d5x"],
@@ -160,7 +160,7 @@ describe("automatic replacement of lost masters", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("demotes two lost voters of five until they return, even if one was the leader", () => {
+  it("shrinks five voters to three while the former leader and another voter are down", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expect(model.leader).toBe(1);
     expectSteps(model, [
@@ -271,7 +271,7 @@ describe("replacing a lost voter with a standby master", () => {
     expect(model.text).toBe("124 | 3x 5");
   });
 
-  it("waits for a joining member that catches up after a slow start", () => {
+  it("is postponed while a newly added master is catching up to become a voter", () => {
     const model = prepared([1, 2, 3], [4]);
     model.stuck.add(5);
     add(model, 5, { promotes: true });
@@ -283,7 +283,7 @@ describe("replacing a lost voter with a standby master", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("reports the time that remains until the voter counts as lost", () => {
+  it("reports the remaining wait while the voter's outage is shorter than the replacement timeout", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.advanceSeconds(settling);
     model.stop(3);
@@ -297,7 +297,7 @@ describe("replacing a lost voter with a standby master", () => {
 });
 
 describe("automatic membership changes", () => {
-  it("only give returning voters their votes back if replacement of lost masters is off", () => {
+  it("still promote returning voters, but demote none, if replacement of lost masters is off", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;

@@ -132,7 +132,7 @@ describe("the cluster's feature version", () => {
     );
   });
 
-  it("stays required of joining masters after a later request for a lower version", async () => {
+  it("remains the minimum for new masters even if a later upgrade request names a lower version", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);

@@ -62,7 +62,7 @@ describe("the error of a failed member list request", () => {
     expect(said).toContain("no member of its cluster responds");
   });
 
-  it("says that the queried master was removed from its cluster", async () => {
+  it("gives the reason if the queried master was removed from its cluster", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     const leader = await members.leader();

@@ -188,7 +188,7 @@ describe("a member that is behind the leader's compacted log", () => {
     }
   });
 
-  it("returns a lost-leader error for a pending write that the received snapshot contains", async () => {
+  it("answers a pending write with a lost-leader error if the committed write reaches the member only in a snapshot", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");

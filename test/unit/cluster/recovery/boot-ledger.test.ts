@@ -42,7 +42,7 @@ describe("a member's counter of process starts", () => {
     }
   });
 
-  it("never repeats the number of a completed start after a power cut at any disk call", () => {
+  it("does not reuse an earlier process's number, wherever a power cut interrupts the counter's update", () => {
     const whole = empty();
     open(whole);
     const before = whole.mutations;
@@ -82,14 +82,14 @@ describe("the check for a peer's rolled-back disk", () => {
     ["admits a peer process that reconnects without a restart", [[5, 1], [5, 1]], true], // prettier-ignore
     ["admits a peer whose restart count has risen by one", [[5, 1], [6, 2, 1]], true], // prettier-ignore
     ["admits a peer that has restarted several times since its last connection", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
-    ["admits a higher restart count if the peer's restart history is too short to verify", [[5, 1], [9, 4, 3]], true], // prettier-ignore
+    ["admits a peer that has restarted too often since its last connection for its history to be verified", [[5, 1], [9, 4, 3]], true], // prettier-ignore
     ["rejects a peer whose restart count has decreased", [[5, 1], [4, 2]], false], // prettier-ignore
     ["rejects a peer's earlier process after its later process has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
     ["rejects a new peer process whose restart count has not risen", [[5, 1], [5, 2]], false], // prettier-ignore
     ["keeps rejecting a rolled-back peer after another restart has raised its restart count", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["rejects a peer whose restart history lacks the process that connected last", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
-    ["admits a peer's current process after a delayed handshake from its previous process", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["admits a restarted peer after a delayed handshake from one of its earlier processes", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
+    ["rejects a peer whose disk has no record of the run in which the peer last connected", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["does not mistake a delayed handshake from a peer's previous process for a rollback", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["does not mistake a delayed handshake for a rollback when the peer restarts again", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
     ["admits a peer that sends no restart count", [[5, 1], [0, 2]], true], // prettier-ignore
     ["admits a peer that sends a restart count for the first time", [[0, 1], [1, 2]], true], // prettier-ignore
   ] as const)("%s", async (_, starts, admitted) => {
@@ -119,7 +119,7 @@ describe("the check for a peer's rolled-back disk", () => {
     expect(ledger.admits(9, { count: 0, nonces: [2] })).toBe(true);
   });
 
-  it("forgets the oldest peer's restart count if it tracks too many peers", async () => {
+  it("discards its record of the oldest peer when the number of tracked peers exceeds the limit", async () => {
     const disk = empty();
     const ledger = open(disk);
     for (let member = 1; member <= bootPeersMax + 1; member += 1) {
@@ -131,7 +131,7 @@ describe("the check for a peer's rolled-back disk", () => {
     expect(next.admits(bootPeersMax + 1, { count: 1, nonces: [2] })).toBe(false);
   });
 
-  it("exits with status 75 if the peer's restart count cannot be saved", async () => {
+  it("makes the local master exit with status 75 if the number of a peer's restarts cannot be saved to disk", async () => {
     const disk = empty();
     const ledger = open(disk);
     disk.failure = { mutation: disk.mutations + 2, code: "EIO" };

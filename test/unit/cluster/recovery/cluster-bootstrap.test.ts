@@ -77,9 +77,9 @@ describe("a master that starts in order to join a cluster", () => {
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    ["joins if added by an unconfigured peer with a newer term", "theirs", 9, "adopt"],
-    ["waits if added by an unconfigured peer with an older term", "theirs", 2, "wait"],
-    ["waits if it was added by a master of another cluster", "another", 9, "wait"],
+    ["joins through a master outside its peer list if that master has a newer Raft term than the listed peers", "theirs", 9, "adopt"],
+    ["does not join through a master outside its peer list if that master has an older Raft term than the listed peers", "theirs", 2, "wait"],
+    ["does not join through a master outside its peer list if that master and the listed peers are in different clusters", "another", 9, "wait"],
   ])("%s", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { bootstrapRecord, members: [other], lineage });
@@ -166,7 +166,7 @@ describe("a master that starts in order to join a cluster", () => {
       79,
       "but this member belongs to ours",
     ],
-    ["the --join flag is missing", theirs, self, 79, "start it with --join"],
+    ["the operator forgot the --join flag", theirs, self, 79, "start it with --join"],
   ])("exits with status 79 if %s", (...row) => {
     const [, more, seeker, exit, text] = row;
     const step = decideBootstrap(probes(answer(7, more)), seeker);
@@ -226,7 +226,7 @@ describe("a master that starts with an empty disk", () => {
     expect(decideBootstrap(probed, self)).toEqual({ kind: "wait", why });
   });
 
-  it("creates no cluster if it knows of one outside its configured peers", () => {
+  it("creates no new cluster if it knows of an existing cluster at an address outside its peer list", () => {
     const bootstrapRecord = formationOf(7, 8, 9);
     const member = { ...current("voter", 7), nodeId: "m7", address: "d:1" };
     const theirs = {
@@ -247,14 +247,14 @@ describe("a master that starts with an empty disk", () => {
   });
 
   it.each([
-    ["in another order", ["c:1", "a:1", "b:1"]],
-    ["in capitals, or with a final dot", ["A:1", "b.:1", "C.:1"]],
-  ])("accepts its own peer list written %s", (_, theirs) => {
+    ["the order of the addresses", ["c:1", "a:1", "b:1"]],
+    ["letter case and trailing dots", ["A:1", "b.:1", "C.:1"]],
+  ])("ignores %s when it compares its peer list with another master's list", (_, theirs) => {
     const different = answer(2, { peers: theirs });
     expect(decideBootstrap(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("creates the cluster in place of a lower-ID peer that has --join", () => {
+  it("creates the cluster itself if the peer with the lowest ID, which normally does so, was started with --join", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideBootstrap(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
@@ -264,7 +264,7 @@ describe("a master that starts with an empty disk", () => {
     expect(step.kind === "found" && step.members.map((one) => one.memberId)).toEqual([1, 2, 3]);
   });
 
-  it("invites a peer to leave an empty single-member cluster once all others agree", () => {
+  it("invites a peer to give up that peer's empty single-member cluster once all other peers are ready to form a new cluster", () => {
     const alone = answer(3, { bootstrapRecord: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideBootstrap(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
@@ -283,7 +283,7 @@ describe("a master that starts with an empty disk", () => {
     });
   });
 
-  it("waits to be added if a peer keeps its own single-member cluster", () => {
+  it("waits for an operator to add it to the single-member cluster that a peer already runs", () => {
     const bootstrapRecord = formationOf(3);
     const members = [{ ...current("voter", 3), nodeId: "m3", address: "c:1" }];
     const step = decideBootstrap(
@@ -332,12 +332,12 @@ describe("a master that starts with an empty disk", () => {
   });
 
   it.each([
-    ["all peers respond", probes(answer(1), running, answer(3))],
+    ["the responses of all peers", probes(answer(1), running, answer(3))],
     [
-      "only one peer responds",
+      "the response of a single peer",
       probes(undefined, undefined, { ...running, bootstrapRecord: formationOf(2), removed: [9] }),
     ],
-  ])("refuses a cluster that does not list it if %s", (_, probed) => {
+  ])("refuses to join a cluster that has not added it, based on %s", (_, probed) => {
     const step = decideBootstrap(probed, self);
     expect(step).toMatchObject({ kind: "refuse" });
     expect(step.kind === "refuse" && step.text).toContain("member replace");
@@ -373,7 +373,7 @@ describe("a master that starts with an empty disk", () => {
     }
   });
 
-  it("requests to replace its old member ID once one peer offers automatic replacement", () => {
+  it("requests to replace its old member ID if at least one peer reports that wiped masters may rejoin automatically", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const bootstrapRecord = formationOf(2, 3, 9);

@@ -31,7 +31,7 @@ describe("two members with the same node ID", () => {
   });
 
   it.each([3, 4])(
-    "may both start while member 4 replaces member 3 (starting member %i)",
+    "do not prevent member %i from starting while member 4 is replacing member 3",
     (memberId) => {
       expect(() => {
         start(memberId, [1, 2, 3]);

@@ -40,7 +40,7 @@ function expectCopy(thrown: unknown): void {
 it.each([
   { name: "an up-to-date copy", isOld: false },
   { name: "an outdated copy", isOld: true },
-])("a master exits if it starts on $name of a running member's data", async ({ isOld }) => {
+])("a master exits if it starts on $name of the data directory of another running master", async ({ isOld }) => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await createIndexAt(members, 0, "first");
@@ -60,7 +60,7 @@ it.each([
   expect(members.takeFatal()).toEqual([]);
 });
 
-it("a master on a copied data directory that is marked as outdated does not replace the running original", async () => {
+it("a master that starts on a copy of another running master's data directory exits, even if the copy is marked as outdated", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);

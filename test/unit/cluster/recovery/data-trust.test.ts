@@ -179,7 +179,7 @@ describe("opening a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("marks it as untrusted if its restart counter is damaged, even if a crash interrupts this", () => {
+  it("marks a directory with a damaged restart counter as untrusted, wherever a crash interrupts the first attempt", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -211,7 +211,7 @@ describe("opening a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("does not mark it as untrusted for log errors other than a damaged tail", () => {
+  it("still trusts the directory after a log error that is unrelated to the log's tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });

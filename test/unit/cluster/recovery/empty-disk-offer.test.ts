@@ -4,10 +4,10 @@ import { expect, it, onTestFinished } from "vitest";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
-  ["lets", 11, true],
-  ["does not let", 8, false],
+  ["lets wiped masters rejoin automatically if its members run a recent enough release", 11, true],
+  ["does not let wiped masters rejoin automatically if its members run too old a release", 8, false],
 ])(
-  "a new cluster %s wiped masters rejoin automatically if its members support feature version %i",
+  "a new cluster %s",
   async (_, featureVersion, isOffered) => {
     const members = SimCluster.create({ size: 3 });
     onTestFinished(() => members.close());

@@ -62,7 +62,7 @@ describe("a cluster's initial members that restart with empty disks", () => {
     expect(await reinstallFounders(members)).toEqual([79, 79, 79]);
   });
 
-  it("create no second cluster even if they were all removed from the first", async () => {
+  it("create no second cluster even if they were all removed from the original cluster", async () => {
     const members = await fiveVoters();
     for (const at of members.members) {
       const memberId = members.idOf(at);

@@ -50,7 +50,7 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
 }
 
 describe("an empty single-member cluster", () => {
-  it("is discarded if new masters list its member in `peers` to form a cluster", async () => {
+  it("is replaced by a three-master cluster when two new masters list the existing master in `peers`", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
     for (const at of [1, 2]) await members.restart(at);
@@ -77,7 +77,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("is not merged into a new three-master cluster while one of those masters is down", async () => {
+  it("keeps accepting writes while only one of the two new masters that would replace it is running", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -86,7 +86,7 @@ describe("an empty single-member cluster", () => {
     expect(members.member(1).waitsBecause).toContain("no response from 10.0.0.3:9300");
   });
 
-  it("is not recreated after it was discarded, even if the peers setting is removed", async () => {
+  it("is not recreated if its master gives it up to join peers and then restarts without the `peers` setting", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -116,8 +116,8 @@ describe("an empty single-member cluster", () => {
 });
 
 describe("a single-member cluster with data", () => {
-  it.each(["is probed by founders", "is started with peers"])(
-    "is not discarded for a new cluster if its member %s",
+  it.each(["is contacted by peers", "is started with peers"])(
+    "keeps its data if its only master %s that try to form a new cluster",
     async (how) => {
       const members = prepared();
       const id = await foundsAlone(members, 0);
@@ -145,7 +145,7 @@ describe("a single-member cluster with data", () => {
     },
   );
 
-  it("is not discarded for a new cluster even after its only index is deleted", async () => {
+  it("survives a restart of its master with `peers` set, even after its only index was deleted", async () => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "gone");

@@ -47,7 +47,7 @@ function silent(address: string): ProbedAddress {
 }
 
 describe("a member with possibly damaged data", () => {
-  it("recovers from the leader if a majority of the voters is intact", () => {
+  it("copies the leader's data if a majority of the voters is intact", () => {
     const probed = [at("m3:1"), at("m2:1", { leaderEpoch: 4 })];
     const addresses = ["m1:1", "m2:1", "m3:1"];
     const processes = [102, 103];
@@ -69,9 +69,9 @@ describe("a member with possibly damaged data", () => {
     ],
     ["has an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
     ["is really this member itself", [leader, at("m1:1")]],
-    ["is the leader's second address", [leader, { ...leader, address: "master-2:1" }]],
+    ["turns out to be the leader under a second address", [leader, { ...leader, address: "master-2:1" }]],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
-  ])("postpones recovering from the leader if the only other peer %s", (_, probed) => {
+  ])("postpones copying the leader's data if the only peer besides the leader %s", (_, probed) => {
     const step = decideHealing(probed, old);
     expect(step.kind === "wait" && step.why).toMatch(
       /is the leader, but 1 more voter with intact data must respond/,
@@ -112,7 +112,7 @@ describe("a member with possibly damaged data", () => {
     await healing;
   });
 
-  it("recovers from the leader with a majority if two peers claim leadership", () => {
+  it("copies the data of the leader that a majority supports if two peers claim leadership", () => {
     const five = [1, 2, 3, 4, 5].map((memberId) => ({
       memberId,
       nodeId: `m${String(memberId)}`,
@@ -141,7 +141,7 @@ describe("a member with possibly damaged data", () => {
       /no member of its cluster/,
     ],
     [
-      "only a peer without a cluster responds",
+      "the only responding peer belongs to no cluster",
       [at("m2:1", { leaderEpoch: 4, bootstrapRecord: undefined })],
       /no member of its cluster/,
     ],

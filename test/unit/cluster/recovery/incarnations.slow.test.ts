@@ -65,7 +65,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
     for (const at of [0, 2]) await members.restart(at);
   }
 
-  it("end with all masters in the cluster that was recovered later", async () => {
+  it("leave every master with the data of the later recovery", async () => {
     await reviveTwice(0);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -74,7 +74,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("end with all masters in the first cluster if the second recovery's clock is behind", async () => {
+  it("leave every master with the data of the earlier recovery if the later one ran on a host whose clock was behind", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -84,7 +84,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
   });
 });
 
-describe("an old majority that runs on after a disaster recovery", { timeout: 60_000 }, () => {
+describe("a majority of old masters that is still running after a disaster recovery", { timeout: 60_000 }, () => {
   async function split(size: number): Promise<void> {
     await formAndStop(size);
     await revive(0);
@@ -132,7 +132,7 @@ describe("an old majority that runs on after a disaster recovery", { timeout: 60
     }
   });
 
-  it("wins if it is recovered later, even with its clock set back", async () => {
+  it("keeps its data if an operator runs a second recovery on one of these masters, even with the clock set back", async () => {
     await split(3);
     members.network.heal();
     await members.until("m2 has stopped", () => members.member(1).isSuspect);
@@ -145,7 +145,7 @@ describe("an old majority that runs on after a disaster recovery", { timeout: 60
   });
 });
 
-describe("disaster recovery from a member that is being replaced", { timeout: 60_000 }, () => {
+describe("a disaster recovery that uses the data of a member that is being replaced", { timeout: 60_000 }, () => {
   it("drops the learner that was to replace the member", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -190,7 +190,7 @@ describe("a master from before a disaster recovery", { timeout: 60_000 }, () => 
   });
 });
 
-describe("a removed master on release 0.5", { timeout: 60_000 }, () => {
+describe("the report of masters that are left over from before a disaster recovery", { timeout: 60_000 }, () => {
   async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
     await members.settle(
       members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
@@ -204,7 +204,7 @@ describe("a removed master on release 0.5", { timeout: 60_000 }, () => {
     return assertDefined(learner, "a revival keeps the other masters as learners");
   }
 
-  it("is reported as predating a disaster recovery if it has not connected since then", async () => {
+  it("includes a removed master on an old release that never joined the recovered cluster", async () => {
     const old = await reviveWithLearner();
     await remove(old, 0);
     expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
@@ -213,7 +213,7 @@ describe("a removed master on release 0.5", { timeout: 60_000 }, () => {
     ]);
   });
 
-  it("is not reported as predating a disaster recovery if it has connected since then", async () => {
+  it("omits a removed master on an old release that had already connected to the recovered cluster", async () => {
     const old = await reviveWithLearner();
     expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
     await remove(old, 0);
@@ -221,7 +221,7 @@ describe("a removed master on release 0.5", { timeout: 60_000 }, () => {
     expect(members.status(0).selfCheck.oldMasters).toEqual([]);
   });
 
-  it("is not reported as predating a disaster recovery if there never was one", async () => {
+  it("omits a removed master on an old release if the cluster was never recovered", async () => {
     members = await SimCluster.formed({ size: 3 });
     const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
     await members.stop(2);

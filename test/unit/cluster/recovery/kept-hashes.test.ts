@@ -8,7 +8,7 @@ import {
 
 it.each([
   {
-    name: "a member keeps old state hashes for comparison with peers if its log entries are small",
+    name: "a member keeps old state hashes for comparison with peers if small log entries keep the memory cost low",
     entryBytes: 500,
     reportedLogIndex: 1,
   },

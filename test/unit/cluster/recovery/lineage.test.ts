@@ -16,14 +16,14 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
   return lineageOf({ id, firstTerm, formerAddresses: [] }, logTerm);
 }
 
-describe("the first Raft term after a disaster recovery", () => {
+describe("the first Raft term after a disaster recovery (derived from the wall clock)", () => {
   it.each([
     ["at zero", 0],
     ["months behind", nowMs - 1e10],
     ["correct", nowMs],
     ["months ahead", nowMs + 1e10],
     ["millennia ahead", 9e15],
-  ])("exceeds all known terms if the wall clock is %s", (_, wallMs) => {
+  ])("exceeds all known terms when the clock is %s", (_, wallMs) => {
     for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
       const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
       expect(Number.isSafeInteger(first + 1e15)).toBe(true);
@@ -52,61 +52,61 @@ describe("the first Raft term after a disaster recovery", () => {
   });
 });
 
-describe("ordering masters by their last disaster recovery", () => {
+describe("deciding which of two masters is outdated after a disaster recovery", () => {
   const first = nowMs * 1000;
 
   it.each([
     [
-      "the original cluster before a recovered cluster",
+      "a master of the original cluster is outdated compared with a master of the recovered cluster",
       lineageOf(undefined, 7),
       recorded(5, first),
     ],
     [
-      "the recovery with the lower first Raft term first",
+      "the master whose recovery began at the lower Raft term is outdated",
       recorded(9, first, first + 50),
       recorded(5, first + 1),
     ],
     [
-      "the recovery with the lower ID first if the Raft terms are equal",
+      "the master with the lower recovery ID is outdated if both recoveries began at the same Raft term",
       recorded(5, first),
       recorded(9, first),
     ],
     [
-      "the original cluster before one that an older release recovered",
+      "a master of the original cluster is outdated even if an older release performed the recovery",
       lineageOf(undefined, 7),
       lineageOf(undefined, 1e9 + 5),
     ],
     [
-      "a recovery before a later one that is known only by its Raft term",
+      "a master is outdated if the other master's much higher Raft term implies a later recovery",
       recorded(5, first),
       lineageOf(undefined, first + 1e7),
     ],
-  ])("puts %s", (_, older, newer) => {
+  ])("%s", (_, older, newer) => {
     expect([isOlderLineage(older, newer), isOlderLineage(newer, older)]).toEqual([true, false]);
   });
 
   it.each([
     [
-      "never-recovered members in different Raft terms",
+      "both belong to the original cluster but have different Raft terms",
       lineageOf(undefined, 1),
       lineageOf(undefined, 5000),
     ],
     [
-      "members of the same recovered cluster",
+      "both belong to the same recovered cluster",
       recorded(5, first, 0),
       recorded(5, first, first + 1e9),
     ],
     [
-      "a recovered cluster and its member on an older release",
+      "both belong to the recovered cluster but one runs an older release",
       recorded(5, first),
       lineageOf(undefined, first + 3),
     ],
     [
-      "a recovered cluster and a new member with an empty log",
+      "one belongs to the recovered cluster and the other has an empty log",
       lineageOf(undefined, 0),
       recorded(5, first),
     ],
-  ])("finds no difference between %s", (_, one, other) => {
+  ])("neither master is outdated if %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

@@ -115,7 +115,7 @@ describe("a member with a damaged log tail", () => {
   });
 
   it.each([false, true])(
-    "recovers if the damage is in its last acknowledged write (hostRebooted=%s)",
+    "recovers if the damage is in its last acknowledged write (after an unclean host reboot: %s)",
     async (isRestarted) => {
       const members = await formed();
       await members.waitForAgreement();
@@ -164,11 +164,11 @@ describe("a member with a damaged log tail", () => {
   });
 
   it.each([
-    { what: "tail", named: false, harm: damageTail },
-    { what: "tail, with host names", named: true, harm: damageTail },
-    { what: "last write", named: false, harm: damageLastBatch },
+    { what: "the end of the log is damaged", named: false, harm: damageTail },
+    { what: "the cluster uses host names instead of IP addresses", named: true, harm: damageTail },
+    { what: "the last acknowledged write is damaged", named: false, harm: damageLastBatch },
   ])(
-    "exits without discarding its files if it has no peers (damaged $what)",
+    "exits and keeps its files in a single-member cluster (case: $what)",
     async ({ named, harm }) => {
       const members = await formed({ size: 1, named });
       await members.stop(0);
@@ -184,7 +184,7 @@ describe("a member with a damaged log tail", () => {
     },
   );
 
-  it("recovers from members that joined later if it created the cluster alone", async () => {
+  it("recovers with the help of its peers even if it originally created the cluster without peers", async () => {
     const members = await formed({ size: 1 });
     const oldId = members.idOf(0);
     for (const at of [1, 2]) {
@@ -260,7 +260,7 @@ describe("members that are damaged one after another", () => {
   });
 });
 
-describe("a member whose data directory may be rolled back", () => {
+describe("a member with a suspected rollback of its data directory", () => {
   it("rejoins under a new ID after a peer detects the rollback", async () => {
     const members = await formed();
     await members.stop(1);
@@ -289,7 +289,7 @@ describe("a member whose data directory may be rolled back", () => {
     await votesAgain(members, 1);
   });
 
-  it("is rejected at each start, even if its untrusted-data marker is deleted", async () => {
+  it("is rejected at each start, even if an operator deletes the file that marks the data as untrusted", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -334,7 +334,7 @@ describe("a member whose data directory may be rolled back", () => {
   });
 });
 
-describe("a member's diverged cluster state", () => {
+describe("the check for diverged cluster state", () => {
   async function alter(members: SimCluster, at: number): Promise<void> {
     await members.stop(at);
     await alterStoredState(members.paths(at), indexCreate("from-nowhere"));
@@ -342,7 +342,7 @@ describe("a member's diverged cluster state", () => {
     await members.settle(members.joined(at));
   }
 
-  it("makes a follower stop serving until it has recovered from its peers", async () => {
+  it("makes a diverged follower stop serving until its data is restored from its peers", async () => {
     const members = await formed();
     const leader = await members.leader();
     const at = members.others(leader)[0] ?? 0;
@@ -374,7 +374,7 @@ describe("a member's diverged cluster state", () => {
     await votesAgain(members, at);
   });
 
-  it("makes a leader transfer leadership before it stops", async () => {
+  it("makes a diverged leader transfer leadership before shutting down", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const oldId = members.idOf(at);
@@ -402,7 +402,7 @@ describe("a member's diverged cluster state", () => {
     await comesBack(members, at, oldId);
   });
 
-  it("is only logged if no majority agrees on a state hash", async () => {
+  it("logs the difference but stops no member if no state hash has a majority", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const third = members.others(at).find((one) => !members.plane(one).leader().isSelf) ?? 0;
@@ -418,7 +418,7 @@ describe("a member's diverged cluster state", () => {
     expect(members.takeFatal()).toHaveLength(1);
   });
 
-  it("is never falsely reported during writes, partitions and snapshots", async () => {
+  it("raises no false alarm during writes, partitions and snapshots", async () => {
     const snapshot = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
     const members = await formed({ snapshot });
     for (let round = 0; round < 30; round += 1) {
