@@ -79,7 +79,7 @@ describe("the placement rules", () => {
     expect(tests).toEqual([...asked].map(testOf).sort());
   });
 
-  it("together use every routing setting", () => {
+  it("leave no supported routing setting unused", () => {
     const used = new Set(Object.values(rules).flatMap(({ settings }) => settings));
     const unused = [...Object.values(clusterSettings), ...Object.values(indexSettings)].filter(
       (row) => row.key.includes(".routing.") && row.isStoredOnly !== true && !used.has(row),
@@ -87,7 +87,7 @@ describe("the placement rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("define a rejection reason code identically if several of them use it", () => {
+  it("agree on the definition of each reason code that they share", () => {
     for (const { reasons } of Object.values(rules)) {
       for (const [code, reason] of Object.entries(reasons)) {
         expect(reasonOf(code as DeciderCode), code).toEqual(reason);
@@ -155,7 +155,7 @@ const severities: readonly SeverityCase[] = [
 ];
 
 describe("the combined verdict of the placement rules", () => {
-  it.each(severities)("is '$verdict' if rules object with $kinds", ({ kinds, verdict, codes }) => {
+  it.each(severities)("is '$verdict' if the list of objections from individual rules is $kinds", ({ kinds, verdict, codes }) => {
     const question = objectionable(kinds);
     const worst = codes.find((code) =>
       objections(question).some((made) => made.code === code && made.verdict === verdict),
@@ -214,7 +214,7 @@ describe("placement decisions", () => {
     expect(decideRemain(nodeQuestion(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("a node with much of an index is only avoided, but a node at max_shards is rejected", () => {
+  it("an even spread of an index is a preference, whereas a node's max_shards is a hard limit", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

@@ -103,7 +103,7 @@ describe.each(preVoting)(
       }
     });
 
-    it("lets the winner overwrite uncommitted entries that are newer than its own", () => {
+    it("lets the winner overwrite a follower's uncommitted entry from a term that the winner missed", () => {
       // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
       const logs = {
         1: { terms: [1], term: 2 },

@@ -95,14 +95,14 @@ describe("a membership change", () => {
   });
 
   it.each([
-    ["adding a voter", "v4", { voters: [1, 2, 3, 4], learners: [] }],
-    ["adding a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
-    ["removing a voter", "r3", { voters: [1, 2], learners: [] }],
-    ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
-    ["updating a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
-    ["removing a non-member", "r9", { voters: [1, 2, 3], learners: [] }],
+    ["adds a voter", "v4", { voters: [1, 2, 3, 4], learners: [] }],
+    ["adds a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
+    ["removes a voter", "r3", { voters: [1, 2], learners: [] }],
+    ["demotes a voter", "l3", { voters: [1, 2], learners: [3] }],
+    ["updates a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
+    ["tries to remove an unknown member", "r9", { voters: [1, 2, 3], learners: [] }],
   ])(
-    "leaves the leader replicating to exactly the configured members after %s",
+    "that %s keeps the leader's replication targets equal to the member list",
     (_, words, expected) => {
       const solo = settledLeader();
       carryOut(solo, words);

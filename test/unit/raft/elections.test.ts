@@ -44,7 +44,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
   });
 
   it.each(roles)(
-    "in the %s role, is a follower after it grants a vote for a higher term",
+    "in the %s role, grants a vote for a higher term and continues as a follower in that term",
     (role) => {
       const solo = inRole(role);
       const sent = solo.receive(3, "vote", {
@@ -295,7 +295,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
     { vote: 2, from: 3, reject: true, is: "refused", past: "voted for member 2" },
     { vote: 3, from: 2, reject: true, is: "refused", past: "voted for member 3" },
     { vote: 1, from: 2, reject: true, is: "refused", past: "voted for member 1" },
-  ])("is $is to member $from if the voter has $past in this term", (row) => {
+  ])("is $is to the candidate with ID $from if the voter has $past in this term", (row) => {
     const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     const sent = solo.receive(row.from, "vote", request);
@@ -431,7 +431,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 });
 
 describe("a candidate's vote for itself", () => {
-  it.each([false, true])("is ignored once another member has won (preVote=%s)", (preVote) => {
+  it.each([false, true])("has no effect if it becomes durable after another member has won (preVote=%s)", (preVote) => {
     const solo = new ScriptedMember({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.takeReady();
@@ -576,7 +576,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
-  it("grants pre-votes as soon as it is ordered to forget that leader", () => {
+  it("grants pre-votes as soon as the connection to the leader is reported lost", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -587,7 +587,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.view.leader).toBe(2);
   });
 
-  it("does not reset its election timer when it is ordered to forget that leader", () => {
+  it("does not reset its election timer when the connection to the leader is reported lost", () => {
     const solo = new ScriptedMember({ term: 3 });
     solo.heartbeat(2);
     solo.tick(9);
@@ -597,7 +597,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
   });
 
   it.each(["leader", "candidate"] as const)(
-    "ignores an order to forget the leader if it is itself a %s",
+    "ignores a report of a lost leader connection while in the %s role",
     (role) => {
       const solo = inRole(role);
       const { leader, term } = solo.view;
@@ -625,7 +625,7 @@ describe("a message from the leader of an old term", () => {
     }
   });
 
-  it("gets a reply from a newer candidate that makes the old leader step down", () => {
+  it("is answered by a candidate with a higher term, so the old leader steps down", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.campaign();

@@ -111,10 +111,10 @@ describe("appending to a follower's log", () => {
   });
 });
 
-describe("the backward log search for an entry of at most a given term", () => {
+describe("the backward search of the log for a given term", () => {
   it.each([
     {
-      name: "skips back over several higher terms",
+      name: "skips the entries of several higher terms",
       terms: [1, 3, 3, 3, 5, 5],
       from: 6,
       term: 2,
@@ -135,21 +135,21 @@ describe("the backward log search for an entry of at most a given term", () => {
       expected: 2,
     },
     {
-      name: "stops at its starting index if that entry has the given term",
+      name: "returns the start index if the entry at that index has the given term",
       terms: [2, 2, 5],
       from: 3,
       term: 5,
       expected: 3,
     },
     {
-      name: "returns 0 if all entries have higher terms",
+      name: "returns index 0 if all entries have higher terms",
       terms: [2, 2, 5],
       from: 3,
       term: 1,
       expected: 0,
     },
     {
-      name: "stops at its starting index if that is beyond the end of the log",
+      name: "returns the start index unchanged if the search starts beyond the end of the log",
       terms: [2, 2, 5],
       from: 9,
       term: 1,

@@ -86,7 +86,7 @@ describe("a joint membership change", () => {
 
   it.each([
     ["turns a demoted voter into a learner when joint consensus ends", joint, "(2 3) learners=(1)"],
-    ["cannot be finalized if the configuration is not joint", three, "notJoint"],
+    ["cannot leave joint consensus without having entered it", three, "notJoint"],
   ])("%s", (_, from, expected) => {
     expect(show(changer.leaveJoint(from))).toBe(expected);
   });
@@ -95,22 +95,22 @@ describe("a joint membership change", () => {
 describe("applying a membership change", () => {
   const context = new Uint8Array(0);
   it.each([
-    ["adds one voter without joint consensus", "auto", "v4", "(1 2 3 4)"],
-    ["adds two voters through joint consensus", "auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
+    ["skips joint consensus for one new voter", "auto", "v4", "(1 2 3 4)"],
+    ["uses joint consensus for two new voters", "auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
     [
-      "enters a joint consensus that ends automatically",
+      "schedules the automatic end of joint consensus",
       "jointImplicit",
       "v4",
       "(1 2 3 4)&&(1 2 3) auto",
     ],
     [
-      "enters a joint consensus that ends only on request",
+      "requires a separate request to end joint consensus",
       "jointExplicit",
       "v4",
       "(1 2 3 4)&&(1 2 3)",
     ],
     ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
-  ] as const)("%s (transition mode '%s')", (_, transition, steps, expected) => {
+  ] as const)("%s if the requested transition mode is '%s'", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };
     expect(show(changeMembership(three, change))).toBe(expected);
   });
@@ -169,12 +169,12 @@ describe("the validation of a Raft configuration", () => {
     ["an unsorted list of voter IDs", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
     [
-      "a pending demotion to learner of a member that is not an outgoing voter",
+      "a pending demotion if the member is not a voter of the old configuration",
       { ...three, learnersNext: [3] },
       "outgoing voter",
     ],
     [
-      "the flag to leave joint consensus automatically if the configuration is not joint",
+      "a non-joint configuration that is marked to leave joint consensus automatically",
       { ...three, autoLeave: true },
       "autoLeave needs a joint configuration",
     ],

@@ -116,7 +116,7 @@ describe("an election campaign", () => {
 });
 
 describe("a vote", () => {
-  it("is persisted for only one candidate per term before any response is sent", () => {
+  it("is persisted before the voter replies to either of two competing candidates", () => {
     const node = nodeOf([1, 2, 3]);
     const request = { to: 1, term: 5, lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     node.step({ kind: "vote", from: 2, ...request });
@@ -239,7 +239,7 @@ describe("committed entries", () => {
     expect(node.ready().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("need no further fsync if only the commit index changed", () => {
+  it("cause no extra fsync when a follower learns of their commit", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1]));
     settle(node);

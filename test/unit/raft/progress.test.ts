@@ -59,8 +59,8 @@ describe("the window of in-flight appends", () => {
   });
 });
 
-describe("a follower whose log the leader probes for a match", () => {
-  it("gets one append with entries, then nothing until it answers", () => {
+describe("a leader that probes a follower's log for a match", () => {
+  it("sends one append with entries, then waits for the reply", () => {
     const progress = progressOf(0, 10);
     progress.sentEntries(0, 0);
     expect(progress.paused).toBe(false);
@@ -72,7 +72,7 @@ describe("a follower whose log the leader probes for a match", () => {
 
   it.each([
     {
-      name: "is next sent the entries after the index that it suggests in a rejection",
+      name: "continues after the index that the follower's rejection suggests",
       match: 0,
       next: 10,
       rejected: 9,
@@ -81,7 +81,7 @@ describe("a follower whose log the leader probes for a match", () => {
       changed: true,
     },
     {
-      name: "is probed one entry earlier if its rejection suggests too high an index",
+      name: "goes back one entry if the follower's rejection suggests too high an index",
       match: 0,
       next: 10,
       rejected: 9,
@@ -90,7 +90,7 @@ describe("a follower whose log the leader probes for a match", () => {
       changed: true,
     },
     {
-      name: "is never probed below its match index, even if its rejection suggests that",
+      name: "never goes below the match index, even if the follower's rejection suggests that",
       match: 7,
       next: 10,
       rejected: 9,
@@ -99,7 +99,7 @@ describe("a follower whose log the leader probes for a match", () => {
       changed: true,
     },
     {
-      name: "keeps its next index after a stale rejection",
+      name: "ignores a stale rejection from the follower",
       match: 0,
       next: 10,
       rejected: 8,
@@ -114,8 +114,8 @@ describe("a follower whose log the leader probes for a match", () => {
   });
 });
 
-describe("a follower that receives pipelined appends", () => {
-  it("is sent further appends only until the limit of unacknowledged appends is reached", () => {
+describe("a leader that pipelines appends to a follower", () => {
+  it("pauses at the limit of unacknowledged appends", () => {
     const progress = replicating(4, 5);
     progress.sentEntries(2, 10);
     progress.sentEntries(1, 10);
@@ -126,9 +126,9 @@ describe("a follower that receives pipelined appends", () => {
   });
 
   it.each([
-    { name: "keeps its next index after a stale rejection", rejected: 4, changed: false, next: 9 },
+    { name: "ignores a stale rejection from the follower", rejected: 4, changed: false, next: 9 },
     {
-      name: "is resent the entries after its match index if it rejects an in-flight append",
+      name: "resends the entries after the match index if the follower rejects an in-flight append",
       rejected: 8,
       changed: true,
       next: 5,
@@ -139,7 +139,7 @@ describe("a follower that receives pipelined appends", () => {
     expect(progress.next).toBe(row.next);
   });
 
-  it("never has its match index or next index lowered by an acknowledgement", () => {
+  it("never lowers the match index or next index because of an acknowledgement", () => {
     const progress = replicating(4, 9);
     expect(progress.maybeUpdate(4)).toBe(false);
     expect(progress.maybeUpdate(3)).toBe(false);
@@ -149,14 +149,14 @@ describe("a follower that receives pipelined appends", () => {
     expect([progress.match, progress.next]).toEqual([12, 13]);
   });
 
-  it("restarts just after its match index when the leader stops pipelining", () => {
+  it("resets the next index to just after the match index when pipelining stops", () => {
     const progress = replicating(4, 9);
     progress.becomeProbe();
     expect(progress.view()).toMatchObject({ state: "probe", next: 5, inflightCount: 0 });
     expect(progress.view().inflightBytes).toBe(0);
   });
 
-  it("is sent each new commit index only once", () => {
+  it("does not send the same commit index twice", () => {
     const progress = replicating(4, 9);
     expect(progress.canBumpCommit(3)).toBe(true);
     progress.sentCommit(3);

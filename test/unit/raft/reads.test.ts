@@ -154,7 +154,7 @@ describe("a linearizable read at a leader", () => {
   });
 });
 
-describe("a linearizable read at a non-leader", () => {
+describe("a linearizable read that a member forwards to the leader", () => {
   it("gets its read index from the leader", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
@@ -165,7 +165,7 @@ describe("a linearizable read at a non-leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 4, logIndex: 9 }]);
   });
 
-  it("is answered by the leader with a message to the requester, not completed on the leader", () => {
+  it("produces a reply to that member, and no local read result on the leader", () => {
     const solo = settledLeader({ learners: [4] });
     solo.receive(4, "readIndex", { requestId: 11, term: 0 });
     const sent = solo.receive(2, "heartbeatResponse", { readRound: 1 });
@@ -178,17 +178,17 @@ describe("a linearizable read at a non-leader", () => {
   const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5], learners: [], learnersNext: [] };
 
   it.each([
-    { what: "one of 2 voters", options: { voters: [1, 2] }, from: 2, atOnce: true, needs: "no" },
-    { what: "one of 3 voters", options: {}, from: 3, atOnce: true, needs: "no" },
+    { what: "a follower in a two-voter cluster", options: { voters: [1, 2] }, from: 2, atOnce: true, needs: "no" },
+    { what: "a follower in a three-voter cluster", options: {}, from: 3, atOnce: true, needs: "no" },
     {
-      what: "one of 4 voters",
+      what: "a follower in a four-voter cluster",
       options: { voters: [1, 2, 3, 4] },
       from: 2,
       atOnce: false,
       needs: "a",
     },
     {
-      what: "one of 5 voters",
+      what: "a follower in a five-voter cluster",
       options: { voters: [1, 2, 3, 4, 5] },
       from: 2,
       atOnce: false,
@@ -202,7 +202,7 @@ describe("a linearizable read at a non-leader", () => {
       atOnce: true,
       needs: "no",
     },
-    { what: "a removed member", options: {}, from: 9, atOnce: false, needs: "a" },
+    { what: "no longer in the cluster", options: {}, from: 9, atOnce: false, needs: "a" },
     {
       what: "a voter in a joint configuration",
       options: { membership: { ...joint, autoLeave: false } },
@@ -210,7 +210,7 @@ describe("a linearizable read at a non-leader", () => {
       atOnce: false,
       needs: "a",
     },
-  ])("needs $needs heartbeat round if it comes from $what", ({ options, from, atOnce }) => {
+  ])("needs $needs heartbeat round if that member is $what", ({ options, from, atOnce }) => {
     const solo = settledLeader(options);
     const sent = solo.receive(from, "readIndex", { requestId: 11, term: 0 });
     const answers = ofKind(sent, "readIndexResponse");
@@ -218,7 +218,7 @@ describe("a linearizable read at a non-leader", () => {
     expect(ofKind(sent, "heartbeat")).toHaveLength(atOnce ? 0 : solo.view.progress.length - 1);
   });
 
-  it("is answered only after the leader's first commit, and independently of the leader's own reads", () => {
+  it("waits for the leader's first commit, but not for the leader's own pending reads", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     expect(solo.receive(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();

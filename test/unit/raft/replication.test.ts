@@ -112,12 +112,12 @@ describe("a proposed entry (Raft paper 5.3)", () => {
 
 describe("a new leader (Raft paper 5.4.2)", () => {
   it.each([
-    { log: "is empty", terms: [] },
-    { log: "has one entry of the previous term", terms: [2] },
-    { log: "has two entries of different terms", terms: [1, 2] },
-    { log: "has one entry of an older term", terms: [1] },
-    { log: "has five entries of two terms", terms: [1, 1, 2, 2, 2] },
-  ])("commits an inherited log that $log, along with its own first entry", ({ terms }) => {
+    { log: "no inherited entries", terms: [] },
+    { log: "one inherited entry of the previous term", terms: [2] },
+    { log: "two inherited entries of different terms", terms: [1, 2] },
+    { log: "one inherited entry of an older term", terms: [1] },
+    { log: "five inherited entries of two terms", terms: [1, 1, 2, 2, 2] },
+  ])("with $log commits its whole log once a quorum has the first new entry", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -164,7 +164,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.view.commit).toBe(2);
   });
 
-  it("applies an entry that is committed on its followers only once it is durable locally", () => {
+  it("does not apply a committed entry until that entry is durable on the leader's own disk", () => {
     const solo = settledLeader();
     solo.propose(1);
     const ready = solo.takeReady();
@@ -199,7 +199,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("treats entries from its earlier term as durable if their fsync completes in a later term", () => {
+  it("counts entries as durable even if their fsync began before the election", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.takeReady();
@@ -228,20 +228,20 @@ describe("a new leader (Raft paper 5.4.2)", () => {
 
 describe("a follower that receives an append (Raft paper 5.3)", () => {
   it.each([
-    { does: "accepts a matching", prev: [0, 0], answer: { logIndex: 1, reject: false } },
-    { does: "accepts a matching", prev: [1, 1], answer: { logIndex: 1, reject: false } },
-    { does: "accepts a matching", prev: [2, 2], answer: { logIndex: 2, reject: false } },
+    { does: "accepts the append if its log has", prev: [0, 0], answer: { logIndex: 1, reject: false } },
+    { does: "accepts the append if its log has", prev: [1, 1], answer: { logIndex: 1, reject: false } },
+    { does: "accepts the append if its log has", prev: [2, 2], answer: { logIndex: 2, reject: false } },
     {
-      does: "rejects a conflicting",
+      does: "rejects the append if its log conflicts with",
       prev: [2, 1],
       answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 },
     },
     {
-      does: "rejects a missing",
+      does: "rejects the append if its log lacks",
       prev: [3, 3],
       answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 },
     },
-  ] as const)("$does previous entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
+  ] as const)("$does the preceding entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.receiveAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
@@ -590,7 +590,7 @@ describe("flow control of appends", () => {
     expect(solo.progressOf(2)).toMatchObject({ match: 6, inflightCount: 0, inflightBytes: 0 });
   });
 
-  it("stops counting an append as in flight only once it or a later one is acknowledged", () => {
+  it("counts an append as in flight until the follower acknowledges that append or a later one", () => {
     const solo = settledLeader({ config: { inflightCountMax: 4 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -623,7 +623,7 @@ describe("flow control of appends", () => {
     }
   });
 
-  it("resumes after a heartbeat if it had paused and all in-flight appends were lost", () => {
+  it("lets replication resume after a heartbeat, even if all in-flight appends were lost", () => {
     const solo = settledLeader({ config: { inflightCountMax: 2 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);

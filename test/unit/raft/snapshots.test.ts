@@ -132,7 +132,7 @@ describe("a snapshot that the leader sends to a follower", () => {
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
-    "stays pending if the leader gets the report '%s' about a different follower",
+    "is not affected by a transport event for another follower (event type '%s')",
     (kind) => {
       const solo = offeringLeader();
       const before = solo.progressOf(2);
@@ -213,9 +213,9 @@ describe("a received snapshot", () => {
   it.each([
     ["a voter", { ...emptyMembership, voters: [1, 2, 3, 4] }],
     ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
-    ["an outgoing voter", outgoing],
-    ["an outgoing voter and future learner", { ...outgoing, learnersNext: [1] }],
-  ])("must be durable before it makes the receiver %s", (_, membership) => {
+    ["a voter that is being removed", outgoing],
+    ["a voter that is being demoted to learner", { ...outgoing, learnersNext: [1] }],
+  ])("that lists the receiver as %s changes the membership only after the disk write", (_, membership) => {
     const solo = new ScriptedMember({ term: 3 });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
@@ -237,9 +237,9 @@ describe("a received snapshot", () => {
   });
 
   it.each([
-    ["separately", [1, 2]],
-    ["together", [2]],
-  ])("is superseded by a newer snapshot if the two are persisted %s", (_, marks) => {
+    ["one after the other", [1, 2]],
+    ["at the same time", [2]],
+  ])("is replaced by a newer snapshot if their two disk writes complete %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });

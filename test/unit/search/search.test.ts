@@ -6,7 +6,7 @@ import { searchMutants } from "../../search/mutants.js";
 import { startOf } from "../../search/scenarios.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
-describe("the model checker for migrating state between Raft and Kubernetes storage", () => {
+describe("the model checker for storage backend migration", () => {
   it("finds no violation whether cancelling a migration succeeds or fails", () => {
     const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
     const { violation, stepNames } = explore(
@@ -34,7 +34,7 @@ describe("the model checker for migrating state between Raft and Kubernetes stor
   });
 
   it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "has a mutation-test patch that applies cleanly (patch name: %s)",
+    "can inject a deliberate bug into the current source code (bug name: %s)",
     (_, mutant) => {
       expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
     },

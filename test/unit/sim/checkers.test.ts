@@ -176,7 +176,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects a follower that acknowledges an overwritten entry before it is on disk", () => {
+  it("detects a follower that replaces a log entry and acknowledges the new entry before the disk write", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,

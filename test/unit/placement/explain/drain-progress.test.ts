@@ -84,7 +84,7 @@ describe("the progress report of a node drain", () => {
     });
   });
 
-  it("reports copies that no node would accept as stuck, with reason and advice", () => {
+  it("marks a copy as stuck, with a reason and advice, if no other node can take that copy", () => {
     const world = drainedWorld(1, 2);
     const key = "index.routing.allocation.require._name";
     world.ok({ kind: "index.settings", name: "logs", patch: { custom: { [key]: "n1" } } });
@@ -98,7 +98,7 @@ describe("the progress report of a node drain", () => {
     });
   });
 
-  it("does not advise to end the drain, even when nothing else helps", () => {
+  it("does not suggest cancelling the drain, even if a stuck copy has no other remedy", () => {
     const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: [] }));
     world.ok(nodeRegister("n2"));
@@ -114,7 +114,7 @@ describe("the progress report of a node drain", () => {
     });
   });
 
-  it("counts a copy as waiting, not stuck, if its target has not reported its shards", () => {
+  it("counts a copy as waiting, not stuck, if the target node has not sent a shard report yet", () => {
     const world = drainedWorld(1, 2);
     world.unreportedNodes.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });

@@ -226,7 +226,7 @@ describe("the explanation of rebalancing moves", () => {
 });
 
 describe("a dry run of rebalancing", () => {
-  it("lists moves for the requested indices only if the cluster is unbalanced", () => {
+  it("lists the moves that would spread the requested indices onto a new node", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     runPlans(cluster);

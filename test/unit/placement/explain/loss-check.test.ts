@@ -87,7 +87,7 @@ describe("the simulation of node and zone outages", () => {
     ["one node", { zones: "a", perZone: 1, replicas: 0, percent: 84 }],
     ["no replicas", { replicas: 0, percent: 84 }],
     ["as many copies as nodes", { zones: "a", perZone: 3, replicas: 2, percent: 84 }],
-    ["one copy in each single-node zone", { perZone: 1, replicas: 2, percent: 84 }],
+    ["three single-node zones that each hold every shard", { perZone: 1, replicas: 2, percent: 84 }],
     ["one zone", { zones: "a", perZone: 4, percent: 50 }],
     [
       "forced zone awareness",
@@ -100,13 +100,13 @@ describe("the simulation of node and zone outages", () => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
-  it("reports unplaceable replicas only at info level if each remaining zone keeps a copy", () => {
+  it("reports lost replicas as information, not as a warning, if every surviving zone has a copy", () => {
     expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
   });
 
-  it("includes shards with a copy in every zone when it counts unplaceable shards", () => {
+  it("predicts the right number of unassigned shards if one index has copies in every zone", () => {
     const cluster = clusterOf({ percent: 60 });
     for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
     const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
@@ -154,7 +154,7 @@ describe("the simulation of node and zone outages", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("does not warn if only a deleted index is at risk (replicas: %i)", (replicas) => {
+  it.each([0, 1])("does not warn about losing the shards of a soft-deleted index with replica count %i", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
     cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -187,20 +187,20 @@ describe("the simulation of node and zone outages", () => {
   });
 });
 
-describe("the trend of disk usage", () => {
+describe("the disk usage forecast", () => {
   it.each<[string, number[], number]>([
-    ["the daily growth if usage grows steadily", [130, 120, 110, 100], 10],
-    ["no growth from only three days of data", [120, 110, 100], 0],
-    ["no growth from a one-time import", [200, 150, 100, 100], 0],
-    ["only the steady growth if there is also a one-time import", [230, 220, 110, 100], 10],
-    ["no growth if data is deleted weekly", [130, 120, 110, 100, 160, 150, 140, 130], 0],
-    ["no growth if usage shrinks", [100, 110, 120], 0],
-  ])("estimates %s", (_, peaks, perDayBytes) => {
+    ["continues the daily growth if usage grows steadily", [130, 120, 110, 100], 10],
+    ["assumes zero growth if the history is just three days long", [120, 110, 100], 0],
+    ["does not mistake a single bulk load of data for growth", [200, 150, 100, 100], 0],
+    ["leaves a single bulk load of data out of the daily growth rate", [230, 220, 110, 100], 10],
+    ["predicts zero growth if a weekly deletion offsets the new data", [130, 120, 110, 100, 160, 150, 140, 130], 0],
+    ["predicts zero growth if usage shrinks", [100, 110, 120], 0],
+  ])("%s", (_, peaks, perDayBytes) => {
     const days = peaks.map((peak) => [peak - 5, peak]);
     expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
   });
 
-  it("includes the daily peak, unless a large deletion followed that peak", () => {
+  it("expects usage to rise to the last daily peak, but by no more than the usual daily range", () => {
     const day = [90, 100];
     expect(trendOf([day, day, day, day], 93).riseBytes).toBe(7);
     expect(trendOf([[40, 100], day, day, day], 40).riseBytes).toBe(10);
@@ -224,7 +224,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
-  it("forecast from four days of disk growth when an outage becomes a risk", async () => {
+  it("use four days of disk growth to predict the date from which a zone outage would leave shards unassigned", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
@@ -249,7 +249,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     expect(watch.checksCount).toBe(1);
   });
 
-  it("keep their last result if a run is refused as overloaded, but not if it fails", async () => {
+  it("keep their warnings after an overload error, but clear them after an unexpected error", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
@@ -282,7 +282,7 @@ describe("the metrics of simulated node and zone outages", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("give the number of shards at risk and the days until that risk begins", async () => {
+  it("show how many shards an outage would leave unassigned, and in how many days that becomes possible", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

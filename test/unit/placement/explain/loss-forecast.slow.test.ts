@@ -156,10 +156,10 @@ async function stay(seed: number): Promise<boolean> {
   return hasWarned;
 }
 
-describe("the warning that a node or zone outage would leave shards unassigned", () => {
+describe("the early warning about too little disk space to survive an outage", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `comes at least a day ahead in all ${clustersCount} growing clusters`,
+    `appears at least a day before the shortage in each of ${clustersCount} random clusters with growing data`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
@@ -170,7 +170,7 @@ describe("the warning that a node or zone outage would leave shards unassigned",
   );
 
   it(
-    `is a false alarm in at most one of ${clustersCount} clusters with just enough disk`,
+    `appears in at most one of ${clustersCount} random clusters whose usage stays just below the critical level`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);

@@ -32,8 +32,8 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
   }
 }
 
-describe("a node that shares a shard with other nodes chosen for a restart", () => {
-  it("is reported as safe to restart only alone", () => {
+describe("the restart safety check", () => {
+  it("reports that two nodes with the only copies of a shard may restart separately, but not together", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -249,7 +249,7 @@ describe("the check whether a node is safe to restart", () => {
     expect(advice.alreadyDownCount).toBe(2);
   });
 
-  it("fails if a shard's only other node has not reported or is about to restart", () => {
+  it("fails if the only other copy of a shard is on a node that is not ready or is about to restart", () => {
     const cluster = StateFixture.withNodes(2);
     put(cluster, "a", ["n1", "n2"]);
     expect(ask(cluster, ["n1"]).together).toEqual(["n1"]);

@@ -32,8 +32,8 @@ function picture(view: ClusterView): unknown {
   return { nodes, relocations: view.relocations, recoveries: view.recoveries };
 }
 
-describe("a simulation on a copy of the allocator's per-node data", () => {
-  it("updates the copy correctly without changing the original", () => {
+describe("a simulation of node and index changes", () => {
+  it("computes the new load of each node without changing the real allocator's data", () => {
     let changed = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
       const { view, leaderStats } = stuckCluster(seed);

@@ -88,16 +88,16 @@ describe("a what-if allocation plan", () => {
   it.each<[string, string, Partial<Hypothetical>]>([
     [
       "must_leave",
-      "a shard limit for the cluster",
+      "a simulated cluster-wide shard limit forces the moves",
       { settings: { "cluster.routing.allocation.total_shards_per_node": "2" } },
     ],
     [
       "must_leave",
-      "a shard limit for the index",
+      "a simulated per-index shard limit forces the moves",
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
-    ["balance", "no shard limit", {}],
-  ])("gives the cause '%s' for moves to new nodes if it sets %s", (cause, _changes, more) => {
+    ["balance", "no shard limit forces the moves", {}],
+  ])("labels moves to new nodes with the cause '%s' if %s", (cause, _changes, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -213,9 +213,9 @@ describe("applying a what-if allocation plan", () => {
   });
 
   it.each([
-    ["reactivates the unreplicated primaries", 0, "resume"],
-    ["reassigns the replicas", 1, "assign"],
-  ])("%s of a node that has returned", (_label, replicas, expected) => {
+    ["reactivates a returning node's unreplicated primaries", 0, "resume"],
+    ["assigns replicas back to a returning node", 1, "assign"],
+  ])("%s", (_label, replicas, expected) => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
@@ -238,12 +238,12 @@ describe("applying a what-if allocation plan", () => {
   });
 
   it.each<[string, string, Partial<Hypothetical>]>([
-    ["2", "no other change", {}],
-    ["2", "a cluster setting", { settings: { other: "1" } }],
-    ["2", "a cluster setting and a drain", { settings: { seen: "1" }, drain: ["n1"] }],
-    ["0", "a drain", { drain: ["n1"] }],
-    ["1", "a drain", { drain: ["n1"] }],
-  ])("sets number_of_replicas=%s before placing copies, with %s", (replicas, _changes, more) => {
+    ["2", "changes no other setting", {}],
+    ["2", "also changes a cluster setting", { settings: { other: "1" } }],
+    ["2", "also changes a cluster setting and drains a node", { settings: { seen: "1" }, drain: ["n1"] }],
+    ["0", "also drains a node", { drain: ["n1"] }],
+    ["1", "also drains a node", { drain: ["n1"] }],
+  ])("sets the planned replica count of %s before placing copies, if the plan %s", (replicas, _changes, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });

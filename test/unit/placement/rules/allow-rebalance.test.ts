@@ -49,9 +49,9 @@ function no(what: string, value: string): string {
 const all = no("copies", "indices_all_active");
 const primaries = no("primaries", "indices_primaries_active");
 
-describe("the setting allow_rebalance", () => {
+describe("the modes of the setting allow_rebalance", () => {
   it.each([
-    ["rebalances in every mode if all copies are active", calm, "yes", "yes"],
+    ["every mode allows rebalancing if all copies are active", calm, "yes", "yes"],
     [
       "an unassigned replica blocks rebalancing only in the mode indices_all_active",
       replicaMissing,
@@ -76,14 +76,14 @@ describe("the setting allow_rebalance", () => {
       primaries,
       all,
     ],
-    ["rebalances in every mode while a primary relocates", primaryMoving, "yes", "yes"],
+    ["every mode allows rebalancing while a primary relocates", primaryMoving, "yes", "yes"],
   ])("%s", (_, setup, whilePrimaries, whileAll) => {
     expect(answer(setup, "always")).toBe("yes");
     expect(answer(setup, "indices_primaries_active")).toBe(whilePrimaries);
     expect(answer(setup, "indices_all_active")).toBe(whileAll);
   });
 
-  it("gives the same answer when it is evaluated twice in one plan", () => {
+  it("a repeated check of the same cluster state still allows rebalancing", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     configure(cluster, { [setting]: "indices_primaries_active" });

@@ -22,20 +22,20 @@ function cluster(): StateFixture {
   return built;
 }
 
-describe("the wait until coordination nodes can reach a new data node", () => {
+describe("a new data node that coordination nodes may not reach yet", () => {
   it.each([
     [
-      "delays moving a primary to that node",
+      "must wait before it receives a relocating primary",
       "logs",
       0,
       "n2",
       `throttle coordination_delay: ${wait} @19501`,
     ],
-    ["does not delay moving a primary to an older node", "logs", 0, "n4", "yes"],
-    ["does not delay moving a replica to that node", "logs", 2, "n2", "yes"],
-    ["does not delay a new replica on that node", "new", 1, "n2", "yes"],
+    ["does not delay the move of a primary to another node", "logs", 0, "n4", "yes"],
+    ["can receive a relocating replica at once", "logs", 2, "n2", "yes"],
+    ["can receive a new replica at once", "new", 1, "n2", "yes"],
     [
-      "makes that node less preferred for a new primary",
+      "is a less preferred location for a new primary",
       "new",
       0,
       "n2",
@@ -47,9 +47,9 @@ describe("the wait until coordination nodes can reach a new data node", () => {
   });
 
   it.each([
-    ["avoid that node by default", "", "n3", ""],
-    ["warn if it targets that node", "n2", "n2", wait],
-  ])("makes a manual primary swap %s", (...[, nodeId, toNode, text]) => {
+    ["is not chosen by default", "", "n3", ""],
+    ["can be chosen explicitly, with a warning,", "n2", "n2", wait],
+  ])("%s when an operator promotes a replica to primary", (...[, nodeId, toNode, text]) => {
     const question = copyQuestion(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
     const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });

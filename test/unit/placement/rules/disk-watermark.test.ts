@@ -169,17 +169,17 @@ function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): st
   return decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", { ...question, leaderStats })));
 }
 
-describe("shard copies, under the disk watermarks", () => {
+describe("moving shard copies off a full disk", () => {
   it.each([
-    ["may stay on a node below the low watermark", 84, "yes"],
-    ["may stay on a node between the low and the high watermark", 89.9, "yes"],
-    ["must leave a node at the high watermark", 90, highNo("90.0")],
-    ["must leave a node above the high watermark", 97, highNo("97.0")],
+    ["copies may stay if disk usage is below the low watermark", 84, "yes"],
+    ["copies may stay if disk usage is between the low and the high watermark", 89.9, "yes"],
+    ["copies must move away if disk usage equals the high watermark", 90, highNo("90.0")],
+    ["copies must move away if disk usage exceeds the high watermark", 97, highNo("97.0")],
   ])("%s", (_, used, expected) => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("must leave a full node until its projected usage is below the low watermark", () => {
+  it("copies must move away until the projected disk usage is below the low watermark", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -189,7 +189,7 @@ describe("shard copies, under the disk watermarks", () => {
     expect(lastStays(cluster, leaderStats)).toBe("yes");
   });
 
-  it("may stay if moves that are already planned free enough space", () => {
+  it("a copy may stay if the planned moves of other copies will free enough space", () => {
     const cluster = primaries();
     const planned = (keys: readonly string[]): string =>
       decisionText(
@@ -208,7 +208,7 @@ describe("shard copies, under the disk watermarks", () => {
     expect(planned(["logs/0", "logs/1"])).toBe("yes");
   });
 
-  it("keep leaving a node whose usage has dropped to between the two watermarks", () => {
+  it("copies continue to move away after disk usage has dropped to between the two watermarks", () => {
     const cluster = primaries();
     moving(cluster, 0);
     const relieved = "n1 is moving copies away, but still uses 87.0 % of its 100.0 GiB disk";
@@ -218,7 +218,7 @@ describe("shard copies, under the disk watermarks", () => {
     expect(lastStays(cluster, disks({ n1: 84 }, 2))).toBe("yes");
   });
 
-  it("may stay if pending deletions free enough space, unless the node cannot delete files", () => {
+  it("a copy may stay if pending deletions will free enough space, unless the node cannot delete files", () => {
     const cluster = primaries();
     for (const shard of [0, 1]) {
       moving(cluster, shard);
@@ -230,7 +230,7 @@ describe("shard copies, under the disk watermarks", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
   });
 
-  it("must leave if incoming copies keep the node's disk too full", () => {
+  it("another copy must move away if an incoming copy will use up the freed space", () => {
     const cluster = primaries();
     createIndex(cluster, "other", { numberOfReplicas: 1 });
     cluster.assign("other", 0, "n3");
@@ -243,7 +243,7 @@ describe("shard copies, under the disk watermarks", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("87.0"));
   });
 
-  it("are rejected with a message that gives the disk size in a suitable unit", () => {
+  it("the message about a full disk gives the disk size in a suitable unit", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const text = (totalBytes: number): string =>

@@ -34,27 +34,27 @@ function settledNodes(world: PlacementCluster): string[] {
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
 }
 
-describe("a new index, if only some nodes have a search engine", () => {
-  it("goes only to nodes with an engine, even if a replica stays unassigned", () => {
+describe("placement on nodes with and without a search engine", () => {
+  it("a new index uses only nodes with an engine, even if a replica stays unassigned", () => {
     expect(nodesOfNewIndex(worldWith("n1", "n2", "n3", "e1", "e2"))).toEqual(["e1", "e2"]);
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"))).toEqual(["-", "e1"]);
   });
 
-  it("goes to nodes without an engine if its allocation filter selects them", () => {
+  it("an allocation filter can direct a new index to nodes that have no engine", () => {
     const custom = { "index.routing.allocation.include._name": "n*" };
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"), { custom })).toEqual(["n1", "n2"]);
   });
 
   it.each([
-    ["goes to the others if the only such node is offline", nodeOffline("e1"), ["n1", "n2"]],
-    ["goes to the others if the only such node is drained", intentSet("e1"), ["n1", "n2"]],
+    ["a new index uses the other nodes if the only node with an engine is offline", nodeOffline("e1"), ["n1", "n2"]],
+    ["a new index uses the other nodes if the only node with an engine is drained", intentSet("e1"), ["n1", "n2"]],
     [
-      "goes to the others if the only such node is excluded",
+      "a new index uses the other nodes if the only node with an engine is cordoned",
       intentSet("e1", { intent: "exclude" }),
       ["n1", "n2"],
     ],
     [
-      "waits if the only such node is briefly unresponsive",
+      "a new index stays unassigned while the only node with an engine is briefly unresponsive",
       nodeOffline("e1", { status: "unhealthy" }),
       ["-"],
     ],
@@ -64,7 +64,7 @@ describe("a new index, if only some nodes have a search engine", () => {
     expect(nodesOfNewIndex(world)).toEqual(expected);
   });
 
-  it("is rejected on a node without an engine, with an explanation", () => {
+  it("the allocator explains why a node that has no engine cannot take a new index", () => {
     const world = worldWith("n1", "e1");
     world.ok(indexCreate("logs"));
     expect(decisionText(decideEngineKind(nodeQuestion(world.fixture, "n1")))).toBe(
@@ -73,7 +73,7 @@ describe("a new index, if only some nodes have a search engine", () => {
     );
   });
 
-  it("is placed on the first node that joins an empty cluster", () => {
+  it("an index created in an empty cluster is placed as soon as a node with an engine joins", () => {
     const world = worldWith();
     expect(nodesOfNewIndex(world, { numberOfReplicas: 0 })).toEqual(["-"]);
     add(world, "e1");
@@ -91,7 +91,7 @@ describe("an existing index", () => {
     expect(settledNodes(world)).toEqual(["n1", "n2"]);
   });
 
-  it("blocks its node's drain if all other nodes run a different search engine", () => {
+  it("cannot move off a draining node to a node with a different search engine", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(intentSet("e1"));

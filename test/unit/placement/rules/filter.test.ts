@@ -30,16 +30,16 @@ function refused(what: string, key: string): string {
 }
 
 const include: readonly Row[] = [
-  ["accepts any node if no filter is set", {}, "yes"],
-  ["include._name accepts a matching node", { "include._name": "node-a1" }, "yes"],
-  ["include._id accepts a matching node", { "include._id": "other,node-a1" }, "yes"],
-  ["include._ip accepts a matching node", { "include._ip": "10.0.1.7" }, "yes"],
-  ["include._host accepts a matching address", { "include._host": "10.0.1.*" }, "yes"],
-  ["include._tier accepts a node of a listed tier", { "include._tier": "warm, hot" }, "yes"],
-  ["include accepts a node with a listed label value", { "include.zone": "z2,z1" }, "yes"],
-  ["include needs only one matching label", { "include.zone": "z9", "include.rack": "r-*" }, "yes"],
+  ["the absence of filters allows any node", {}, "yes"],
+  ["the filter include._name accepts a matching node", { "include._name": "node-a1" }, "yes"],
+  ["the filter include._id accepts a matching node", { "include._id": "other,node-a1" }, "yes"],
+  ["the filter include._ip accepts a matching node", { "include._ip": "10.0.1.7" }, "yes"],
+  ["the filter include._host accepts a matching address", { "include._host": "10.0.1.*" }, "yes"],
+  ["the filter include._tier accepts a node of a listed tier", { "include._tier": "warm, hot" }, "yes"],
+  ["an 'include' filter accepts a node with a listed label value", { "include.zone": "z2,z1" }, "yes"],
+  ["an 'include' filter accepts a node that matches one of two labels", { "include.zone": "z9", "include.rack": "r-*" }, "yes"],
   [
-    "include._name rejects a node with another name",
+    "the filter include._name rejects a node with another name",
     { "include._name": "node-b1,node-b2" },
     refused(
       `matches none of [${cluster}.include._name=node-b1,node-b2]`,
@@ -47,7 +47,7 @@ const include: readonly Row[] = [
     ),
   ],
   [
-    "include rejects a node that matches none of several attributes",
+    "an 'include' filter rejects a node that matches none of the listed attributes",
     { "include._name": "b", "include.zone": "z9" },
     refused(
       `matches none of [${cluster}.include._name=b], [${cluster}.include.zone=z9]`,
@@ -55,43 +55,43 @@ const include: readonly Row[] = [
     ),
   ],
   [
-    "include rejects a node that lacks the label",
+    "an 'include' filter rejects a node that lacks the label",
     { "include.colour": "*" },
     refused(`matches none of [${cluster}.include.colour=*]`, `${cluster}.include.colour`),
   ],
   [
-    "include does not treat the inherited property 'constructor' as a label",
+    "an 'include' filter does not treat the inherited property 'constructor' as a label",
     { "include.constructor": "*" },
     refused(`matches none of [${cluster}.include.constructor=*]`, `${cluster}.include.constructor`),
   ],
-  ["an empty include list accepts any node", { "include._name": "" }, "yes"],
+  ["an empty 'include' filter accepts any node", { "include._name": "" }, "yes"],
 ];
 
 const require: readonly Row[] = [
   [
-    "require accepts if all attributes match",
+    "a 'require' filter accepts a node that matches all listed attributes",
     { "require.zone": "z1", "require._tier": "hot" },
     "yes",
   ],
-  ["require accepts a node that matches all values", { "require.rack": "r-*,*-12" }, "yes"],
+  ["a 'require' filter accepts a node that matches all listed values", { "require.rack": "r-*,*-12" }, "yes"],
   [
-    "require rejects a node that matches only one of two labels",
+    "a 'require' filter rejects a node that matches only one of two labels",
     { "require.zone": "z1", "require.rack": "r-1" },
     refused(`does not match [${cluster}.require.rack=r-1]`, `${cluster}.require.rack`),
   ],
   [
-    "require rejects a node that matches only one of two values",
+    "a 'require' filter rejects a node that matches only one of two values",
     { "require.zone": "z1,z2" },
     refused(`does not match [${cluster}.require.zone=z1,z2]`, `${cluster}.require.zone`),
   ],
-  ["require._ip needs only one matching address", { "require._ip": "10.0.1.7,10.0.1.8" }, "yes"],
+  ["the filter require._ip accepts a node that has one of the listed addresses", { "require._ip": "10.0.1.7,10.0.1.8" }, "yes"],
   [
-    "require._ip rejects a node that matches neither of two addresses",
+    "the filter require._ip rejects a node whose address matches none of the listed patterns",
     { "require._ip": "10.0.2.*,10.0.3.*" },
     refused(`does not match [${cluster}.require._ip=10.0.2.*,10.0.3.*]`, `${cluster}.require._ip`),
   ],
   [
-    "require rejects a node that lacks the label",
+    "a 'require' filter rejects a node that lacks the label",
     { "require.colour": "*" },
     refused(`does not match [${cluster}.require.colour=*]`, `${cluster}.require.colour`),
   ],
@@ -99,22 +99,22 @@ const require: readonly Row[] = [
 
 const exclude: readonly Row[] = [
   [
-    "exclude accepts a node that does not match",
+    "an 'exclude' filter accepts a node that does not match",
     { "exclude._name": "node-b1,node-c*", "exclude.colour": "*" },
     "yes",
   ],
   [
-    "exclude._name rejects a matching node",
+    "the filter exclude._name rejects a matching node",
     { "exclude._name": "node-b1,node-a1" },
     refused(`matches [${cluster}.exclude._name=node-b1,node-a1]`, `${cluster}.exclude._name`),
   ],
   [
-    "exclude._ip rejects a node that matches a wildcard",
+    "the filter exclude._ip rejects a node whose address matches a listed wildcard pattern",
     { "exclude._ip": "10.0.1.*" },
     refused(`matches [${cluster}.exclude._ip=10.0.1.*]`, `${cluster}.exclude._ip`),
   ],
   [
-    "exclude takes precedence over include",
+    "an 'exclude' filter takes precedence over an 'include' filter",
     { "include.zone": "z1", "exclude._tier": "hot" },
     refused(`matches [${cluster}.exclude._tier=hot]`, `${cluster}.exclude._tier`),
   ],
@@ -126,11 +126,11 @@ function prefixed(prefix: string, settings: Settings): Settings {
 }
 
 describe("allocation filters", () => {
-  it.each([...include, ...require, ...exclude])("cluster level: %s", (_, settings, expected) => {
+  it.each([...include, ...require, ...exclude])("in the cluster settings, %s", (_, settings, expected) => {
     expect(answer(prefixed(cluster, settings))).toBe(expected);
   });
 
-  it.each([...include, ...require, ...exclude])("index level: %s", (_, settings, expected) => {
+  it.each([...include, ...require, ...exclude])("in the index settings, %s", (_, settings, expected) => {
     const said = answer({}, prefixed(index, settings));
     expect(said).toBe(expected.replaceAll(cluster, index));
   });

@@ -36,7 +36,7 @@ describe("a node's shard limit (max_shards)", () => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s request", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a primary that an operator has just forced onto the node (request type '%s')", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     createIndexOn(cluster, "lost", "n1");

@@ -32,7 +32,7 @@ const words: Readonly<Record<NodeIntentKind, string>> = {
 describe("placement during node maintenance", () => {
   it.each([
     ["a draining node may neither get nor keep copies", "drain", words.drain, words.drain],
-    ["an excluded node keeps its copies but gets no more", "exclude", words.exclude, "yes"],
+    ["a cordoned node keeps its copies but gets no more", "exclude", words.exclude, "yes"],
     ["a restarting node keeps its copies but gets no more", "restart", words.restart, "yes"],
     [
       "a node that is being replaced may neither get nor keep copies",
@@ -76,7 +76,7 @@ describe("placement during node maintenance", () => {
     );
   });
 
-  it("a drained node does not get back its copies after it was offline", () => {
+  it("a copy is not assigned back to a node that went offline during a drain", () => {
     const cluster = started();
     setIntent(cluster, "n2", "drain");
     cluster.ok(nodeOffline("n2"));

@@ -47,18 +47,18 @@ describe("the placement rule for node status", () => {
       "no node_status: n1 is offline: no answer",
     ],
     [
-      "rejects a coordination node",
+      "rejects a healthy coordination node, because only data nodes hold shards",
       "coordination",
       "healthy",
       true,
       "no node_status: n1 is not a data node",
     ],
-    ["rejects a master node", "master", "healthy", true, "no node_status: n1 is not a data node"],
+    ["rejects a healthy master node, because only data nodes hold shards", "master", "healthy", true, "no node_status: n1 is not a data node"],
   ] as const)("%s", (...[, nodeType, status, isReady, expected]) => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });
 
-  it("says only that a node is degraded if no cause is recorded", () => {
+  it("omits the cause from its message if a degraded node has no recorded cause", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const question = nodeQuestion(cluster, "n1");

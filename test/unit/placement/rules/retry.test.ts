@@ -65,7 +65,7 @@ describe("the retry policy for failed shard allocations", () => {
     expect(answer(failing(tries, custom), 1e9)).toBe(expected);
   });
 
-  it("retries a copy that reached max_retries once a node joins", () => {
+  it("allows a retry beyond max_retries after a new node joins", () => {
     const cluster = failing(5);
     const view = new ClusterView(cluster.state, 0);
     const before = cluster.state;

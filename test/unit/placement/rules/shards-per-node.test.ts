@@ -70,7 +70,7 @@ describe("total_shards_per_node", () => {
     expect(stays(made)).toBe(stay);
   });
 
-  it("counts a departing copy when admitting new copies, but not when evicting others", () => {
+  it("counts a copy that is moving off a node against new copies, but not against the copies that stay", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

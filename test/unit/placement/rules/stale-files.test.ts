@@ -79,7 +79,7 @@ describe("the placement rule for leftover shard files", () => {
     expect(question()).toBe(no);
   });
 
-  it("accepts a node with files from failed attempts of a shard that never started", () => {
+  it("lets a new shard be allocated again to a node where its first allocations failed", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     for (const detail of ["once", "twice"]) {

@@ -75,7 +75,7 @@ describe("placement by storage tier", () => {
     expect(answers(some)[1]).toBe("yes");
   });
 
-  it("a copy may stay on its index's first-choice tier while those nodes are unhealthy", () => {
+  it("a copy may stay on the preferred tier even if that tier has no healthy node", () => {
     expect(remains(tiers("hot,warm", ["h1"]))).toEqual([true, true, false]);
     expect(remains(tiers("warm,hot", ["h1"]))).toEqual([false, true, false]);
   });

@@ -145,7 +145,7 @@ describe("throttling of rebalancing moves", () => {
     expect(balance(["n1"], { [incoming]: "9" })).toBe(kept("n1", outgoing));
   });
 
-  it("reserves nothing if a node has only one recovery slot", () => {
+  it("lets a move use a node's only recovery slot instead of reserving that slot", () => {
     expect(balance(["n1"], { [both]: "1" })).toBe("yes");
   });
 });

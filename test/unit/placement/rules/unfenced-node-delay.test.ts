@@ -11,11 +11,11 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("the wait until a node can no longer obey the previous leader", () => {
+describe("a node that may still execute a request from the previous leader", () => {
   it.each([
-    ["postpones shard allocation to that node", "n1", 49],
-    ["stops blocking allocation to that node at its deadline", "n1", 50],
-    ["does not affect other nodes", "n2", 0],
+    ["receives no shard until that request expires", "n1", 49],
+    ["can receive a shard as soon as that request expires", "n1", 50],
+    ["does not delay shard allocation to other nodes", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
@@ -30,7 +30,7 @@ describe("the wait until a node can no longer obey the previous leader", () => {
     ).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s allocation", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("receives no manually forced primary until that request expires (allocation type '%s')", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -46,7 +46,7 @@ describe("the wait until a node can no longer obey the previous leader", () => {
     expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
-  it("is tracked per node, index name and allocation ID", () => {
+  it("is detected by a lookup of the node ID, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -29,7 +29,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     return port;
   };
 
-  it("plans the same as a planner that is called directly", async () => {
+  it("returns the same plan through its asynchronous interface as the synchronous algorithm does", async () => {
     const port = open();
     for (let seed = 1; seed <= casesCount({ fast: 3, all: 6, long: 20 }); seed += 1) {
       const cluster = mixedCluster(createRandom(seed));
@@ -43,7 +43,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).moves).toEqual([]);
   });
 
-  it("uses input that arrives after a request only for the next plan", async () => {
+  it("leaves a newly created index out of the plan in progress, and includes it in the next plan", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 2, { replicas: 0 });
@@ -75,7 +75,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).isFinal).toBe(true);
   });
 
-  it("returns growing interim plans during a long computation", async () => {
+  it("returns partial plans with more and more moves during a long computation", async () => {
     const cluster = new PlannedCluster();
     // Several times the work after which the first interim plan is due.
     cluster.addNodes(100);

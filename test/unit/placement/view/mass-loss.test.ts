@@ -69,7 +69,7 @@ function finish<T>(steps: Generator<undefined, T>): T {
   }
 }
 
-describe("the longer reallocation delay for mass node loss", () => {
+describe("delayed allocation when many nodes are lost", () => {
   it.each([
     { effect: "applies", name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
     { effect: "does not apply", name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
@@ -93,21 +93,21 @@ describe("the longer reallocation delay for mass node loss", () => {
     },
     {
       effect: "does not apply",
-      name: "a zone of one node",
+      name: "a single-node zone",
       nodes: 4,
       zone: [2],
       lost: [2],
       waiting: 0,
     },
     {
-      effect: "applies only to the zone's nodes",
-      name: "a whole zone and one other node",
+      effect: "covers just the failed zone",
+      name: "a whole zone and one node elsewhere",
       nodes: 16,
       zone: [2, 3],
       lost: [2, 3, 4],
       waiting: 2,
     },
-  ])("$effect after the loss of $name", ({ nodes, zone = [], lost, waiting }) => {
+  ])("the extended delay $effect after the loss of $name", ({ nodes, zone = [], lost, waiting }) => {
     const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
     lose(life, ...lost);
     expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
@@ -120,7 +120,7 @@ describe("the longer reallocation delay for mass node loss", () => {
   it.each([
     ["applies", 59_000, 2],
     ["does not apply", 61_000, 0],
-  ])("%s if two of ten nodes are lost %i ms apart", (_label, gapMs, waiting) => {
+  ])("the extended delay %s if two of ten nodes are lost %i ms apart", (_label, gapMs, waiting) => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2);
     pass(life, gapMs);
@@ -128,7 +128,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(waiting);
   });
 
-  it("does not apply to a single node that is lost five minutes after the others", () => {
+  it("the extended delay does not apply to a single node that is lost five minutes after the others", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     expect(missingAfter(life, 5 * minuteMs)).toBe(2);
@@ -136,7 +136,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(2);
   });
 
-  it("does not delay a new replica of a shard that has only one copy left", () => {
+  it("a shard with only one copy left gets a new replica without the extended delay", () => {
     const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
     lose(life, 2, 3);
     expect(missingAfter(life, minuteMs)).toBe(1);
@@ -147,13 +147,13 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(pairs, minuteMs)).toBe(0);
   });
 
-  it("does not apply to an index whose delayed_timeout is 0", () => {
+  it("the extended delay does not apply to an index whose delayed_timeout is 0", () => {
     const life = lifeOf({ nodes: 6, delayedTimeoutMs: 0 });
     lose(life, 2, 3);
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("follows changes of the setting mass_loss_delay while it is running", () => {
+  it("a change of the setting mass_loss_delay also applies to a delay that has already begun", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     life.apply({ kind: "cluster.settings", changes: { [key]: "10m" } });
@@ -167,7 +167,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("is not triggered by nodes that went down for an announced restart", () => {
+  it("nodes that went down for an announced restart do not trigger the extended delay", () => {
     const life = lifeOf({ nodes: 10 });
     const restarting = ["n2", "n3", "n4"];
     for (const nodeId of restarting) life.apply(intentSet(nodeId, { intent: "restart" }));
@@ -178,7 +178,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("applies to nodes that shut down cleanly, but not to a lost node that is then unregistered", () => {
+  it("unregistering starts the extended delay for running nodes, but ends it for an offline node", () => {
     const stopped = lifeOf({ nodes: 10 });
     for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
     expect(missingAfter(stopped, minuteMs)).toBe(2);
@@ -189,7 +189,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(removed, 0)).toBe(2);
   });
 
-  it("ends for the last lost node five minutes after the other nodes have returned", () => {
+  it("the last missing node gets five more minutes to return after the other nodes are back", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3, 4);
     expect(missingAfter(life, 4 * minuteMs)).toBe(3);
@@ -199,7 +199,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, 1)).toBe(0);
   });
 
-  it("does not apply to a node that has returned and is then lost alone", () => {
+  it("the extended delay does not apply to a node that has returned and is then lost alone", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
@@ -208,7 +208,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(0);
   });
 
-  it("keeps its end time under a new leader, even if that leader's clock is behind", () => {
+  it("the extended delay keeps its end time under a new leader, even if that leader's clock is behind", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const { state, nowMs: lostMs } = life.cluster;
@@ -220,7 +220,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
   });
 
-  it("can be computed for each shard copy from the cluster state alone", () => {
+  it("the cluster state alone determines which shard copies are delayed", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -240,7 +240,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
   });
 
-  it("is not needed to pause rebalancing: one unresponsive node is enough", () => {
+  it("rebalancing pauses as soon as a single node is unresponsive", () => {
     const life = lifeOf({ nodes: 6 });
     life.apply(nodeOffline("n2", { status: "unhealthy", reason: "silent" }));
     expect(life.view.awaitsNodes(life.nowMs)).toBe(true);
@@ -248,7 +248,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
-  it("makes the shard planner place a replica only for a shard that has one copy left", () => {
+  it("the shard planner adds a replica to a shard with one copy left, and postpones the other replicas", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -271,7 +271,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(placedShards(["n2", "n3"])).toEqual([1]);
   });
 
-  it("makes the leader pass the IDs of the lost nodes to the shard planner", async () => {
+  it("the leader passes the IDs of the lost nodes to the shard planner", async () => {
     let named: readonly string[] | undefined;
     const planner = new InlinePlanner(() => undefined);
     planner.request = ({ massLossNodeIds }) => {
@@ -286,7 +286,7 @@ describe("the longer reallocation delay for mass node loss", () => {
     expect(named).toEqual(["n3", "n4"]);
   });
 
-  it("is ignored by a dry run of shard placement", () => {
+  it("a dry run of shard placement ignores the extended delay", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };

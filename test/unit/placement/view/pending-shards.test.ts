@@ -48,7 +48,7 @@ describe("the queue of shards to allocate", () => {
     expect(drain(pending).sort()).toEqual(["a/0", "c/0", "p/0"]);
   });
 
-  it("retries a limited batch of shards when a node that they wait for has capacity", () => {
+  it("retries a limited batch of waiting shards each time a target node gains capacity", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 20 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) {

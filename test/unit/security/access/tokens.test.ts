@@ -56,13 +56,13 @@ it("a rotated token accepts both its old and its new secret during the grace per
   expect(kindsAt(1)).toEqual(["unknown", "unknown"]);
 });
 
-describe("a jump of the wall clock", () => {
+describe("token expiry", () => {
   const hourMs = 3_600_000;
 
   it.each([
     ["forward", hourMs],
-    ["back", -hourMs],
-  ])("by one hour %s does not affect when tokens expire", (_, jumpMs) => {
+    ["backward", -hourMs],
+  ])("is not affected if the wall clock jumps %s by one hour", (_, jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new VirtualClock();
     const cluster = new StateFixture();
@@ -91,7 +91,7 @@ describe("a jump of the wall clock", () => {
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
-  it("by more than a day counts toward token expiry, because the process may have been suspended", () => {
+  it("treats a forward clock jump of more than 24 hours as elapsed time", () => {
     const secret = newSecret();
     const clock = new VirtualClock();
     const cluster = new StateFixture();

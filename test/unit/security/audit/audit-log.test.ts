@@ -96,7 +96,7 @@ it("the audit log records caller, origin, action, target and result of each requ
   expect(statSync(path).mode & 0o777).toBe(0o600);
 });
 
-it("the audit log records a request's resource names, truncated if long, but not its values", () => {
+it("the audit log records the resource names in a request, but omits setting values, tokens and free text", () => {
   const changes = Array.from({ length: 12 }, () => ({ key: "k", value: "secret" }));
   const names = namesIn({ changes, token: "secret", reason: "secret", owner: "o".repeat(1000) });
   expect(JSON.stringify(names)).not.toContain("secret");
@@ -205,7 +205,7 @@ it("with audit.required set, cluster changes are refused while the audit log can
   expect(await refusalOf(audit)).toBeUndefined();
 });
 
-it("the audit log only counts, instead of recording, denied requests above a rate limit", async () => {
+it("the audit log rate-limits its entries for denied requests, and records how many it skipped", async () => {
   const { audit, path, clock } = opened();
   const denied = { ...entry, outcome: "denied" } as const;
   for (let n = 0; n < deniedBurstCount + 5; n += 1) audit.write(denied);

@@ -41,8 +41,8 @@ const oldCa = newCertificate({ name: "old", isCa: true, issuer: rootCa, fromDays
 const node = client({ name: "n1", uri: "quidditch://c/node/n1" });
 const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "an empty certificate chain": [],
-  "a data node's certificate": [node],
-  "a master's certificate": [client({ uri: "quidditch://c/master/m1" })],
+  "a certificate with the role of a data node": [node],
+  "a certificate with the role of a master": [client({ uri: "quidditch://c/master/m1" })],
   "a certificate for another cluster": [client({ uri: "quidditch://d/admin/ann" })],
   "a certificate that names no access role": [client({ uri: undefined })],
   "an expired certificate": [client({ fromDays: -9, toDays: -1 })],
@@ -50,11 +50,11 @@ const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "a certificate from an impostor of the trusted CA": [client({ issuer: otherCa }), otherCa],
   "a self-signed certificate": [client({ issuer: undefined })],
   "a certificate signed by a data node": [client({ issuer: node }), node],
-  "a certificate for server authentication only": [client({ extendedUsages: ["serverAuth"] })],
+  "a server-only certificate": [client({ extendedUsages: ["serverAuth"] })],
 };
 
 it.each(Object.entries(invalid))(
-  "when a data node forwards a client's credentials, the master rejects %s",
+  "a master rejects forwarded client credentials that consist of %s",
   (_, chain) => {
     expect(callerOf(chain)).toBeUndefined();
   },

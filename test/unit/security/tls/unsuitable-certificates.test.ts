@@ -452,7 +452,7 @@ it("a reloaded revocation list takes effect even if the certificate file reloade
   expect(kinds).toEqual(["certificate_rejected", "certificate_distrusted"]);
 });
 
-it("the HTTP port accepts a certificate from any CA as its own if it has the key usage serverAuth", async () => {
+it("the HTTP port's server certificate may come from any CA, but must have the key usage serverAuth", async () => {
   const http = new MasterFiles();
   onTestFinished(() => {
     http.remove();
