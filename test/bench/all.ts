@@ -24,8 +24,6 @@ interface Chapter {
   readonly run: (run: Run) => Promise<Part>;
   /** Multiplier for the number of rounds. */
   readonly roundsFactor: number;
-  /** Rounds in each turn of a comparison with another build. Default: `roundsFactor`. */
-  readonly turnRounds?: number;
 }
 
 /** The planner's own run measures `scale` too; a quick one leaves the planner out. */
@@ -33,10 +31,10 @@ const planner: Chapter = { title: "planner, large states", run: benchPlan, round
 const scale: Chapter = { title: "large states", run: benchScale, roundsFactor: 1 };
 
 const clusters: readonly Chapter[] = [
-  { title: "reads of a search", run: benchSearchReads, roundsFactor: 1, turnRounds: 5 },
-  { title: "writes", run: benchWrite, roundsFactor: 1, turnRounds: 5 },
-  { title: "linearizable reads", run: benchRead, roundsFactor: 1, turnRounds: 5 },
-  { title: "new indices", run: benchReady, roundsFactor: 1, turnRounds: 5 },
+  { title: "reads of a search", run: benchSearchReads, roundsFactor: 1 },
+  { title: "writes", run: benchWrite, roundsFactor: 1 },
+  { title: "linearizable reads", run: benchRead, roundsFactor: 1 },
+  { title: "new indices", run: benchReady, roundsFactor: 1 },
   { title: "orders", run: benchOrders, roundsFactor: 1 },
   { title: "failover", run: benchFailover, roundsFactor: 4 },
 ];
@@ -52,14 +50,11 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ];
   }
   const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
-  return [...clusters, scale, memory].map(
-    ({ title, run: benchmark, roundsFactor, turnRounds = roundsFactor }) => ({
-      title,
-      run: (part) => compareWithBaseline(benchmark, part, { folder, turnRounds }),
-      // Memory depends on the moment of the last garbage collection, so it needs more turns.
-      roundsFactor: benchmark === benchMemory ? 2 : 1,
-    }),
-  );
+  return [...clusters, scale, memory].map(({ title, run: benchmark }) => ({
+    title,
+    run: (part) => compareWithBaseline(benchmark, part, folder),
+    roundsFactor: 1,
+  }));
 }
 
 export async function benchAll(run: Run): Promise<Part> {

@@ -1,13 +1,16 @@
 /**
- * Compares this build with another one, the baseline: both run the same benchmark by turns, each
- * time with new processes. The ratio of each figure is taken in each turn, and the median counts.
- * Benchmarks that call `giveTurn` keep both clusters running and alternate after each load, because
- * the speed of a shared machine changes within seconds.
+ * Compares this build with another one, the baseline. In a turn, both builds start new processes
+ * and run several rounds of the same benchmark, alternating at each call of `giveTurn`. Each round
+ * gives one ratio for each figure, and the median of these ratios counts.
  */
 import { assertDefined } from "../../src/base/assert.js";
-import type { Run } from "./compare.js";
+import { benchRead, benchWrite, type Run } from "./compare.js";
+import { benchFailover } from "./failover.js";
 import { Lifetime } from "./lifetime.js";
+import { benchOrders } from "./orders.js";
+import { benchReady } from "./ready/ready.js";
 import { formatTable, type Figure, type Part } from "./report.js";
+import { benchSearchReads } from "./search-reads.js";
 import { median } from "./statistics.js";
 import { Turns } from "./turns.js";
 
@@ -19,11 +22,24 @@ interface Turn {
   readonly baseline: readonly Figure[];
 }
 
-/** Runs the benchmark `run.rounds` times with each build, with `turnRounds` rounds each time. */
+/** Default number of turns. Two processes of one build can differ in speed for their whole life. */
+export const baselineTurnsCount = 10;
+
+/** Rounds in each turn. Other benchmarks have one. */
+const turnRounds = new Map<Benchmark, number>([
+  [benchSearchReads, 2],
+  [benchWrite, 3],
+  [benchRead, 2],
+  [benchReady, 4],
+  [benchOrders, 4],
+  [benchFailover, 10],
+]);
+
+/** Runs `run.rounds` turns of the benchmark with this build and with the one in `folder`. */
 export async function compareWithBaseline(
   benchmark: Benchmark,
   run: Run,
-  baseline: { readonly folder: string; readonly turnRounds: number },
+  folder: string,
 ): Promise<Part> {
   const turns: Turn[] = [];
   for (let turn = 1; turn <= run.rounds; turn += 1) {
@@ -33,20 +49,20 @@ export async function compareWithBaseline(
       const say = (text: string): void => {
         run.say(`turn ${String(turn)} of ${String(run.rounds)}, ${who}: ${text}`);
       };
-      const rounds = baseline.turnRounds;
+      const rounds = turnRounds.get(benchmark) ?? 1;
       return order.run((giveTurn) =>
         figuresOf(benchmark, { ...run, rounds, build, say, giveTurn }),
       );
     };
     // The build that runs second may find a warmer machine.
     const early = turn % 2 === 1 ? measure(undefined) : undefined;
-    const other = measure(baseline.folder);
+    const other = measure(folder);
     const [own, figures] = await Promise.all([early ?? measure(undefined), other]);
     turns.push({ own, baseline: figures });
   }
   return {
     lines: [
-      `this build beside that in ${baseline.folder}; medians of ${String(run.rounds)} turns; ` +
+      `this build beside that in ${folder}; medians of ${String(run.rounds)} turns; ` +
         "a ratio above 1 means that this build is better",
       "",
       ...tableOf(turns),
@@ -79,13 +95,16 @@ function tableOf(turns: readonly Turn[]): readonly string[] {
       return [figure(own, name), figure(baseline, name)] as const;
     });
     const ratios = pairs.map(([mine, other]) => timesBetter(mine, other));
+    const ofTurns = ratios.map(median);
     const medianOf = (side: 0 | 1): string => {
-      return formatFigure(median(pairs.map((pair) => pair[side].value)));
+      return formatFigure(median(pairs.flatMap((pair) => pair[side].values)));
     };
     return [
       name,
       ...[medianOf(0), medianOf(1)],
-      ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((one) => one.toFixed(3)),
+      ...[median(ratios.flat()), Math.min(...ofTurns), Math.max(...ofTurns)].map((one) =>
+        one.toFixed(3),
+      ),
     ];
   });
   return formatTable(["", "this build", "baseline", "ratio", "lowest", "highest"], rows);
@@ -96,8 +115,12 @@ function figure(figures: readonly Figure[], name: string): Figure {
   return assertDefined(found, `both builds have the figure ${name}`);
 }
 
-function timesBetter(own: Figure, baseline: Figure): number {
-  return own.isRate === true ? own.value / baseline.value : baseline.value / own.value;
+/** One ratio for each round. */
+function timesBetter(own: Figure, baseline: Figure): readonly number[] {
+  return own.values.map((value, round) => {
+    const other = assertDefined(baseline.values[round], "both builds have the same rounds");
+    return own.isRate === true ? value / other : other / value;
+  });
 }
 
 function formatFigure(value: number): string {

@@ -15,6 +15,7 @@ import type { Lifetime } from "./lifetime.js";
 import { BenchMasters, readIndexMetadata, readRouting } from "./bench-masters.js";
 import { formatMs, formatTable, type Figure, type Part } from "./report.js";
 import { median, medianOverRounds, ratioByRound } from "./statistics.js";
+import type { GiveTurn } from "./turns.js";
 
 /** Options and environment of a benchmark. */
 export interface Run {
@@ -28,8 +29,8 @@ export interface Run {
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */
   readonly build?: string | undefined;
-  /** Lets the other build run its next load. Only set while two builds are compared. */
-  readonly giveTurn?: () => Promise<void>;
+  /** Lets the other build run. Only set while two builds are compared. */
+  readonly giveTurn?: GiveTurn;
   /** Prints progress, which is not part of the report. */
   readonly say: (text: string) => void;
 }
@@ -189,14 +190,16 @@ function judgeAll(outcomes: readonly Outcome[], judge: Judge): readonly Verdict[
 
 function figuresOf(outcomes: readonly Outcome[]): readonly Figure[] {
   return ours(outcomes).flatMap(({ contender, one, many }) => {
-    const [alone, together] = [medianOverRounds(one), medianOverRounds(many)];
     const name = nameOf(contender);
     const clients = `${String(manyClientsCount)} clients`;
-    const serversUs = median(many.map((round) => round.serversUs));
     return [
-      { name: `${name}, one client, p50 ms`, value: alone.p50Ms },
-      { name: `${name}, ${clients}, calls/s`, value: together.perSecond, isRate: true },
-      { name: `${name}, ${clients}, masters CPU us`, value: serversUs },
+      { name: `${name}, one client, p50 ms`, values: one.map((round) => round.p50Ms) },
+      {
+        name: `${name}, ${clients}, calls/s`,
+        values: many.map((round) => round.perSecond),
+        isRate: true,
+      },
+      { name: `${name}, ${clients}, masters CPU us`, values: many.map((round) => round.serversUs) },
     ];
   });
 }

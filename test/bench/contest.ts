@@ -2,10 +2,13 @@
  * Measures contenders side by side. Each runs once per round, in turn, so that machine noise
  * affects all equally. The results are medians over the rounds.
  */
+import { setTimeout as pause } from "node:timers/promises";
+
 import { assertDefined } from "../../src/base/assert.js";
 import { measure, warmUp, type Call } from "./load.js";
 import { processorMs } from "./processor-time.js";
 import type { RoundFigures } from "./statistics.js";
+import { pauseTogether, type GiveTurn } from "./turns.js";
 
 /** The member that receives a contender's calls. */
 export type Target = "leader" | "follower";
@@ -36,8 +39,7 @@ export interface Plan {
   readonly rounds: number;
   readonly oneClientMs: number;
   readonly manyClientsMs: number;
-  /** Called before each load. */
-  readonly giveTurn?: () => Promise<void>;
+  readonly giveTurn?: GiveTurn;
   /** Numbers of warm-up calls for one client and for many. The default suffices for compiling. */
   readonly warmUpCounts?: { readonly one: number; readonly many: number };
 }
@@ -65,6 +67,7 @@ interface Tally {
 
 /** Clients of the larger of the two loads. */
 export const manyClientsCount = 64;
+/** Time for the previous contender to finish its background work. */
 const settleMs = 100;
 /**
  * Counted, not timed: how much is compiled depends on how often it ran. Members that serve two
@@ -111,25 +114,28 @@ export async function contest(
   for (let round = 1; round <= plan.rounds; round += 1) {
     say(`round ${String(round)} of ${String(plan.rounds)}`);
     for (const tally of tallies) {
-      await plan.giveTurn?.();
       const first = assertDefined((await tally.contender.calls())[0], "a contender has clients");
-      tally.one.push(await runLoad(tally, [first], plan.oneClientMs));
+      tally.one.push(await runLoad(tally, [first], plan.oneClientMs, plan));
     }
     for (const tally of tallies) {
-      await plan.giveTurn?.();
       const calls = await tally.contender.calls();
-      tally.many.push(await runLoad(tally, calls, plan.manyClientsMs));
+      tally.many.push(await runLoad(tally, calls, plan.manyClientsMs, plan));
     }
   }
   return tallies;
 }
 
-async function runLoad(tally: Tally, calls: readonly Call[], durationMs: number): Promise<Round> {
+async function runLoad(
+  tally: Tally,
+  calls: readonly Call[],
+  durationMs: number,
+  { giveTurn }: Plan,
+): Promise<Round> {
   const { pids } = tally.contender;
-  await settle();
+  await pauseTogether(giveTurn, pause(settleMs));
   const serversBeforeMs = processorMs(pids);
   const clientBefore = process.cpuUsage();
-  const { figures, failedCount, callsCount } = await measure(calls, durationMs);
+  const { figures, failedCount, callsCount } = await measure(calls, durationMs, giveTurn);
   const { user, system } = process.cpuUsage(clientBefore);
   const serversMs = processorMs(pids) - serversBeforeMs;
   tally.failedCount += failedCount;
@@ -138,11 +144,4 @@ async function runLoad(tally: Tally, calls: readonly Call[], durationMs: number)
     clientUs: (user + system) / callsCount,
     serversUs: (serversMs * 1000) / callsCount,
   };
-}
-
-/** Waits for the previous contender to finish its background work. */
-function settle(): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, settleMs);
-  });
 }

@@ -22,6 +22,7 @@ export async function benchFailover(run: Run): Promise<Part> {
   const tookMs: number[] = [];
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`kill ${String(round)} of ${String(run.rounds)}`);
+    await run.giveTurn?.();
     tookMs.push(await killOnce(masters, round));
   }
   const worstMs = Math.max(...tookMs);
@@ -45,7 +46,7 @@ export async function benchFailover(run: Run): Promise<Part> {
         met: p50 < barMs,
       },
     ],
-    figures: [{ name: "median ms", value: p50 }],
+    figures: [{ name: "median ms", values: tookMs }],
   };
 }
 

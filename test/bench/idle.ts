@@ -60,8 +60,8 @@ export async function benchIdle(run: Run): Promise<Part> {
     ],
     verdicts: [],
     figures: [
-      { name: "processor time in a second, ms", value: busyMs },
-      { name: "wakes in a second", value: wakesCount },
+      { name: "processor time in a second, ms", values: [busyMs] },
+      { name: "wakes in a second", values: [wakesCount] },
     ],
   };
 }

@@ -3,6 +3,7 @@
  * only what the clients see. The caller defines the calls.
  */
 import { figuresOf, type RoundFigures } from "./statistics.js";
+import { runInSlices, type GiveTurn } from "./turns.js";
 
 /** One call to a server; resolves when it was answered, rejects when it failed. */
 export type Call = () => Promise<unknown>;
@@ -19,14 +20,16 @@ export interface LoadResult {
  * Runs one loop for each of `calls` for `durationMs`, then waits for calls in flight.
  * @throws Error if no call succeeded.
  */
-export async function measure(calls: readonly Call[], durationMs: number): Promise<LoadResult> {
+export async function measure(
+  calls: readonly Call[],
+  durationMs: number,
+  giveTurn?: GiveTurn,
+): Promise<LoadResult> {
   const latenciesMs: number[] = [];
   let failedCount = 0;
   let lastFailure: unknown;
-  const startMs = performance.now();
-  const untilMs = startMs + durationMs;
-  const loop = async (call: Call): Promise<void> => {
-    for (let nowMs = startMs; nowMs < untilMs; nowMs = performance.now()) {
+  const loop = async (call: Call, untilMs: number): Promise<void> => {
+    do {
       const sentMs = performance.now();
       try {
         await call();
@@ -35,10 +38,11 @@ export async function measure(calls: readonly Call[], durationMs: number): Promi
         failedCount += 1;
         lastFailure = thrown;
       }
-    }
+    } while (performance.now() < untilMs);
   };
-  await Promise.all(calls.map(loop));
-  const tookMs = performance.now() - startMs;
+  const tookMs = await runInSlices(durationMs, giveTurn, (untilMs) => {
+    return Promise.all(calls.map((call) => loop(call, untilMs)));
+  });
   if (latenciesMs.length === 0) throw new Error("no call succeeded", { cause: lastFailure });
   const callsCount = latenciesMs.length + failedCount;
   return { figures: figuresOf(latenciesMs, tookMs), failedCount, callsCount };

@@ -8,7 +8,7 @@ import { constants } from "node:os";
 import { parseArgs } from "node:util";
 
 import { benchAll } from "./all.js";
-import { compareWithBaseline } from "./baseline.js";
+import { baselineTurnsCount, compareWithBaseline } from "./baseline.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
 import { benchDocuments } from "./documents/documents.js";
 import { benchFailover } from "./failover.js";
@@ -37,22 +37,20 @@ interface Benchmark {
   readonly run: (run: Run) => Promise<Part>;
   readonly defaultRounds: number;
   readonly failsBelowBars?: boolean;
-  /** Rounds with one build before the other one has its turn; absent = one. */
-  readonly turnRounds?: number;
 }
 
 const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["all", { run: benchAll, defaultRounds: 5 }],
-  ["write", { run: benchWrite, defaultRounds: 4, turnRounds: 5 }],
-  ["read", { run: benchRead, defaultRounds: 5, turnRounds: 5 }],
-  ["search", { run: benchSearchReads, defaultRounds: 5, turnRounds: 5 }],
-  ["ready", { run: benchReady, defaultRounds: 3, turnRounds: 5 }],
+  ["write", { run: benchWrite, defaultRounds: 4 }],
+  ["read", { run: benchRead, defaultRounds: 5 }],
+  ["search", { run: benchSearchReads, defaultRounds: 5 }],
+  ["ready", { run: benchReady, defaultRounds: 3 }],
   ["orders", { run: benchOrders, defaultRounds: 1 }],
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
-  ["failover", { run: benchFailover, defaultRounds: 10, turnRounds: 5 }],
+  ["failover", { run: benchFailover, defaultRounds: 10 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
-  ["hand-over", { run: benchHandOver, defaultRounds: 10, turnRounds: 5 }],
+  ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
   ["growth", { run: benchGrowth, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],
@@ -64,8 +62,6 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["stalls", { run: benchStalls, defaultRounds: 1, failsBelowBars: true }],
   ["plan", { run: benchPlan, defaultRounds: 1, failsBelowBars: true }],
 ]);
-/** Each build runs so often when it is compared with another one. */
-const baselineTurnsCount = 5;
 const usageExitCode = 64;
 const roundsMax = 1000;
 
@@ -117,9 +113,9 @@ async function main(args: readonly string[]): Promise<number> {
   }
 }
 
-function measure({ run: benchmark, turnRounds = 1 }: Benchmark, run: Run): Promise<Part> {
+function measure({ run: benchmark }: Benchmark, run: Run): Promise<Part> {
   if (baselineFolder === undefined || benchmark === benchAll) return benchmark(run);
-  return compareWithBaseline(benchmark, run, { folder: baselineFolder, turnRounds });
+  return compareWithBaseline(benchmark, run, baselineFolder);
 }
 
 interface Choice {

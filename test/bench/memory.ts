@@ -3,10 +3,12 @@
  * of 10 shards. No data nodes are registered, so the copies are unassigned.
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
 
 import type { Run } from "./compare.js";
 import { BenchMasters } from "./bench-masters.js";
 import { formatTable, type Part } from "./report.js";
+import { pauseTogether } from "./turns.js";
 
 const barMib = 256;
 const indicesCount = 1000;
@@ -22,12 +24,12 @@ interface Resident {
 export async function benchMemory(run: Run): Promise<Part> {
   run.say("starting the cluster");
   const masters = await BenchMasters.start(run);
-  await settle();
+  await pauseTogether(run.giveTurn, pause(settleMs));
   const empty = residents(masters);
   const names = Array.from({ length: indicesCount }, (_, i) => `memory-${String(i)}`);
   run.say(`creating ${String(indicesCount)} indices`);
   await masters.createIndices(names, shardsPerIndex);
-  await settle();
+  await pauseTogether(run.giveTurn, pause(settleMs));
   const filled = residents(masters);
   const leader = await masters.leader();
   const rows = filled.map((one, member) => [
@@ -50,8 +52,8 @@ export async function benchMemory(run: Run): Promise<Part> {
       },
     ],
     figures: [
-      { name: "empty, largest master, MiB", value: Math.max(...empty.map((one) => one.nowMib)) },
-      { name: "10 000 shards, largest master, MiB", value: worstMib },
+      { name: "empty, largest master, MiB", values: [Math.max(...empty.map((one) => one.nowMib))] },
+      { name: "10 000 shards, largest master, MiB", values: [worstMib] },
     ],
   };
 }
@@ -75,10 +77,4 @@ function field(status: string, name: string): number {
   const kib = new RegExp(`^${name}:\\s+(\\d+) kB$`, "m").exec(status)?.[1];
   if (kib === undefined) throw new Error(`/proc shows no ${name}`);
   return Number(kib) / 1024;
-}
-
-function settle(): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, settleMs);
-  });
 }

@@ -16,8 +16,7 @@ const nodesCount = 3;
 const shardsPerIndex = 10;
 /** Enough calls for most of the code to be compiled. */
 const warmUpCount = 500;
-const createdCount = 300;
-const createdInTurnCount = 100;
+const createdInRoundCount = 300;
 const barMs = 5;
 
 interface Sample {
@@ -41,9 +40,10 @@ export async function benchOrders(run: Run): Promise<Part> {
     await node.register(client);
   }
   const { pid } = masters.cluster.master(leader);
+  const createdCount = createdInRoundCount * run.rounds;
   const samples: Sample[] = [];
   for (let i = 0; i < warmUpCount + createdCount; i += 1) {
-    if (i % createdInTurnCount === 0) await run.giveTurn?.();
+    await run.giveTurn?.();
     const name = `ordered-${String(i)}`;
     const beforeMs = processorMs([pid]);
     const mainBeforeMs = mainThreadMs(pid);
@@ -89,10 +89,15 @@ export async function benchOrders(run: Run): Promise<Part> {
       },
     ],
     figures: [
-      { name: "processor time of the leader, p50 ms", value: percentile(leaderMs, 50) },
-      { name: "processor time of the leader, p99 ms", value: p99 },
+      { name: "processor time of the leader, p50 ms", values: percentileByRound(leaderMs, 50) },
+      { name: "processor time of the leader, p99 ms", values: percentileByRound(leaderMs, 99) },
     ],
   };
+}
+
+function percentileByRound(values: readonly number[], percent: number): readonly number[] {
+  const rounds = Map.groupBy(values, (_, at) => Math.floor(at / createdInRoundCount));
+  return [...rounds.values()].map((round) => percentile(round, percent));
 }
 
 /** Counts orders by index, across all nodes. */

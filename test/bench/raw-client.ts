@@ -5,6 +5,7 @@
  * usage: raw-client.ts HOST:PORT METHOD HEX_REQUEST CALLERS CONNECTIONS SECONDS
  * [CERTIFICATE_FOLDER]
  */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
@@ -13,7 +14,9 @@ import { connect as connectSecured } from "node:tls";
 import { assert, assertDefined } from "../../src/base/assert.js";
 import { FrameReader, frame, frameType, type Frame } from "./http2-frames.js";
 import { requestHeaders } from "./http2-headers.js";
+import { warmUp } from "./load.js";
 import { percentile } from "./statistics.js";
+import { runInSlices } from "./turns.js";
 
 /** Calls before the clock starts, while both programs are still being compiled. */
 const warmUpCallsCount = 2000;
@@ -172,6 +175,12 @@ class Connection {
   }
 }
 
+/** Pauses until the parent process has let the other build run. */
+async function giveTurn(): Promise<void> {
+  process.send?.("pause");
+  await once(process, "message");
+}
+
 async function run(args: readonly string[]): Promise<RawLoad> {
   const [address = "", method = "", request = "", ...numbers] = args;
   const [callersCount = 0, connectionsCount = 0, seconds = 0] = numbers.slice(0, 3).map(Number);
@@ -182,29 +191,30 @@ async function run(args: readonly string[]): Promise<RawLoad> {
     { length: connectionsCount },
     () => new Connection(target, method, body),
   );
-  let warmUpLeftCount = warmUpCallsCount;
-  let untilMs = Infinity;
+  const callers = Array.from({ length: callersCount }, (_, caller) => {
+    const connection = assertDefined(connections[caller % connectionsCount], "it is connected");
+    return () => connection.send();
+  });
+  await warmUp(callers, warmUpCallsCount);
   const tookMs: number[] = [];
   let bad = 0;
   let bytes = 0;
-  const loop = async (caller: number): Promise<void> => {
-    const connection = assertDefined(connections[caller % connectionsCount], "it is connected");
+  const loop = async (send: () => Promise<number>, untilMs: number): Promise<void> => {
     for (let sentMs = performance.now(); sentMs < untilMs; sentMs = performance.now()) {
-      const answerBytes = await connection.send();
-      if (warmUpLeftCount > 0) {
-        warmUpLeftCount -= 1;
-        if (warmUpLeftCount === 0) untilMs = performance.now() + seconds * 1000;
-        continue;
-      }
+      const answerBytes = await send();
       tookMs.push(performance.now() - sentMs);
       if (answerBytes === 0) bad += 1;
       else bytes = answerBytes;
     }
   };
-  await Promise.all(Array.from({ length: callersCount }, (_, caller) => loop(caller)));
+  const loadMs = await runInSlices(
+    seconds * 1000,
+    process.connected ? giveTurn : undefined,
+    (untilMs) => Promise.all(callers.map((send) => loop(send, untilMs))),
+  );
   const [p50, p99] = [percentile(tookMs, 50), percentile(tookMs, 99)];
   const calls = warmUpCallsCount + tookMs.length;
-  return { rps: tookMs.length / seconds, p50, p99, bad, bytes, calls };
+  return { rps: (tookMs.length * 1000) / loadMs, p50, p99, bad, bytes, calls };
 }
 
 console.log(JSON.stringify(await run(process.argv.slice(2))));

@@ -9,6 +9,7 @@ import type { Lifetime } from "./lifetime.js";
 import { loadProgram } from "./programs.js";
 import { endedChildrenMs, processorMs } from "./processor-time.js";
 import type { RawLoad } from "./raw-client.js";
+import type { GiveTurn } from "./turns.js";
 
 const ownClient = fileURLToPath(new URL("./raw-client.ts", import.meta.url));
 
@@ -30,6 +31,12 @@ export interface RawResult extends RawLoad {
   readonly serversUs: number;
 }
 
+/** Owner of the client process. With `giveTurn`, our client pauses after each slice of its load. */
+interface Owner {
+  readonly lifetime: Lifetime;
+  readonly giveTurn?: GiveTurn;
+}
+
 /** Names the client that is used. */
 export function rawClientName(): string {
   return loadProgram ?? "the project's own";
@@ -37,12 +44,13 @@ export function rawClientName(): string {
 
 /** `pids` are the server processes. */
 export async function runRawLoad(
-  { lifetime }: { readonly lifetime: Lifetime },
+  owner: Owner,
   calls: RawCalls,
   pids: readonly number[],
 ): Promise<RawResult> {
+  await owner.giveTurn?.();
   const before = { client: endedChildrenMs(), servers: processorMs(pids) };
-  const text = await outputOf(lifetime, [
+  const text = await outputOf(owner, [
     ...[calls.address, calls.method, Buffer.from(calls.request).toString("hex")],
     ...[calls.callersCount, calls.connectionsCount, calls.seconds].map(String),
     ...(calls.certificate === undefined ? [] : [calls.certificate]),
@@ -57,20 +65,24 @@ export async function runRawLoad(
   };
 }
 
-function outputOf(lifetime: Lifetime, args: readonly string[]): Promise<string> {
+function outputOf({ lifetime, giveTurn }: Owner, args: readonly string[]): Promise<string> {
   const [program, all] =
     loadProgram === undefined
       ? [process.execPath, [...process.execArgv, ownClient, ...args]]
       : [loadProgram, args];
-  const child = spawn(program, all, { stdio: ["ignore", "pipe", "inherit"] });
+  const channel = giveTurn === undefined ? "ignore" : "ipc";
+  const child = spawn(program, all, { stdio: ["ignore", "pipe", "inherit", channel] });
   const kill = (): void => {
     child.kill("SIGKILL");
   };
   lifetime.add({ close: kill, killNow: kill });
   return new Promise((resolve, reject) => {
     let text = "";
-    child.stdout.setEncoding("utf8").on("data", (part: string) => {
+    child.stdout?.setEncoding("utf8").on("data", (part: string) => {
       text += part;
+    });
+    child.on("message", () => {
+      giveTurn?.().then(() => child.send("continue"), reject);
     });
     child.on("error", reject);
     child.on("close", (code) => {

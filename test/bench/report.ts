@@ -1,11 +1,11 @@
 /** Text of the reports: plain tables and verdict lines. Pure; printing is the caller's. */
 import type { Verdict } from "./bars.js";
 
-/** One measured value that can be compared with that of another build. */
+/** A measured quantity that can be compared with that of another build. */
 export interface Figure {
   readonly name: string;
-  /** Positive. */
-  readonly value: number;
+  /** One positive value for each round. */
+  readonly values: readonly number[];
   /** True if more is better. */
   readonly isRate?: boolean;
 }

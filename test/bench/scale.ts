@@ -32,14 +32,17 @@ const large: Size = { nodesCount: 1_000, indicesCount: 1_000, shardsPerIndexCoun
 export async function benchScale(run: Run): Promise<Part> {
   run.say("filling members with 10 000 and 500 000 shards");
   const directories = [await fill(run, small), await fill(run, large)] as const;
+  await run.giveTurn?.();
   const few = await LoneMember.start(run, directories[0]);
   const many = await LoneMember.start(run, directories[1]);
   run.say("starting shards in both, by turns");
+  await run.giveTurn?.();
   await few.startSome(warmUpCount);
   await many.startSome(warmUpCount);
   const fewMs: number[] = [];
   const manyMs: number[] = [];
   while (manyMs.length < startsCount) {
+    await run.giveTurn?.();
     fewMs.push(...(await few.startSome(startsPerTurnCount)));
     manyMs.push(...(await many.startSome(startsPerTurnCount)));
   }
@@ -47,12 +50,12 @@ export async function benchScale(run: Run): Promise<Part> {
     lines: [],
     verdicts: judge({ few, many, fewMs, manyMs }),
     figures: [
-      { name: "shard started, 10 000 shards, p50 ms", value: percentile(fewMs, 50) },
-      { name: "shard started, 500 000 shards, p50 ms", value: percentile(manyMs, 50) },
-      { name: "restart with 500 000 shards, ms", value: many.opened.openedMs },
-      { name: "  processor time, ms", value: many.opened.processorMs },
-      { name: "memory with 10 000 shards, MiB", value: residentOf(few.pid).nowMib },
-      { name: "memory with 500 000 shards, MiB", value: residentOf(many.pid).nowMib },
+      { name: "shard started, 10 000 shards, p50 ms", values: [percentile(fewMs, 50)] },
+      { name: "shard started, 500 000 shards, p50 ms", values: [percentile(manyMs, 50)] },
+      { name: "restart with 500 000 shards, ms", values: [many.opened.openedMs] },
+      { name: "  processor time, ms", values: [many.opened.processorMs] },
+      { name: "memory with 10 000 shards, MiB", values: [residentOf(few.pid).nowMib] },
+      { name: "memory with 500 000 shards, MiB", values: [residentOf(many.pid).nowMib] },
     ],
   };
 }

@@ -79,8 +79,8 @@ export async function benchSearchReads(run: Run): Promise<Part> {
 
 function figuresOf(name: string, results: readonly RawResult[]): readonly Figure[] {
   return [
-    { name: `${name}, calls/s`, value: median(results.map(({ rps }) => rps)), isRate: true },
-    { name: `${name}, masters CPU us`, value: median(results.map(({ serversUs }) => serversUs)) },
+    { name: `${name}, calls/s`, values: results.map(({ rps }) => rps), isRate: true },
+    { name: `${name}, masters CPU us`, values: results.map(({ serversUs }) => serversUs) },
   ];
 }
 
@@ -107,7 +107,6 @@ async function contest(run: Run, contenders: readonly Contender[]): Promise<read
   });
   for (let round = 0; round <= run.rounds; round += 1) {
     for (const { target, results } of contenders) {
-      await run.giveTurn?.();
       const { address, pids } = await target();
       const calls = { address, method, request, callersCount, connectionsCount };
       const result = await runRawLoad(run, { ...calls, seconds: loadSeconds }, pids);

@@ -5,6 +5,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 
 import { assertDefined } from "../../../src/base/assert.js";
+import { pauseTogether } from "../turns.js";
 import { callHttp } from "./http-calls.js";
 import type { ProcessorTime, Site } from "./site.js";
 
@@ -39,6 +40,7 @@ export function createSingly(site: Site, load: SingleLoad): Promise<Measured> {
   return measured(site, load.requestsCount, async (prefix) => {
     const tookMs: number[] = [];
     for (let i = 0; i < load.requestsCount; i += 1) {
+      await site.giveTurn?.();
       const name = `${prefix}-${String(i)}`;
       const startMs = performance.now();
       await create(site, name, { ...load, wait: "all", turn: i });
@@ -76,12 +78,16 @@ async function measured(
   sequence += 1;
   const prefix = `ready-${String(sequence)}`;
   await site.cancelledCount();
+  await site.giveTurn?.();
   const before = site.processorTime();
   const tookMs = await load(prefix);
+  // The other build finishes its load before this one deletes any files.
+  await site.giveTurn?.();
   const after = site.processorTime();
+  await site.giveTurn?.();
   const cancelledCount = await site.cancelledCount();
   await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
-  await untilQuiet(site);
+  await pauseTogether(site.giveTurn, untilQuiet(site));
   return { tookMs, processorTime: perIndex(before, after, indicesCount), cancelledCount };
 }
 

@@ -34,7 +34,7 @@ const quickIndicesCount = 50;
 /** `npm run bench -- ready`. */
 export async function benchReady(run: Run): Promise<Part> {
   run.say("starting masters and data nodes");
-  const own = await startOwnCluster(run);
+  const own = { ...(await startOwnCluster(run)), giveTurn: run.giveTurn };
   const peer = await findOpenSearch();
   const sites = peer === undefined ? [own] : [own, peer];
   const rows = loadsOf(run).flatMap((load) =>
@@ -45,7 +45,6 @@ export async function benchReady(run: Run): Promise<Part> {
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`round ${String(round)} of ${String(run.rounds)}`);
     for (const { load, site, rounds } of rows) {
-      await run.giveTurn?.();
       rounds.push(await load.measure(site, false));
     }
   }
@@ -95,9 +94,9 @@ function figuresOf(row: Row): readonly Figure[] {
   const name = row.load.title.trim();
   const times = row.rounds.flatMap(({ processorTime }) => processorTime ?? []);
   return [
-    { name: `${name}, ms`, value: medianMs(row) },
-    { name: `${name}, masters CPU ms`, value: median(times.map(({ mastersMs }) => mastersMs)) },
-    { name: `${name}, data nodes CPU ms`, value: median(times.map((one) => one.dataNodesMs)) },
+    { name: `${name}, ms`, values: row.rounds.map(({ tookMs }) => median(tookMs)) },
+    { name: `${name}, masters CPU ms`, values: times.map(({ mastersMs }) => mastersMs) },
+    { name: `${name}, data nodes CPU ms`, values: times.map((one) => one.dataNodesMs) },
   ];
 }
 

@@ -1,4 +1,5 @@
 /** A running cluster whose new indices are measured. */
+import type { GiveTurn } from "../turns.js";
 
 /** Processor time since the start of the processes. */
 export interface ProcessorTime {
@@ -9,6 +10,8 @@ export interface ProcessorTime {
 /** The name of a cluster, and the means to use and observe it. */
 export interface Site {
   readonly name: string;
+  /** Only set while two builds are compared. */
+  readonly giveTurn?: GiveTurn | undefined;
   /** Addresses of the REST API, which receive requests in turn. */
   readonly urls: readonly string[];
   /** Resolves when the document is acknowledged by the first shard of the index. */
