@@ -141,18 +141,39 @@ export function carryTotals(
   const shards = { ...zeroTotals };
   const edits: AliasEdits = new Map();
   for (const change of changes) {
+    if (change.kind === "index") noteAliases(edits, change.before, change.after);
     if (change.kind === "shard") {
       addShard(shards, change.before, -1);
       addShard(shards, change.after, 1);
-    } else if (change.kind === "index") {
-      noteAliases(edits, change.before, change.after);
-      totals = changeIndex(totals, change.before, change.after);
-    } else if (change.kind === "node") {
-      totals = addNode(addNode(totals, change.before, -1), change.after, 1);
+    } else {
+      totals = addChange(totals, change);
     }
   }
   const aliases = withEdits(totals.aliases, edits);
   totalsOfState.set(after, { ...totals, aliases, shards: sum(totals.shards, shards, 1) });
+}
+
+function addChange(
+  totals: ClusterTotals,
+  change: Exclude<Change, { kind: "shard" }>,
+): ClusterTotals {
+  switch (change.kind) {
+    case "node":
+      return addNode(addNode(totals, change.before, -1), change.after, 1);
+    case "index":
+      return changeIndex(totals, change.before, change.after);
+    case "cluster":
+    case "backups":
+    case "purges":
+    case "absence":
+    case "settings":
+    case "tombstone":
+    case "intent":
+    case "token":
+    case "template":
+    case "move":
+      return totals;
+  }
 }
 
 type Sign = 1 | -1;
