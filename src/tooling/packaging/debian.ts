@@ -1,7 +1,7 @@
 /** Creates the Debian package for `npm run package`. */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, readdirSync, statSync } from "node:fs";
+import { lstatSync, mkdirSync, readFileSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { configurationFiles } from "./installed-files.js";
@@ -87,7 +87,7 @@ export function makeDebianPackage(path: string, folder: string, target: DebianTa
 }
 
 function control({ manifest, arch }: DebianTarget, folder: string): string {
-  const bytes = filesBelow(folder).reduce(
+  const bytes = regularFiles(folder).reduce(
     (sum, path) => sum + statSync(join(folder, path)).size,
     0,
   );
@@ -123,7 +123,7 @@ function changelog({ version, author }: Manifest, seconds: number): string {
 }
 
 function md5Sums(folder: string): string {
-  const lines = filesBelow(folder)
+  const lines = regularFiles(folder)
     .filter((path) => !configurationFiles.has(path))
     .map((path) => {
       const sum = createHash("md5")
@@ -132,4 +132,8 @@ function md5Sums(folder: string): string {
       return `${sum}  ${path}\n`;
     });
   return lines.join("");
+}
+
+function regularFiles(folder: string): readonly string[] {
+  return filesBelow(folder).filter((path) => lstatSync(join(folder, path)).isFile());
 }

@@ -37,14 +37,13 @@ export function stage(folder: string, files: readonly StagedFile[]): void {
   }
 }
 
-/** Lists the regular files in a stable order, with paths relative to `folder`. */
+/** Lists the files and symbolic links in a stable order, with paths relative to `folder`. */
 export function filesBelow(folder: string, below = ""): readonly string[] {
   return readdirSync(join(folder, below), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {
       const path = join(below, entry.name);
-      if (entry.isDirectory()) return filesBelow(folder, path);
-      return entry.isFile() ? [path] : [];
+      return entry.isDirectory() ? filesBelow(folder, path) : [path];
     });
 }
 
