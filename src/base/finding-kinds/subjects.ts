@@ -12,7 +12,7 @@ import type { DataNodeKind } from "./data-nodes.js";
  */
 type SubjectUse = "node" | "index" | "nodeLink";
 
-type KindWithUses = DataNodeKind | CopyKind | "node_loss_risk" | "setting_without_effect";
+type KindWithUses = DataNodeKind | CopyKind | "node_loss_risk";
 
 const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   no_data_nodes: [],
@@ -43,9 +43,8 @@ const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   index_allocation_disabled: ["index"],
   indices_blocked: ["index"],
   index_purged_early: ["index"],
-  setting_without_effect: ["index"],
-  dangling_indices: ["node", "index"],
-  unused_copies: ["node", "index"],
+  dangling_indices: ["index"],
+  unused_copies: ["index"],
 } satisfies Record<KindWithUses, readonly SubjectUse[]>;
 
 /** Returns false for an unknown kind, which a master of another release can send. */

@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 
 import { headingOf, type Finding } from "../../../src/base/finding.js";
+import { hasSubjectUse } from "../../../src/base/finding-kinds/subjects.js";
 import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
 import { findDanglingShards } from "../../../src/api/findings/dangling-findings.js";
 import type { ClusterFacts, MasterFacts } from "../../../src/api/findings/facts.js";
@@ -466,6 +467,12 @@ describe("the cluster health check", () => {
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
     expect(findings.map(({ severity, kind }) => `${severity} ${kind}`)).toEqual(finds);
+    // The dashboard must not look for these subjects among the names of the other type.
+    for (const { kind, subjects } of findings) {
+      const nodeIds = subjects.filter((name) => /^n\d+$/.test(name));
+      if (hasSubjectUse(kind, "node")) expect(nodeIds, kind).toEqual(subjects);
+      if (hasSubjectUse(kind, "index")) expect(nodeIds, kind).toEqual([]);
+    }
     const text = JSON.stringify(findings);
     for (const part of says) expect(text).toContain(part);
     const [worst = "info"] = finds[0]?.split(" ") ?? [];
