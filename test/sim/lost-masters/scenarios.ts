@@ -118,7 +118,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "6: a demoted member that returns replaces a voter that is lost later",
+    name: "6: a previously demoted member becomes a voter again when another voter is lost",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {

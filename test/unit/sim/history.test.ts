@@ -92,22 +92,27 @@ describe("the simulator's checker of migrations from Raft to Kubernetes storage"
   const cancel: Sent = ["cancel", "confirmed"];
 
   it.each<[string, string, Sent[], string | undefined]>([
-    ["rejects", "a cancelled migration", [move, cancel], "cancellation is final"],
+    ["reports a violation", "the migration was cancelled", [move, cancel], "cancellation is final"],
     [
-      "rejects",
-      "a cancellation and a rejected migration",
+      "reports a violation",
+      "the migration was cancelled and its restart was refused",
       [cancel, ["move", "rejected"]],
       "cancellation is final",
     ],
     [
-      "rejects",
-      "a timed-out migration is cancelled",
+      "reports a violation",
+      "a timed-out migration was cancelled",
       [["move", "unknown"], cancel],
       "cancellation is final",
     ],
-    ["accepts", "a cancelled migration is restarted", [cancel, move], undefined],
-    ["accepts", "a cancellation that may have failed", [move, ["cancel", "unknown"]], undefined],
-  ])("%s a write to Kubernetes after %s", async (_verb, _when, commands, checker) => {
+    ["reports no violation", "a cancelled migration was restarted", [cancel, move], undefined],
+    [
+      "reports no violation",
+      "an unconfirmed attempt to cancel the migration",
+      [move, ["cancel", "unknown"]],
+      undefined,
+    ],
+  ])("%s for a write to Kubernetes after %s", async (_verb, _when, commands, checker) => {
     const { site } = await after(...commands);
     const write = { master: masterOn(site, "kubernetes"), sentMs: site.world.nowMs, version: 9 };
     for (const listener of site.clients.onAcknowledged) listener(write);

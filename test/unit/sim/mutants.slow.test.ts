@@ -13,7 +13,7 @@ describe("mutation testing of the simulator", () => {
   });
 
   it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "the patch for a deliberate bug applies to the current source code (patch name: %s)",
+    "can still inject a deliberate bug into the current source code (option --mutant %s)",
     (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);

@@ -51,11 +51,11 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("finds no violation if a node creates a failed replica late (seed 410126569)", async () => {
+  it("finds no violation if a node creates a replica after the master has marked it as failed (seed 410126569)", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("finds no violation if a node creates a cancelled replica late (seed 424)", async () => {
+  it("finds no violation if a node creates a replica after the master has cancelled its allocation (seed 424)", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 

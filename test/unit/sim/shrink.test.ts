@@ -22,11 +22,11 @@ function failing(needed: readonly number[]): {
 
 describe("minimizing the steps of a failing simulation", () => {
   it.each([
-    { label: "no steps", needed: [] },
-    { label: "one step", needed: [57] },
-    { label: "three steps", needed: [3, 4, 99] },
-    { label: "the first and the last step", needed: [1, 100] },
-  ])("removes all unneeded steps if the failure needs $label", async ({ needed }) => {
+    { label: "removes all steps if the simulation also fails without them", needed: [] },
+    { label: "keeps only the one step that causes the failure", needed: [57] },
+    { label: "keeps only the three steps that cause the failure", needed: [3, 4, 99] },
+    { label: "keeps only the first and the last step if they cause the failure", needed: [1, 100] },
+  ])("$label", async ({ needed }) => {
     const { fails } = failing(needed);
     expect(await reduce(hundred, 1000, fails)).toEqual(needed);
   });

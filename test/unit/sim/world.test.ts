@@ -146,7 +146,7 @@ describe("the simulator's guard against nondeterminism", () => {
     expect(touch()).toBeDefined();
   });
 
-  it("reports a forbidden real timer with the error that its callback throws", async () => {
+  it("includes the timer callback's error in the report about a forbidden real timer", async () => {
     const touched: string[] = [];
     await isolated(
       async () => {

@@ -25,15 +25,15 @@ function copiesIn(scene: Scene): ReturnedCopies {
 }
 
 it.each<[string, Scene]>([
-  ["is already active", { activeIds: ["n1"] }],
-  ["was rebuilt on another node", { activeIds: ["n2", "n3"] }],
-  ["has no active copy to recover from", { activeIds: [] }],
-  ["belongs to a deleted index of the same name", { activeIds: ["n2"], uuid: "later" }],
-])("a restarted node is ready at once if its local shard copy %s", async (_title, scene) => {
+  ["is already active on that node", { activeIds: ["n1"] }],
+  ["now has all its copies on other nodes", { activeIds: ["n2", "n3"] }],
+  ["has no active copy on any node", { activeIds: [] }],
+  ["belongs to an index that was deleted and recreated", { activeIds: ["n2"], uuid: "later" }],
+])("a restarted node reports readiness without waiting for a shard that %s", async (_title, scene) => {
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 
-it("a restarted node is ready for good once it is healthy and its shards are active", async () => {
+it("a restarted node reports readiness permanently once it has been healthy with all its shards active", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

@@ -92,7 +92,7 @@ describe("index aliases", () => {
   it.each<readonly [string, readonly AliasAction[], string, string]>([
     ["an unknown index", [aliasAdd("none", "x")], "index_not_found", "index not found: none"],
     [
-      "an alias for an index that it also deletes",
+      "both the deletion of an index and a new alias for that index",
       [{ action: "removeIndex", indexName: "b" }, aliasAdd("b", "x")],
       ...(["index_not_found", "b"] as const),
     ],

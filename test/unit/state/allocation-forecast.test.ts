@@ -51,7 +51,7 @@ function randomState(random: Random): ClusterState {
   return { ...cluster.state, tombstones: PersistentMap.from(graves) };
 }
 
-it("the predicted eligible nodes for a new index match a full scan of random clusters", () => {
+it("index creation correctly predicts whether any node can hold the new shards, in random clusters", () => {
   const seen = { refused: 0, warned: 0, hopeless: 0 };
   for (let seed = 1; seed <= 400; seed += 1) {
     const random = createRandom(seed);

@@ -274,7 +274,7 @@ describe("disk watermarks", () => {
     cluster.ok(set({ low: null, high: null, flood_stage: null }));
   });
 
-  it("in bytes of free space must all be in bytes, with low >= high >= flood stage", () => {
+  it("must be all percentages or all byte sizes, and byte sizes must satisfy low >= high >= flood stage", () => {
     const cluster = StateFixture.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
     expect(message).toContain("mix used and free space; use the same kind for all three");

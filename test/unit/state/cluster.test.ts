@@ -61,7 +61,7 @@ describe("migrating the cluster state between Raft and Kubernetes storage", () =
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
-  it("and back changes only the state version", () => {
+  it("changes only the state version in a round trip from Raft to Kubernetes and back", () => {
     const cluster = founded();
     const before = cluster.state;
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
@@ -117,9 +117,9 @@ describe("the command that updates cluster settings", () => {
   });
 });
 
-describe("the cluster's feature version (enables new features after an upgrade)", () => {
+describe("feature versions, which enable new features after an upgrade", () => {
   it.each([0, 2, 3, 4, 5, featureVersionMax + 1])(
-    "cannot be set to the unsupported value %i",
+    "a cluster cannot be set to the unsupported feature version %i",
     (featureVersion) => {
       const cluster = new StateFixture();
       const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
@@ -133,12 +133,12 @@ describe("the cluster's feature version (enables new features after an upgrade)"
     },
   );
 
-  it("is rejected with upgrade advice if it comes from an unreleased build", () => {
+  it("the error for a feature version of an unreleased build explains how to upgrade", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
 
-  it("never decreases", () => {
+  it("a cluster's feature version never decreases", () => {
     const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
@@ -151,7 +151,7 @@ describe("the cluster's feature version (enables new features after an upgrade)"
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("fails to decode in a command if it is newer than this release supports", () => {
+  it("a master cannot decode a command that sets the feature version of a later release", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

@@ -114,7 +114,7 @@ describe("the codec of cluster state commands", () => {
     expect(encodeCommand(reversed)).toBe(text);
   });
 
-  it.each(rows)("rejects %s with a missing, extra or mistyped field", (_, command) => {
+  it.each(rows)("rejects a missing, extra or mistyped field in the command %s", (_, command) => {
     const optional = new Set(["expectedVersion", "expectedUuid"]);
     if (command.kind === "node.unregister") optional.add("processUuid");
     for (const key of Object.keys(command)) {
@@ -170,10 +170,10 @@ describe("the codec of cluster state commands", () => {
   });
 });
 
-describe("normalizing a command on the leader", () => {
+describe("encoding a cluster state command for the Raft log", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)("gives the same %s command that followers decode", (_, arbitrary) => {
+  it.each(kinds)("leaves the leader and its followers with identical commands (command type: %s)", (_, arbitrary) => {
     fc.assert(
       fc.property(arbitrary, (command) => {
         const { text, canonical } = canonicalCommand(command);

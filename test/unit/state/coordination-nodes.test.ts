@@ -32,8 +32,8 @@ function waitMs({ state, nowMs }: StateFixture, nodeId = "e1"): number {
   return Math.max(0, primariesAllowedAtMs(state, nodeId) - nowMs);
 }
 
-describe("the delay before primaries may move to a newly joined node", () => {
-  it("is 35 s, unless the node only registers again without a restart", () => {
+describe("the delay before primaries may move to a node that has joined or rejoined", () => {
+  it("is 35 s after each start of the node's process", () => {
     const cluster = called();
     cluster.ok(register());
     expect(waitMs(cluster)).toBe(0);
@@ -43,7 +43,7 @@ describe("the delay before primaries may move to a newly joined node", () => {
     expect(waitMs(cluster, "go1")).toBe(35_000);
   });
 
-  it.each(["lost", "stopped"])("exceeds gRPC's reconnect backoff if a %s node returns", (cause) => {
+  it.each(["lost", "stopped"])("is long enough for gRPC clients to reconnect after the node was %s", (cause) => {
     // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
     let shortestAbsenceMs = 0;
     for (let pauseMs = 1_000, attempt = 0; attempt < 14; attempt += 1) {
@@ -121,7 +121,7 @@ describe("the warning that a data node has changed its address", () => {
     expect(textsOf(cluster)).toEqual([]);
   });
 
-  it("is not cleared by a request that the node received before its latest registration", () => {
+  it("stays if a coordinating node has reached the data node only at an earlier address", () => {
     const cluster = moved();
     cluster.ok(register({ bindAddr: "10.0.0.3" }));
     const stale = { epoch: 1, nodeId: "e1", incarnation: 1, ageMs: 0 };
@@ -131,7 +131,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("clears after a day, if the node has its old address again, or if it is disabled", () => {
+  it("is cleared in three cases: a day passes, the old address returns, or a setting disables the warning", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

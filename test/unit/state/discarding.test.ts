@@ -33,7 +33,7 @@ describe("the command that deletes dangling shards", () => {
     cluster.rejects(indexAdopt("old", ["n1"], { uuid: "u" }), "wrong_state");
   });
 
-  it("marks only the dangling copy for deletion if its index still exists", () => {
+  it("marks a dangling copy of an existing index for deletion and leaves the assigned copies unchanged", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);

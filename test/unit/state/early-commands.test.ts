@@ -15,43 +15,53 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 
 const template = { template: "component", name: "a" } as const;
 const early: readonly (readonly [string, number, string, Command])[] = [
-  ["cluster.move", 6, "moving the cluster", { kind: "cluster.move", to: "kubernetes" }],
   [
-    "cluster.moveStep",
+    "migrating the cluster state to Kubernetes storage",
+    6,
+    "moving the cluster",
+    { kind: "cluster.move", to: "kubernetes" },
+  ],
+  [
+    "recording a step of a storage migration",
     11,
     "moving the cluster",
     { kind: "cluster.moveStep", event: { step: "request" } },
   ],
-  ["token.set", 6, "an access token", tokenSet("ci", "a")],
-  ["token.delete", 6, "an access token", { kind: "token.delete", name: "ci" }],
+  ["creating an access token", 6, "an access token", tokenSet("ci", "a")],
+  ["revoking an access token", 6, "an access token", { kind: "token.delete", name: "ci" }],
   [
-    "template.set",
+    "creating a component template",
     6,
     "a template",
     { kind: "template.set", ...template, body: '{"template":{}}', mustBeNew: false },
   ],
   [
-    "template.delete",
+    "deleting a component template",
     6,
     "a template",
     { kind: "template.delete", template: "component", names: ["a"] },
   ],
-  ["index.aliases", 6, "a change of aliases", indexAliases(aliasAdd("a", "x"))],
+  ["updating index aliases", 6, "a change of aliases", indexAliases(aliasAdd("a", "x"))],
   [
-    "index.mappings",
+    "updating an index mapping",
     6,
     "a change of mappings",
     { kind: "index.mappings", name: "a", mapping: "{}" },
   ],
   [
-    "index.create with a JSON mapping",
+    "creating an index with a JSON mapping",
     6,
     "a mapping in OpenSearch's form",
     indexCreate("b", {}, { mappings: "{}" }),
   ],
-  ["index.adopt", 6, "taking over an index with its documents", indexAdopt("b", ["n1"])],
   [
-    "index.discard",
+    "importing a dangling index",
+    6,
+    "taking over an index with its documents",
+    indexAdopt("b", ["n1"]),
+  ],
+  [
+    "deleting dangling shards",
     6,
     "deleting dangling shards",
     {
@@ -62,12 +72,12 @@ const early: readonly (readonly [string, number, string, Command])[] = [
     },
   ],
   [
-    "forcing a primary in place of active copies",
+    "force-allocating a primary for a shard that has active copies",
     6,
     "forcing a primary that replaces active copies",
     replacing(),
   ],
-  ["cluster.backedUp", 7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
+  ["recording a backup", 7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
   ...[
     indexCreate("b", {}, { mappings: '{"_meta":{"n":1.0}}' }),
     { ...indexAdopt("b", ["n1"]), mappings: '{"_meta":{"n":1.0}}' },
@@ -76,9 +86,9 @@ const early: readonly (readonly [string, number, string, Command])[] = [
       ...({ kind: "template.set", ...template } as const),
       ...{ body: '{"template":{},"version":1.0}', mustBeNew: false },
     },
-  ].map((command) => [`the number 1.0 in ${command.kind}`, 7, "the number 1.0", command] as const),
+  ].map((command) => [`preserving the trailing zero of a JSON number, command type ${command.kind}`, 7, "the number 1.0", command] as const),
   [
-    "index.create with a hidden alias",
+    "creating an index with a hidden alias",
     ...([6, "an alias with more than a filter"] as const),
     indexCreate("b", {}, { aliases: { x: "" }, aliasOptions: { x: { isHidden: true } } }),
   ],
@@ -94,7 +104,7 @@ function replacing(): Command {
 }
 
 describe("during a rolling upgrade", () => {
-  it.each(early)("%s is rejected below feature version %i", (_label, needed, what, command) => {
+  it.each(early)("the master rejects a command that the old release does not support (%s)", (_label, needed, what, command) => {
     const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });

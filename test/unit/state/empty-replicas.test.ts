@@ -54,7 +54,7 @@ describe("creating an index with a target node for each shard copy", () => {
     ]);
   });
 
-  it("leaves a replica unassigned if its node cannot create replicas without peer recovery", () => {
+  it("leaves a replica unassigned if its node does not support creating empty replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("n1", "old");
@@ -62,7 +62,7 @@ describe("creating an index with a target node for each shard copy", () => {
     expect(cluster.copy("logs", 1).state).toBe("UNASSIGNED");
   });
 
-  it("leaves a replica unassigned if the primary's node always requires peer recovery", () => {
+  it("leaves a replica unassigned if the primary's node does not support creating empty replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("old", "n1");
@@ -79,7 +79,7 @@ describe("replicas that are created empty, without peer recovery", () => {
     expect(cluster.shard("logs").inSync).toEqual(["id0", "id1"]);
   });
 
-  it("are cancelled if their primary starts without them", () => {
+  it("are cancelled if the primary is reported as started before they are", () => {
     const cluster = placed("n1", "n2");
     const late = started(cluster, 1);
     cluster.ok(started(cluster, 0));

@@ -33,7 +33,7 @@ function assignment(nodeId: string, slot = 0): PartialAssignment {
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
 
-describe("registering a data node with a storage engine name", () => {
+describe("the storage engine that a data node reports when it registers", () => {
   it("is rejected until the cluster's rolling upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
@@ -48,12 +48,12 @@ describe("registering a data node with a storage engine name", () => {
     ["is empty", ""],
     ["is too long", "x".repeat(1_000)],
     ["contains a newline", "a\nb"],
-  ])("is rejected if the name %s", (_, engineKind) => {
+  ])("is rejected if the engine's name %s", (_, engineKind) => {
     const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
     expect(message).toContain("engine_kind");
   });
 
-  it("unassigns the node's shard copies if its engine has changed", () => {
+  it("must stay the same, or the node's shard copies become unassigned", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -63,7 +63,7 @@ describe("registering a data node with a storage engine name", () => {
     ]);
   });
 
-  it("blocks the restart of a shard on that node if the node's engine has changed", () => {
+  it("must match an index's engine before the node can restart a shard of that index", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -92,8 +92,8 @@ describe("the storage engine of an index", () => {
   });
 
   it.each([
-    ["is set if its first assigned node has an engine", "e1", "n1", "sqlite-1"],
-    ["stays unset if its first assigned node has no engine", "n1", "e1", undefined],
+    ["is copied from the node that receives the index's first shard", "e1", "n1", "sqlite-1"],
+    ["stays unset if the node that receives the first shard reports no engine", "n1", "e1", undefined],
   ])("%s", (_title, first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
@@ -107,7 +107,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.index("logs").engineKind).toBe(kind);
   });
 
-  it("is taken from the first usable node that the create-index command assigns a shard to", () => {
+  it("is copied from the first registered node among the target nodes of the create-index command", () => {
     const cluster = mixed();
     const places = ["gone", "e1", "n1", "e2"].map((nodeId, shard) => ({
       shard,
@@ -158,7 +158,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.index("logs").engineKind).toBe("sqlite-1");
   });
 
-  it("unassigns copies on nodes with another engine when the deleted index is restored", () => {
+  it("is enforced when a deleted index is restored: copies on nodes with another engine become unassigned", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");
@@ -168,7 +168,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.copies("logs")).toContain("0 replica UNASSIGNED n1 copy_missing");
   });
 
-  it("causes a warning if too few nodes have that engine to hold all replicas", () => {
+  it("is named in a warning if the new index has more copies per shard than there are nodes with that engine", () => {
     const [warning] = newIndexWarnings(mixed().state, indexCreate("logs", { numberOfReplicas: 2 }));
     expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
   });
@@ -194,8 +194,8 @@ describe("the storage engine of an index", () => {
   });
 });
 
-describe("a new index in a cluster where only some nodes have a storage engine", () => {
-  it("defaults to one replica even if those nodes are in its second-choice tier", () => {
+describe("creating an index when only some nodes report a storage engine", () => {
+  it("defaults to one replica even if the nodes with an engine are not in the index's preferred data tier", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
@@ -208,7 +208,7 @@ describe("a new index in a cluster where only some nodes have a storage engine",
     expect(newIndexWarnings(cluster.state, index)).toEqual([]);
   });
 
-  it("is blocked by same-named dangling shards only on nodes with an engine", () => {
+  it("fails if all nodes with an engine have dangling shards under the new index's name", () => {
     const { state } = mixed();
     const withOldFiles = (...nodeIds: string[]): typeof state => {
       const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];

@@ -9,7 +9,7 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 
 const id = "1524753829371840599";
 
-describe("numbers with more digits than JavaScript keeps", () => {
+describe("JSON numbers that JavaScript would round or reformat", () => {
   it("are unchanged after a mapping merge and a restore from a snapshot", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
@@ -30,7 +30,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
     expect([...itemsOf(read.state)]).toEqual([...itemsOf(cluster.state)]);
   });
 
-  it("count as a mapping change if any digit differs, as in 1.0 and 1.00", () => {
+  it("are compared as text in mappings, so replacing 1.0 with 1.00 counts as a change", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(indexCreate("a"));

@@ -36,7 +36,7 @@ function refusal(cluster: StateFixture, decision: PartialAssignment): string {
   return cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state").message;
 }
 
-describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with %s", (action) => {
+describe.each(["stalePrimary", "emptyPrimary"] as const)("force-allocating a primary (allocation action: %s)", (action) => {
   it("keeps the lost primary in the in-sync set until the new primary has started", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
@@ -66,7 +66,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
       (cluster: StateFixture): Command =>
         cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
     ],
-  ])("falls back to the lost in-sync copy if %s", (_, command) => {
+  ])("is undone, so that the old primary can still return, if %s", (_, command) => {
     const cluster = lost();
     const before = cluster.copy("logs", 1);
     cluster.ok(cluster.assignCommand("logs", force(action)));
@@ -105,7 +105,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(message).toContain("acceptDataLoss");
   });
 
-  it("is rejected for a replica, or while a copy is active or a primary is initializing", () => {
+  it("is rejected unless the target is the unassigned primary of a shard with no active copy", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1);
     const text = "its copy on node [n1] is active";
@@ -183,7 +183,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
   });
 });
 
-describe("a stale primary that is force-allocated while the shard has active copies", () => {
+describe("forcibly replacing an active primary with a stale copy", () => {
   function replaced(): StateFixture {
     const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
@@ -194,7 +194,7 @@ describe("a stale primary that is force-allocated while the shard has active cop
     return cluster;
   }
 
-  it("keeps the former primary in the in-sync set until the stale primary has started", () => {
+  it("keeps the old primary in the in-sync set until the stale copy has started", () => {
     const cluster = replaced();
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n3",
@@ -208,14 +208,14 @@ describe("a stale primary that is force-allocated while the shard has active cop
     expect(cluster.shard("logs").superseded).toMatchObject([{ nodeId: "n1" }]);
   });
 
-  it("lets the former primary resume if the stale primary fails", () => {
+  it("lets the old primary resume if the stale copy fails to start", () => {
     const cluster = replaced();
     cluster.ok(failure(cluster, "forced"));
     cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")[0]).toBe("0 primary STARTED n1");
   });
 
-  it("is refused on a node that has one of the active copies", () => {
+  it("is refused if the target node already holds an active copy of the shard", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -253,7 +253,7 @@ describe("force-allocating a stale primary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("on the lost primary's own node does not mark the shard's files for deletion", () => {
+  it("marks no files for deletion if the target node also held the previous primary", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);

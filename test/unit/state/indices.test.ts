@@ -210,7 +210,7 @@ describe("updating the settings of an index", () => {
     expect(shard.inSync).toHaveLength(2);
   });
 
-  it("keeps a promoted primary if the number of replicas drops to 0", () => {
+  it("keeps the current primary, not the original one, if the number of replicas drops to 0", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
@@ -262,7 +262,7 @@ describe("closing or opening an index", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("does not block failover, recovery, setting changes or deletion while it is closed", () => {
+  it("still allows failover, recovery, setting changes and deletion for the closed index", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));

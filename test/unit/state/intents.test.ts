@@ -106,7 +106,7 @@ describe("a node maintenance request (such as drain or replace)", () => {
     cluster.rejects(intentSet("n2", { intent: "replace", replacementId: "n1" }), "wrong_state");
   });
 
-  it("can be updated but not added if the maximum number of requests is stored", () => {
+  it("can still be updated when the limit on requests is reached, but a new one is rejected", () => {
     const { state } = StateFixture.withNodes(1);
     const entries = Array.from({ length: limits.intentsCountMax }, (_, at) => {
       const nodeId = `n${String(at)}`;

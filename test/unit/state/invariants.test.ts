@@ -81,7 +81,7 @@ describe("the invariant checker for cluster states", () => {
         ]),
     ],
     [
-      "a backup record that is not older than the current state version",
+      "a backup record whose state version is not below the current state version",
       "is not older than the state",
       (c) => withBackups(c, [[c.state.version, 1]]),
     ],
@@ -202,7 +202,7 @@ describe("the invariant checker for cluster states", () => {
       (c) => ({ ...c.state, moves: c.state.moves.delete("1") }),
     ],
     [
-      "a shard allocation history whose counter exceeds its number of records",
+      "a shard allocation history whose last sequence number is too high for its number of records",
       "has a wrong size",
       (c) => ({ ...c.state, lastMoveSeq: 9 }),
     ],
@@ -217,7 +217,7 @@ describe("the invariant checker for cluster states", () => {
       (c) => withMove(c, 2, { seq: 2 + limits.moveRecordsCountMax }),
     ],
     [
-      "an allocation history record that is its own predecessor",
+      "a shard allocation history record that links to itself as the previous record",
       "follows a later one",
       (c) => withMove(c, 2, { previous: 2 }),
     ],
@@ -258,7 +258,7 @@ describe("the invariant checker for cluster states", () => {
       (c) => withIntent(c, { replacementId: "n2" }),
     ],
     [
-      "a request to replace a node that names no replacement node",
+      "a node replacement request without a replacement node",
       "has a wrong replacement",
       (c) => withIntent(c, { kind: "replace" }),
     ],
@@ -299,7 +299,7 @@ describe("the invariant checker for cluster states", () => {
       (c) => withShard(c, { copies: unforced(c) }),
     ],
     [
-      "is in a shard that never started",
+      "claims to replace a lost primary although the shard never started",
       "has a primary that forgot another",
       (c) => withShard(c, { everStarted: false }),
     ],

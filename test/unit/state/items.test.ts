@@ -118,8 +118,8 @@ describe("encoding the cluster state as key-value items", () => {
   });
 });
 
-describe("the key-value update for a cluster state change", () => {
-  it("has only the shard, its history record and the key `meta` if one shard moves", () => {
+describe("saving the cluster state incrementally to a key-value store", () => {
+  it("writes only the moved shard, a record of the move and the global metadata after a shard relocation", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
@@ -153,7 +153,7 @@ describe("the key-value update for a cluster state change", () => {
     expect(itemDelta(delta).puts.map(([key]) => key)).toEqual(["meta", "index/a"]);
   });
 
-  it("is empty when nothing changed", () => {
+  it("writes and deletes no keys if the state is unchanged", () => {
     const state = initialState();
     const none = { puts: [], deletes: [], previous: [] };
     expect(itemDelta({ before: state, after: state, changes: [] })).toEqual(none);

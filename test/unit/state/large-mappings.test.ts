@@ -59,7 +59,7 @@ it("validating or merging a large mapping can pause for other work after each fi
     expect(countedSteps<unknown>(steps).stepsCount).toBeGreaterThanOrEqual(count);
 });
 
-it("parsing many fields with a common dotted prefix copies each field only a few times", () => {
+it("parsing a mapping takes linear work even if many field names share a dotted prefix", () => {
   const fromEntries = vi.spyOn(Object, "fromEntries");
   const text = runToEnd(parseMapping({ properties: fields("a.f", { type: "long" }) }));
   const copiedCount = fromEntries.mock.calls.reduce(
@@ -89,7 +89,7 @@ it("looking up the analyzers of many fields enumerates the settings only once", 
   expect(listingsCount()).toBe(1);
 });
 
-it("long lists in the _meta of two mappings are merged in small steps, without duplicates", () => {
+it("merging long lists in the _meta fields of two mappings yields often, so that other work can run", () => {
   const list = Array.from({ length: count }, (_, at) => at);
   const { result, stepsCount } = countedSteps(
     overlaid({ _meta: { list } }, { _meta: { list: [-1, ...list] } }),
@@ -119,7 +119,7 @@ it("the state machine stores a mapping's _meta and a template's mappings without
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
 });
 
-it("the state machine's merge of random mappings equals the merge of the fully parsed mappings", () => {
+it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings", () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),
@@ -194,7 +194,7 @@ it("adding a field to a large mapping enforces the field limit without copying a
   expect(result).toMatchObject({ message: expect.stringContaining("too many fields") as unknown });
 });
 
-it("a large mapping is encoded for gRPC in small steps, to at least its estimated size", () => {
+it("encoding a large mapping for gRPC yields often, so that other work can run", () => {
   const mappings =
     mappingText({ properties: fields("f", { properties: { a: { type: "ip" } } }) }) ?? "";
   const { result, stepsCount } = countedSteps(mappingBytesSteps(mappings));

@@ -33,7 +33,7 @@ it.each([
   [1024, 0, { missing: {} }],
   [100, 32, { missing: { n2: [1, 2], 'ä"': [3], shards: [] } }],
 ] as const)(
-  "the record of a large deleted index (%d shards, %d replicas) is encoded correctly in chunks",
+  "the tombstone of a large deleted index (%d shards, %d replicas) is serialized correctly in chunks",
   (...given) => {
     const { state, tombstone } = withDeletedIndex(given[0], given[1], given[2]);
     const text = tombstoneText(tombstone);
@@ -49,6 +49,6 @@ it.each([
   },
 );
 
-it("the record of a small deleted index is encoded in one piece", () => {
+it("the tombstone of a small deleted index is serialized without being split into chunks", () => {
   expect(tombstoneText(withDeletedIndex(5, 1).tombstone).pieces).toBeUndefined();
 });

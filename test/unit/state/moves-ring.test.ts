@@ -73,35 +73,35 @@ describe("the history of shard moves", () => {
     (c: StateFixture) => Command,
   ])[] = [
     [
-      "its node goes offline",
+      "a replica is lost because its node goes offline",
       "lost",
       "node n2 is offline: no answer",
       "leader",
       (): Command => nodeOffline("n2"),
     ],
     [
-      "its node goes offline for no stated reason",
+      "a replica is lost because its node goes offline without an error message",
       "lost",
       "node n2 is offline",
       "leader",
       (): Command => nodeOffline("n2", { reason: "" }),
     ],
     [
-      "its node unregisters",
+      "a replica is lost because its node unregisters",
       "lost",
       "node n2 unregistered",
       "node n2",
       (): Command => ({ kind: "node.unregister", nodeId: "n2" }),
     ],
     [
-      "its node reports it as missing",
+      "a data node reports that a replica is missing",
       "lost",
       "the node does not have the copy: disk full",
       "node n2",
       (c): Command => failure(c, { reason: "copy_missing" }),
     ],
     [
-      "the primary cannot write to it",
+      "a replica fails because a write from the primary failed",
       "failed",
       "the primary could not write to the copy",
       "primary",
@@ -112,14 +112,14 @@ describe("the history of shard moves", () => {
       },
     ],
     [
-      "the number of replicas is lowered",
+      "a replica is removed because the replica count was lowered",
       "removed",
       "the number of replicas was changed from 1 to 0",
       "operator",
       (): Command => ({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } }),
     ],
   ];
-  it.each(causes)("records why a copy was lost or removed if %s", (...row) => {
+  it.each(causes)("records the cause when %s", (...row) => {
     const [, event, reason, origin, command] = row;
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);

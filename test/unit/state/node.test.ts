@@ -165,7 +165,7 @@ describe("a report of a node's dangling shards (on disk, but not in the cluster 
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([]);
   });
 
-  it("is stored up to a maximum length, even if its index names are invalid", () => {
+  it("is truncated if it lists more than the maximum number of shards", () => {
     const cluster = StateFixture.withNodes(1);
     const many = Array.from({ length: 1_500 }, (_, n) => dangling("../BAD Name", n));
     cluster.ok(command(many));

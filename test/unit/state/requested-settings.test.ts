@@ -122,7 +122,7 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
 }
 
 describe("validation of settings", () => {
-  it("a known setting that is accepted either has an effect or causes a 'no effect' warning", () => {
+  it("every accepted setting has an effect or causes a 'no effect' warning", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {
@@ -185,7 +185,7 @@ describe("validation of settings", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("the unused %s setting %s is accepted with a warning", (scope, name) => {
+  ] as const)("an unused %s setting named %j is accepted with a warning", (scope, name) => {
     expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
   });
 });
@@ -287,7 +287,7 @@ it.each([
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 
-it("an allocation dry run rejects index.tiering.default_tier in favor of _tier_preference", () => {
+it("an allocation dry run rejects the setting index.tiering.default_tier, and the error suggests _tier_preference", () => {
   const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>

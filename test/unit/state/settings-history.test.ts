@@ -38,8 +38,8 @@ function pass(cluster: StateFixture, ms: number): void {
   cluster.ok(expire);
 }
 
-describe("a change of cluster settings before a rolling upgrade is finished", () => {
-  it("cannot use the settings history, an expiry or a revert", () => {
+describe("until a rolling upgrade is finished", () => {
+  it("the master rejects commands that record, expire or revert changes of cluster settings", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 9 });
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
@@ -50,7 +50,7 @@ describe("a change of cluster settings before a rolling upgrade is finished", ()
   });
 });
 
-describe("a temporary cluster setting", () => {
+describe("a cluster setting with an expiry time", () => {
   it("gets its old value back at its expiry, and not before", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "old" }));
@@ -75,7 +75,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settings).toEqual({});
   });
 
-  it.each(["none", "primaries"])("becomes permanent if set to %j without an expiry", (value) => {
+  it.each(["none", "primaries"])("no longer expires if it is set again without an expiry (new setting value: %j)", (value) => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: value }));
@@ -83,7 +83,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settings).toEqual({ [enable]: value });
   });
 
-  it("blocks raising the low disk watermark above the value to which the high one will revert", () => {
+  it("blocks a change that would leave the disk watermarks out of order after the expiry", () => {
     const cluster = upgraded();
     cluster.ok(set({ [high]: "94%" }, hourMs));
     for (const command of [set({ [low]: "92%" }), set({ [low]: "92%" }, 2 * hourMs)]) {
@@ -97,7 +97,7 @@ describe("a temporary cluster setting", () => {
     expect(upgraded().rejects(set({ a: "1" }, ms), "invalid_argument").message).toContain("1000");
   });
 
-  it("gets its old transient and persistent values back at its expiry", () => {
+  it("gets both its old transient value and its old persistent value back when it expires", () => {
     for (const isChanged of [false, true]) {
       const cluster = upgraded();
       cluster.ok(set(layeredChanges({}, { persistent: { a: "p" }, transient: { a: "t" } })));
@@ -123,7 +123,7 @@ describe("reverting a change of cluster settings", () => {
     cluster.unchanged(revert(version));
   });
 
-  it("fails with the version of the later change if the same setting was changed again", () => {
+  it("fails if the same setting was changed again later, and the error identifies that later change", () => {
     const cluster = upgraded();
     for (const a of ["1", "2", "3"]) cluster.ok(set({ a }));
     expect(cluster.rejects(revert(2), "version_conflict").message).toContain("again in version 3");

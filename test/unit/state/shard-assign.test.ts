@@ -65,7 +65,7 @@ describe("assigning a shard copy to a node", () => {
     });
   });
 
-  it("replaces an unstarted primary from an offline node, in a new primary term", () => {
+  it("starts a new primary term if the previous primary's node went offline during initialization", () => {
     const cluster = fresh();
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -186,7 +186,7 @@ describe("assigning a shard copy to a node", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("is rejected if another term's leader decided it, but not if an operator did", () => {
+  it("is rejected if the command comes from the leader of another Raft term", () => {
     const cluster = fresh();
     cluster.epoch = 5;
     const command = cluster.assignCommand("logs", toNode(0, "n1", "empty"));
@@ -197,8 +197,8 @@ describe("assigning a shard copy to a node", () => {
   });
 });
 
-describe("restarting an unassigned shard copy from its node's disk", () => {
-  it("starts the last in-sync copy in a new primary term once the node returns", () => {
+describe("restarting a shard copy from the files on its previous node", () => {
+  it("starts the last in-sync copy in a new primary term after that node has rejoined", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n1"));

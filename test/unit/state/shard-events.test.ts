@@ -153,7 +153,7 @@ describe("a report that a shard copy is missing from its node", () => {
     expect(cluster.shard("logs").inSync).not.toContain(missing);
   });
 
-  it("keeps a shard's only copy in the in-sync set, so it can restart later", () => {
+  it("does not remove the shard's only copy from the in-sync set, in case the files reappear", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(failure(cluster, 0, { reason: "copy_missing" }));
@@ -163,7 +163,7 @@ describe("a report that a shard copy is missing from its node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("updates the unassigned reason if the node rejoined without its in-sync copy", () => {
+  it("changes the unassigned reason to 'copy missing' if the copy is already unassigned", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -180,7 +180,7 @@ describe("a report that a shard copy is missing from its node", () => {
     cluster.rejects(failure(cluster, 1, { reason: "copy_missing" }), "wrong_state");
   });
 
-  it("turns that copy's relocation target into a normal replica", () => {
+  it("turns the relocation target into a normal replica if the missing copy was relocating", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(failure(cluster, 1, { reason: "copy_missing" }));
@@ -353,7 +353,7 @@ describe("a node's confirmation that it has deleted shard files", () => {
     cluster.unchanged({ ...cleaned, nodeId: "n2" });
   });
 
-  it("removes a deleted index's tombstone if no other node still has its files", () => {
+  it("removes the tombstone of a deleted index once all nodes have confirmed", () => {
     const cluster = started();
     const { uuid } = cluster.index("logs");
     const superseded = [{ ...cluster.ref("logs"), allocationId: "gone" }];

@@ -237,7 +237,7 @@ describe("shard state transitions", () => {
   });
 
   it.each(Object.entries(life))(
-    "every event has the expected result on a shard in the state %j",
+    "node failures, allocation commands and index updates change a shard as the transition table specifies (starting state: %j)",
     (situation, expected) => {
       const lines = describeTransitions(situation).split("\n");
       expect(lines).toEqual(

@@ -23,7 +23,7 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("a forced return from Kubernetes storage to Raft raises the cluster state version by the Unix time in microseconds", () => {
+it("switching from Kubernetes storage back to Raft with data loss avoids reusing state versions by adding the Unix time in microseconds", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
@@ -33,13 +33,13 @@ it.each([
   ["past", 2000],
   ["future", 9e15],
 ])(
-  "a forced return from Kubernetes storage to Raft skips 10^9 state versions if the clock is far in the %s",
+  "switching from Kubernetes storage back to Raft with data loss raises the state version by a fixed amount if the clock is implausibly far in the %s",
   (_label, atMs) => {
     expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
   },
 );
 
-it("a return from Kubernetes storage to Raft skips state versions only if data loss is accepted in an upgraded cluster", () => {
+it("the state version does not jump on a switch back to Raft storage if no data loss is accepted or an upgrade is unfinished", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

@@ -37,7 +37,7 @@ describe("access tokens", () => {
 
   it.each<readonly [string, Partial<TokenSet>, number | undefined]>([
     ["stays valid for the requested grace period", { formerUntilMs: 5_000 }, 5_000],
-    ["keeps its own expiry if the grace period ends later", { formerUntilMs: 9_000 }, 8_000],
+    ["expires at the original time even if the requested grace period is longer", { formerUntilMs: 9_000 }, 8_000],
     ["expires no later than the new secret", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
     ["is dropped if no grace period is requested", {}, undefined],
     ["is dropped if the grace period has already ended", { formerUntilMs: 1 }, undefined],
@@ -61,7 +61,7 @@ describe("access tokens", () => {
     expect(token(cluster, "ci")).toMatchObject({ role: "admin", hash: b });
   });
 
-  it("a token is rejected if its secret is the current or former secret of any token", () => {
+  it("creating or rotating a token fails if the new secret is already in use", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     cluster.ok(tokenSet("ci", "b", { formerUntilMs: 60_000 }));

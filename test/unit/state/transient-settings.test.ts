@@ -69,12 +69,12 @@ describe("transient and persistent settings", () => {
     expect(settingsInEffect(settings)).toEqual({ ...persistent, ...transient });
   });
 
-  it("a setting leaves no stored key after both of its values are removed", () => {
+  it("removing a setting's transient and persistent values leaves no trace in the cluster state", () => {
     const both = { persistent: { a: "1" }, transient: { a: "2" } };
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("setting a persistent value can also remove the transient value that would hide it", () => {
+  it("an update that overrides a transient value removes that value and stores the new one as persistent", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

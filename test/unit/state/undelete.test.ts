@@ -49,7 +49,7 @@ describe("a deleted index", () => {
     expect(cluster.state.tombstones.get(indexUuid)?.holders).toEqual({ n1: [0], n2: [0] });
   });
 
-  it("is not kept for restoring during an unfinished upgrade, or if keep_deleted_for is 0", () => {
+  it("is not restorable if it was deleted during a rolling upgrade or with the setting keep_deleted_for at 0", () => {
     const disabled = withLogs();
     disabled.ok({ kind: "cluster.settings", changes: { "cluster.indices.keep_deleted_for": "0" } });
     for (const cluster of [withLogs(9), disabled]) {
@@ -67,26 +67,26 @@ describe("a deleted index", () => {
 
   it.each([
     [
-      "the primary's node is offline",
+      "its replica promoted if the primary's node went offline after the deletion",
       ["n1"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary STARTED n2"],
     ],
     [
-      "the replica's node is offline",
+      "its only replica unassigned if that replica's node went offline after the deletion",
       ["n2"],
       ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "the replica's node and then the primary's node went offline",
+      "all copies unassigned if their nodes went offline after the deletion (replica first)",
       ["n2", "n1"],
       ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "the primary's node and then the replica's node went offline",
+      "all copies unassigned if their nodes went offline after the deletion (primary first)",
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
-  ])("is restored with unassigned copies if %s", (_label, lost, copies) => {
+  ])("is restored with %s", (_label, lost, copies) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     for (const nodeId of lost) cluster.ok(nodeOffline(nodeId));
@@ -115,7 +115,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);
   });
 
-  it("cannot be restored while a newer index of that name, or its files, still exist", () => {
+  it("cannot be restored until a newer index of the same name is deleted and removed from disk", () => {
     const cluster = withLogs();
     const first = cluster.ok(remove).indexUuid;
     cluster.startedIndex("logs", 0);
@@ -137,7 +137,7 @@ describe("a deleted index", () => {
       indexAliases(aliasAdd("next", "all", { isWriteIndex: true })),
       "wrong_state",
     ],
-  ] as const)("must be restored without aliases if its alias %s", (_, conflict, code) => {
+  ] as const)("fails to restore, unless the request omits aliases, if its alias %s", (_, conflict, code) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     cluster.ok(indexCreate("next"));

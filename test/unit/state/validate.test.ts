@@ -100,7 +100,7 @@ describe("validation of index names", () => {
   });
 });
 
-describe("validation of index settings", () => {
+describe("validation of commands that create, update or delete an index", () => {
   const good: readonly (readonly [string, Parameters<typeof indexCreate>[1]])[] = [
     ["1 shard with 0 replicas", { numberOfShards: 1, numberOfReplicas: 0 }],
     ["1024 shards with 32 replicas", { numberOfShards: 1_024, numberOfReplicas: 32 }],
@@ -141,7 +141,7 @@ describe("validation of index settings", () => {
       "compression level",
     ],
     [
-      "an overlong name of the default storage tier",
+      "a data tier name that is too long",
       { tiering: { defaultTier: "x".repeat(256), tierRules: {} } },
       "default tier",
     ],
@@ -168,7 +168,7 @@ describe("validation of index settings", () => {
     expect(problem({ kind: "index.settings", name: "logs", patch })).toContain(text);
   });
 
-  it("rejects an index deletion that expects a negative index version or an overlong index UUID", () => {
+  it("rejects a deletion whose precondition has a negative index version or an overlong index UUID", () => {
     const command = { kind: "index.delete", name: "logs" } as const;
     expect(problem({ ...command, expectedVersion: 3, expectedUuid: "u" })).toBeUndefined();
     expect(problem({ ...command, expectedVersion: -1 })).toContain("expected version");

@@ -172,7 +172,7 @@ describe("the data directory", () => {
     }
   });
 
-  it.each(["/", "//", "/data/.."])("is refused if it is the root directory: %s", (root) => {
+  it.each(["/", "//", "/data/.."])("is refused if its path %j resolves to the root directory", (root) => {
     const error = refusal(() => {
       prepareDataDirectory(new MemoryDisk(), root);
     });
@@ -187,7 +187,7 @@ describe("the data directory", () => {
   });
 
   it.each(["ENOSPC", "EDQUOT", "EIO"])(
-    "causes a temporary failure if creating it fails with %s",
+    "makes startup exit with the 'temporary failure' status if mkdir fails with the error %s",
     (code) => {
       const disk = new MemoryDisk();
       disk.makeDirectory = () => {
@@ -200,7 +200,7 @@ describe("the data directory", () => {
     },
   );
 
-  it("causes a configuration error if its path cannot be used", () => {
+  it("makes startup exit with the 'configuration error' status if the path cannot be used", () => {
     const file = "/proc/version";
     const error = refusal(() => {
       prepareDataDirectory(createDisk(), join(file, "data"));

@@ -133,7 +133,7 @@ describe("the real disk", () => {
 });
 
 describe("the in-memory disk", () => {
-  it("keeps synced data after a crash, and any subset of the unsynced sectors", () => {
+  it("keeps or loses each unsynced sector at random in a simulated crash", () => {
     const disk = new MemoryDisk();
     const file = disk.open("/f", "create");
     disk.pwrite(file, new Uint8Array(2048).fill(1), 0);
@@ -175,7 +175,7 @@ describe("the in-memory disk", () => {
     expect(disk.freeBytes()).toBe(2000);
   });
 
-  it("renames a directory with its content, durably once both parents are synced", () => {
+  it("keeps a directory move across a crash once the old and the new parent directory are synced", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory("/a/wal");
     disk.makeDirectory("/b");

@@ -194,7 +194,7 @@ describe("inspecting a write-ahead log", () => {
     expect(inspected(disk).row).toBe("sequenceBroken");
   });
 
-  it("reports a partly written last batch, or its saved copy once the log is repaired", () => {
+  it("reports a torn write at the end of the log until recovery moves the torn data to a separate file", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);

@@ -98,12 +98,12 @@ const situations: readonly Situation[] = [
     arrange: () => asItIs,
   },
   {
-    name: "treats a last batch without its first sector as an interrupted write",
+    name: "reports a torn write if the first disk sector of the last append is all zeros",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 0, 0),
   },
   {
-    name: "treats a last batch without a middle sector as an interrupted write",
+    name: "reports a torn write if a disk sector in the middle of the last append is all zeros",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 2, 0),
   },
@@ -198,7 +198,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "refuses a log without segments if a snapshot shows that it had entries",
+    name: "refuses to start if a snapshot exists but all log segment files are missing",
     row: "sequenceBroken",
     arrange: (disk) => {
       for (const path of segmentPaths(disk)) disk.deleteFile(path);

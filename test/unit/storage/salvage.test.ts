@@ -69,17 +69,17 @@ describe("salvaging a damaged Raft log", () => {
   const cases: readonly Damaged[] = [
     {
       ...covered,
-      when: "keeps entries after the damage if the applied state extends beyond the damaged entry",
+      when: "keeps entries after the damage if the damaged entry and a later entry were already applied",
       base: [3, 1],
     },
     {
       ...covered,
-      when: "keeps entries after the damage if the applied state ends with the damaged entry",
+      when: "keeps entries after the damage if the damaged entry is the last applied entry",
       base: [2, 1],
     },
     {
       ...covered,
-      when: "drops entries after the damage if the applied state lacks the damaged entry",
+      when: "drops entries after the damage if the damaged entry was not applied yet",
       base: [0, 0],
       last: [1, 1],
       leftOut: [4, 1],
@@ -160,7 +160,7 @@ describe("salvaging a damaged Raft log", () => {
     });
   });
 
-  it("continues past the damage if a later batch repeats an earlier entry", () => {
+  it("keeps entries after the damage if they overlap the intact entries before the damage", () => {
     const again = { seq: 4, entries: entriesOf(3, 3, { term: 2 }) };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
     destroy(disk, 3);
@@ -254,23 +254,23 @@ describe("salvaging a Raft log", () => {
   });
 });
 
-describe("salvaging a Raft log whose file ends with leftover entries", () => {
+describe("salvaging a Raft log whose file ends with entries from an older version of the log", () => {
   it.each([
     {
-      name: "keeps the leftovers if they continue the log's last term",
+      name: "keeps those entries if their term equals the log's last term",
       older: [1, 1, 1, 1, 1],
       present: [1, 1],
       last: [5, 1],
     },
     {
-      name: "drops the leftovers if their term is older than the log's last term",
+      name: "drops those entries if their term is older than the log's last term",
       older: [1, 1, 1, 1, 1],
       present: [1, 2],
       last: [2, 2],
       leftOut: [5, 1],
     },
     {
-      name: "drops all leftovers if the first has an outdated term, even those with newer terms",
+      name: "drops all of those entries even if only the first has an outdated term",
       older: [1, 1, 1, 3, 3],
       present: [1, 2],
       last: [2, 2],

@@ -226,7 +226,7 @@ describe("giving a Raft member a new identity", () => {
     expectAllOf(disk, place);
   });
 
-  it("resumes after an operator has moved the old log out of a mount point by hand", () => {
+  it("fails if the log folder is a mount point, and resumes once an operator has moved the log files", () => {
     const disk = grown();
     mountLog(disk);
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);
@@ -243,7 +243,7 @@ describe("giving a Raft member a new identity", () => {
 });
 
 describe("the file that marks a data directory as untrusted", () => {
-  it("returns the first recorded reason for the distrust, or reports damage if any byte is changed", () => {
+  it("keeps the first recorded reason, and counts as damaged if any byte changes", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readSuspicion(disk, directory)).toBeUndefined();

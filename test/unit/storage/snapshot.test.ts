@@ -180,7 +180,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("are reported as belonging to another cluster even if their body is damaged", async () => {
+  it("from another cluster are recognized as foreign even if their body is damaged", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
     await writer.write(bodyOf(20, 2000));
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("are not deleted to make room for snapshots that were downloaded but never installed", async () => {
+  it("that were downloaded but never installed do not count toward the retention limit of two", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -222,7 +222,7 @@ describe("snapshots", () => {
     expect(target.list().map((file) => file.logIndex)).toEqual([100, 90]);
   });
 
-  it("survive a power cut once a restarted process has listed them", async () => {
+  it("that a process finds after a crash and restart also survive a later power cut", async () => {
     for (let crashAt = 1; ; crashAt += 1) {
       const disk = new MemoryDisk();
       disk.crashAt = crashAt;

@@ -168,7 +168,7 @@ describe("a cleanly closed write-ahead log", () => {
 
 describe("WAL recovery after a crash in mid-append", () => {
   it.each([
-    { name: "extends the log", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
+    { name: "adds entries without overwriting any", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
     {
       name: "overwrites an old leader's entries",
       first: 2,
@@ -176,13 +176,13 @@ describe("WAL recovery after a crash in mid-append", () => {
       expected: [3, 5, 6, 6, 6, 6],
     },
     {
-      name: "carries a commit position below its entries",
+      name: "contains only uncommitted entries",
       first: 3,
       commit: 2,
       expected: [2, 2, 2, 2, 2],
     },
     { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
-  ])("commits no unwritten entry if the append $name", ({ first, snapshot, commit, expected }) => {
+  ])("restores a commit index within the written entries if the append $name", ({ first, snapshot, commit, expected }) => {
     const count = 2 * expected.length;
     const batch: WalBatch = {
       seq: 2,
@@ -278,7 +278,7 @@ describe("opening a log that predates the latest snapshot", () => {
     expect(again).toMatchObject({ floorLogIndex: logIndex, lastLogIndex: logIndex + 2 });
   });
 
-  it("keeps the entries if they include the snapshot's last entry or were compacted past it", () => {
+  it("keeps the log's entries if the log contains the snapshot's last entry or starts after that entry", () => {
     const disk = diskUpTo(6);
     const held = openSmallLog(disk, [], { logIndex: 4, term: 1 });
     expect(held.recovered).toMatchObject({ floorLogIndex: 0, lastLogIndex: 6 });
@@ -532,7 +532,7 @@ describe("a torn write at the end of the log", () => {
     expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
-  it("is reported as lost entries if it contains garbage and was already applied", () => {
+  it("is reported as data loss if the damaged entries were already applied", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) =>
       bytes.fill(0x55, start + sector, start + sector + 10),
@@ -542,7 +542,7 @@ describe("a torn write at the end of the log", () => {
     expect(error.details).toMatchObject({ row: "claimBeyondLast", decision: "suspect" });
   });
 
-  it("is saved in a separate file, of which only the newest few are kept", () => {
+  it("is saved to a separate file, and the oldest such files are deleted", () => {
     const disk = new MemoryDisk();
     openSmallLog(disk).writer.close();
     const offsets: number[] = [];
@@ -660,7 +660,7 @@ describe("the log under power cuts", () => {
     }
   });
 
-  it("keeps entries whose sync failed, once a restarted process has read them", () => {
+  it("does not lose entries that were recovered at a restart, even if their original fsync failed", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -97,7 +97,7 @@ describe("the folder of a demo", () => {
       expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
-  it("cannot be chosen if every candidate folder holds unrelated files", async () => {
+  it("is not assigned if the requested folder and all its numbered alternatives hold unrelated files", async () => {
     const foreign = (): Promise<FolderContent> => Promise.resolve({ kind: "foreign" });
     expect(await placeDemo(wanted, portsWith([]), foreign)).toBeUndefined();
   });
