@@ -37,7 +37,7 @@ export class ProcessCluster {
     this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peerFlags));
   }
 
-  /** Prepares a master that joins the existing cluster. It is not started or put in `masters`. */
+  /** Prepares a master with `--join`. Does not start it or add it to `masters`. */
   async prepareJoiningMaster(
     nodeId: string,
   ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
@@ -65,8 +65,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Prepares `size` masters without starting them. `dataRoot` replaces the temporary folder for
-   * their data. `discoveryFlags` replace `--peers`, for masters that keep their log in Kubernetes.
+   * Prepares `size` masters without starting them. Their data goes into `dataRoot`, if given.
+   * `discoveryFlags` replace `--peers`, for example to use Kubernetes instead of Raft.
    */
   static async create(
     size = 3,

@@ -28,7 +28,7 @@ export class ManagedProcess {
   program: string;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
-  /** Each value that `program` had at a start. All of them have written to `logFile`. */
+  /** Paths of all executables that have been started with this `logFile`. */
   readonly #startedPrograms = new Set<string>();
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
@@ -103,7 +103,7 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns the malformed log lines. Checks only a log that `masterProgram` alone has written. */
+  /** Returns no lines if any program other than `masterProgram` has written to the log. */
   malformedLogLines(): readonly string[] {
     const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
     return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
@@ -115,7 +115,7 @@ export class ManagedProcess {
   }
 }
 
-/** Each Vitest worker has its own range of ports, below the kernel's ephemeral ports. */
+// Each Vitest worker has a separate range of ports, below the kernel's ephemeral ports.
 const firstPort = 11_000;
 const portsPerWorkerCount = 1_300;
 const workersCountMax = 16;
@@ -171,7 +171,7 @@ export async function eventually<T>(
     } catch (thrown) {
       lastError = thrown;
     }
-    // Polls less often in a long wait, because each poll takes processor time from the cluster.
+    // The pause grows from 25 to 100 ms, because each poll takes CPU time from the cluster.
     const waitedMs = performance.now() - startMs;
     await sleep(Math.min(100, 25 + waitedMs / 20));
   }

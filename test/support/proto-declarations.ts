@@ -46,14 +46,14 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
   let oneof = "";
   for (const { line, comment } of commentedLinesOf(source)) {
     const parent = openBlocks.at(-1);
-    const [, kind, name = "", closingBrace] = blockPattern.exec(line) ?? [];
+    const [, kind, name = "", emptyBlockEnd] = blockPattern.exec(line) ?? [];
     if (kind === "service" || kind === "message" || kind === "enum") {
       const path = parent === undefined ? name : `${parent.name}.${name}`;
       const declaration: ProtoDeclaration = { kind, name: path, comment, methods: [], fields: [] };
       declarations.push(declaration);
-      if (closingBrace === undefined) openBlocks.push(declaration);
+      if (emptyBlockEnd === undefined) openBlocks.push(declaration);
     } else if (line === "}") {
-      if (oneof === "") openBlocks.pop(); // A `oneof` block is not in `openBlocks`.
+      if (oneof === "") openBlocks.pop(); // Otherwise, the brace ends the `oneof`.
       oneof = "";
     } else if (oneofPattern.test(line)) {
       oneof = line.replace(oneofPattern, "$1");
@@ -67,7 +67,7 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
   return declarations;
 }
 
-/** Returns each line of code with the comment above it. Omits lines such as `import`. */
+/** Returns each line of code with the comment above it. Omits the file's header. */
 function commentedLinesOf(source: string): { readonly line: string; readonly comment: string }[] {
   return [...source.matchAll(commentedLinePattern)]
     .map(([, comment = "", line = ""]) => ({

@@ -13,16 +13,15 @@ const protoFolder = fileURLToPath(new URL("../../proto", import.meta.url));
 
 export const python = "/usr/bin/python3";
 
-/** Folder with the Python programs of the tests. */
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
-  const canImportGrpc = run(python, ["-c", "import grpc, google.protobuf"]).then(
+  const importCheck = run(python, ["-c", "import grpc, google.protobuf"]).then(
     () => true,
     () => false,
   );
-  if (!hasCompiler || !(await canImportGrpc)) {
+  if (!hasCompiler || !(await importCheck)) {
     context.skip("needs Debian's python3-grpcio, protobuf-compiler and protobuf-compiler-grpc");
   }
 }
@@ -35,6 +34,7 @@ export async function makePythonStubs(
   const stubFolder = join(directory, "stubs");
   mkdirSync(stubFolder);
   const outputFlags = [`--python_out=${stubFolder}`, `--grpc_out=${stubFolder}`];
+  // /usr/include has google/protobuf/*.proto.
   const includeFlags = [`-I${protoFolder}`, `-I${pythonPrograms}`, "-I/usr/include"];
   const pluginFlag = `--plugin=protoc-gen-grpc=${grpcPlugin}`;
   await run(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);

@@ -1,11 +1,10 @@
 /**
- * Runs a block of commands from a page of the documentation. For scripts, such as one that prepares
- * a machine:
+ * Lets a shell script run a block of commands from a page of the documentation:
  *
  *     node test/support/run-block.mjs docs/install.md 'apt install' [FROM=TO]... [-- WORD...]
  *
- * The second argument is a text that identifies the block. Each `FROM=TO` replaces a text in it.
- * `WORD...` is a prefix for the shell, such as `docker exec -i m1`. Needs the pinned Node version.
+ * Runs the block that contains the second argument, with each FROM replaced by TO. `WORD...` is a
+ * command that starts the shell, such as `docker exec -i m1`. Needs the pinned Node version.
  */
 import { runBlock } from "./page-commands.ts";
 

@@ -1,4 +1,4 @@
-/** Runs the demo that `npm start` starts: a local cluster of masters and data nodes. */
+/** Runs the demo of `npm start`: a local cluster of masters and data nodes. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -14,12 +14,12 @@ const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
 /** Chooses the ports of a demo. Avoids the default ports, which another test could be using. */
 export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
-  const isFree = (): Promise<boolean> => Promise.resolve(false); // Rejects each default port.
+  const isFree = (): Promise<boolean> => Promise.resolve(false); // Skips all default ports.
   const anyFree = async (): Promise<number> => (await freePorts(1))[0] ?? 0;
   return makePlan({ mode: "raft", masters, nodes }, { isFree, anyFree });
 }
 
-/** The constructor starts the demo in a temporary directory. It stops when the test ends. */
+/** A demo in a temporary directory. Runs from construction until the test ends. */
 export class RunningDemo {
   readonly directory: string = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
   readonly exitStatus: Promise<number | null>;
@@ -56,7 +56,7 @@ export class RunningDemo {
     const pattern = `^quidditch-node --node-id ${id} `;
     const pid = execFileSync("pgrep", ["-P", String(this.#child.pid), "-f", pattern]);
     process.kill(Number(pid), "SIGKILL");
-    // Synchronous, to finish before the restart. Retries if the dying process creates a file.
+    // Must finish before the restart. Retries, because the dying node may still create a file.
     rmSync(join(this.directory, id), { recursive: true, maxRetries: 5 });
     await this.untilOutput(`${id} exited with SIGKILL`);
   }

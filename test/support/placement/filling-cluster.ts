@@ -1,6 +1,6 @@
 /**
- * A simulated cluster whose disk usage follows from the shard sizes that a test sets. The leader
- * forecasts the effect of losing a node. Tests compare that forecast with `unassignedAfterLoss`.
+ * A simulated cluster whose disk usage follows from the shard sizes that a test sets. Tests compare
+ * the leader's forecast for the loss of a node with the outcome in `unassignedAfterLoss`.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -47,11 +47,11 @@ export class FillingCluster {
   /** Takes nodes offline in a clone of the cluster. Counts shards that lack a copy a day later. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
     const allocator = this.#newAllocator(StateFixture.from(this.allocator.view.state));
-    // New allocation IDs must differ from those in the copied state.
+    // New allocation IDs must differ from those in the clone. A real ID has 22 characters.
     let idsCount = 0;
     allocator.cluster.freshId = () => `new${String((idsCount += 1))}`.padEnd(22, "-");
     for (const nodeId of nodeIds) allocator.apply(nodeOffline(nodeId));
-    allocator.nowMs += dayMs;
+    allocator.nowMs += dayMs; // Skips the allocation delay.
     allocator.settle();
     return allocator.view.unassigned.size;
   }

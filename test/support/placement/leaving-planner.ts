@@ -1,6 +1,6 @@
 /**
- * A fake planner for tests of allocation dry runs. It moves only the shard copies that the rules
- * force to leave their node, each to the permitted node with the fewest copies.
+ * A fake planner for tests of allocation dry runs. It moves a shard copy only if the rules
+ * forbid its current node. The target is the permitted node with the fewest copies.
  */
 import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -21,7 +21,7 @@ export function leavingPlanner(): MovePlanner {
   let moves: DesiredMove[] = [];
   return {
     feed(items: readonly FeedItem[]): void {
-      for (const item of items) state = applyChange(state, item);
+      for (const item of items) state = applyItem(state, item);
     },
     begin(): void {
       moves = requiredMoves(state);
@@ -39,7 +39,7 @@ export function leavingPlanner(): MovePlanner {
   };
 }
 
-function applyChange(state: ClusterState, item: FeedItem): ClusterState {
+function applyItem(state: ClusterState, item: FeedItem): ClusterState {
   switch (item.kind) {
     case "version":
       return { ...state, version: item.version };

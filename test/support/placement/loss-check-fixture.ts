@@ -1,4 +1,4 @@
-/** Runs, in virtual time, the leader's hourly simulation of losing each data node and zone. */
+/** The leader's hourly check, which simulates the loss of each node and zone. In virtual time. */
 import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 import type { Finding } from "../../../src/base/finding.js";
@@ -14,7 +14,7 @@ export class LossCheckFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly checks: LossChecks;
-  /** Errors that `checks` has logged, or has thrown in its first `tick`. */
+  /** Errors logged by `checks`, or thrown by its first `tick`. */
   readonly errors: unknown[] = [];
   checksCount = 0;
   /** Performs one check in this thread. Tests replace this function to inject failures. */

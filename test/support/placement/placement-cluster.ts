@@ -32,7 +32,7 @@ export class PlacementCluster {
   readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** Fakes the nodes' reports. A node `holds` each of its copies unless the files are missing. */
+  /** Fakes the nodes' reports. A node reports each of its copies, except a `copy_missing` one. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
@@ -118,7 +118,7 @@ export class PlacementCluster {
         for (let number = 1; number <= change.count; number += 1) {
           const { tier: storageTier, labels, version } = change;
           const nodeId = freeNodeId(this.fixture.state);
-          // `freeNodeId` returns "+1", "+2", …. Its number gives each node a separate address.
+          // The IDs are "+1", "+2" and so on. Node "+2" gets the address 10.9.9.2.
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
           this.ok({ ...base, attributes, ...engineKindField(change) });

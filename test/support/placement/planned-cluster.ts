@@ -1,7 +1,7 @@
 /**
  * A simulated cluster for tests of the planner, which computes shard moves. For speed, it edits the
- * state directly, and moves complete at once, unchecked by the placement rules. The planner has its
- * own copy of the state, so methods return their changes as `FeedItem`s for `Planner.feed`.
+ * state directly: a move takes no time, and no placement rule checks it. The planner keeps a
+ * separate state, so methods return their changes as `FeedItem`s for `Planner.feed`.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -134,7 +134,7 @@ export class PlannedCluster {
       reason: "",
       sinceMs: 0,
       expiresAtMs: 0,
-      copiesAtStart: -1,
+      copiesAtStart: -1, // Not counted yet.
       bytesAtStart: -1,
     };
     this.intents.set(key, intent);
@@ -186,7 +186,7 @@ export class PlannedCluster {
     return items;
   }
 
-  /** Assigns, relocates or promotes a copy. Returns undefined if the move is no longer possible. */
+  /** Places, relocates or promotes ("swap") a copy. Returns undefined if the move is outdated. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
     const copy = shard.copies.find((other) => other.slot === move.slot);
@@ -209,7 +209,7 @@ export class PlannedCluster {
     // Number of copies on each node, by its position in `nodeIds`.
     const counts = new Int32Array(nodeIds.length);
     const drawPosition = (taken: readonly number[]): number => {
-      let best = -1;
+      let best = -1; // Until a position outside `taken` is drawn.
       for (let i = 0; i < nodesDrawnPerCopy || best < 0; i += 1) {
         const position = random.below(nodeIds.length);
         if (taken.includes(position)) continue;
@@ -258,7 +258,7 @@ export class PlannedCluster {
     const index = assertDefined(this.indices.get(indexName), "the index exists");
     const version = this.#version + 1;
     const changed = { ...shard, version };
-    // Changes the list in place, because a copy would be slow for large indices.
+    // Changes the list in place, because cloning is slow for large indices.
     (index.shards as ShardRecord[])[shard.number] = changed;
     return [...this.#nextVersion(), { kind: "shard", indexName, shard: changed }];
   }
@@ -308,7 +308,6 @@ export class PlannedCluster {
     return bytesItem(key, bytes);
   }
 
-  /** Returns the feed items for a node's readiness, disk usage and CPU load. */
   statsItems(nodeId: string): FeedItem[] {
     const disk = this.disks.get(nodeId);
     const cpuLoad = this.cpuLoad.get(nodeId);

@@ -59,7 +59,7 @@ type EngineKinds = readonly (string | undefined)[];
 
 /**
  * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
- * Nodes and indices get the storage `engines` round-robin. Undefined means no engine.
+ * `engines` are storage engines, given round-robin to nodes and indices. Undefined means none.
  */
 export function mixedCluster(random: Random, engines: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
@@ -148,9 +148,9 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
 }
 
 /**
- * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. With
- * `mustBind`, shard 0 of each index is always assigned, because an index without an assigned copy
- * could still change its storage engine. An index whose engine no healthy node has is then removed.
+ * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. An
+ * index is bound to its storage engine only after a copy is assigned. So `mustBind` always assigns
+ * shard 0, and removes the index if no healthy node has that engine.
  */
 function placeRandomly(
   cluster: PlannedCluster,
@@ -197,7 +197,7 @@ function withRandomNodes(
   return { ...shard, copies, everStarted: inSync.length > 0, inSync };
 }
 
-/** Picks a random copy. If it is started, makes it relocate or, as a replica, initialize again. */
+/** Makes a random copy relocate, if it is started. A replica may initialize again instead. */
 function withRecovery(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
   const position = random.below(shard.copies.length);
   const copy = shard.copies[position];

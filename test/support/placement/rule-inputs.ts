@@ -21,7 +21,7 @@ export interface QuestionOptions {
   /** Number of the copy within its shard. */
   readonly slot?: number;
   readonly leaderStats?: Partial<LeaderStats>;
-  /** Callback that adds copies to the nodes' `loads`, as if the allocator had just placed them. */
+  /** Adds copies to the nodes' `loads`, as if the allocator had just placed them. */
   readonly planned?: (loads: Loads) => void;
 }
 
@@ -75,7 +75,7 @@ export interface RegistrationOptions {
   readonly maxShards?: number;
 }
 
-/** Builds the command that registers a data node. By default, each node has its own host. */
+/** Builds a data node's registration. Default: a separate host, and no shard limit (0). */
 export function register(nodeId: string, options: RegistrationOptions = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = options;
   return nodeRegister(nodeId, {
@@ -99,6 +99,6 @@ export function setIntent(
   intent: NodeIntentKind,
   overrides: { readonly replacementId?: string; readonly reason?: string } = {},
 ): void {
-  const { replacementId = "", reason = "kernel" } = overrides;
+  const { replacementId = "", reason = "kernel" } = overrides; // As in "kernel upgrade".
   cluster.ok(intentSet(nodeId, { intent, replacementId, owner: "ops", reason }));
 }

@@ -63,7 +63,7 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
       },
     });
     if (random.below(3) === 0) {
-      const usedBytes = pick(random, [10, 60, 84, 91, 97]) * gibibyte;
+      const usedBytes = pick(random, [10, 60, 84, 91, 97]) * gibibyte; // Watermarks: 85, 90, 95%.
       cluster.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
     }
   }
@@ -153,9 +153,9 @@ function setIndexSetting(cluster: PlacementCluster, key: string, value: string):
 function addOperatorIntent(cluster: PlacementCluster, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
   const nodeId = `n${String(1 + random.below(nodesCountMax))}`;
-  const other = nodeId === "n1" ? "n2" : "n1";
-  const replacementId = intent === "replace" ? other : "";
-  // Unlike `ok`, `apply` ignores a rejection. The random node may not exist.
+  const otherId = nodeId === "n1" ? "n2" : "n1";
+  const replacementId = intent === "replace" ? otherId : "";
+  // The node may not exist, so a rejection is ignored.
   cluster.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
 }
 
@@ -187,7 +187,7 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
     case 5:
       cluster.rejectingNodes.add(nodeId);
       return;
-    case 6:
+    case 6: // The node restarts.
       cluster.ok(nodeOffline(nodeId, { incarnation }));
       cluster.applyAdvice({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
       return;

@@ -19,7 +19,7 @@ import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
 import { runToEnd } from "../../../src/base/steps.js";
 
-/** Explains a shard's allocation for every node, sorted by node ID. `plan` has pending moves. */
+/** Explains a shard's allocation. Lists all nodes, sorted by ID. By default, no move is planned. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,

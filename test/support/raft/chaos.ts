@@ -69,6 +69,7 @@ function pickConfig(random: Random): Partial<RaftConfig> {
   };
 }
 
+/** `member.crash(0)` loses all pending writes. `member.restart(0)` keeps the applied entries. */
 export class Chaos {
   readonly cluster: RaftCoreCluster;
   readonly counts: ChaosCounts = {};
@@ -82,7 +83,7 @@ export class Chaos {
     this.#random = createRandom(seed);
     const voterCount = 1 + this.#random.below(5);
     const voters = Array.from({ length: voterCount }, (_, at) => at + 1);
-    // Members that can be added later. Voters have the IDs 1 to at most 5.
+    // IDs of members that can be added later. No voter's ID is above 5.
     const joiners = [6, 7];
     this.#weights = actions.map(([weight, name]) => {
       const factors = essential.has(name) ? essentialFactors : weightFactors;
@@ -117,7 +118,7 @@ export class Chaos {
     const readsBefore = this.cluster.completedReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
-      this.cluster.leader?.compact(0);
+      this.cluster.leader?.compact(0); // Keeps no applied entry.
     }
     assert(this.cluster.completedReads.length > readsBefore, "a read is answered");
     this.#assertAllCaughtUp();
@@ -229,14 +230,14 @@ export class Chaos {
     for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
   }
 
-  /** Simulates a power loss and an immediate restart. Loses only the writes that are pending. */
+  /** Restarts a member at once after a power loss. Only pending writes can be lost. */
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
     member.processReadys();
     member.crash(this.#random.below(member.pendingBatches.length + 1));
     member.restart(0);
-    this.#count("bounce"); // The name of this action in `counts`.
+    this.#count("bounce"); // This action's key in `counts`.
   }
 
   forgetLeader(): void {
@@ -269,7 +270,7 @@ export class Chaos {
     if (newLeader !== undefined && newLeader !== leader) this.#proposeSeveral(newLeader);
     this.cluster.settle();
     for (const each of [leader, newLeader]) this.#runOn(each, ({ id }) => this.cluster.read(id));
-    this.#count("deposed"); // The name of this action in `counts`.
+    this.#count("deposed"); // This action's key in `counts`.
   }
 
   /** Lets two members campaign, while a third repeatedly crashes and loses unsynced data. */
@@ -292,7 +293,7 @@ export class Chaos {
       else if (roll < 9) this.#persistOneOf([first, second]);
       else this.#cutPower(victim);
     }
-    this.#count("storm"); // The name of this action in `counts`.
+    this.#count("storm"); // This action's key in `counts`.
   }
 
   #tick(member: SimMember | undefined): void {
@@ -380,7 +381,6 @@ export class Chaos {
     this.cluster.checker.observe(member);
   }
 
-  /** Returns a random item. Draws one random number even if the list is empty. */
   #pick<T>(items: readonly T[]): T | undefined {
     return items[this.#random.below(Math.max(1, items.length))];
   }
@@ -406,6 +406,7 @@ export class Chaos {
     this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
+  /** Waits at least 100 ticks, which is 10 election timeouts. */
   #waitForStableLeader(): SimMember {
     for (let tick = 0; tick < 400; tick += 1) {
       this.cluster.tickAll();
@@ -432,7 +433,7 @@ export class Chaos {
     }
   }
 
-  /** Proposes the empty change, which ends a joint configuration, unless the leader will do so. */
+  /** Ends a joint configuration with the empty change. With `autoLeave`, that is automatic. */
   #leaveJoint(leader: SimMember): void {
     if (leader.node.inspect().membership.autoLeave) return;
     leader.node.proposeMembership({ transition: "auto", steps: [], context: new Uint8Array(0) });

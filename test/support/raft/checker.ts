@@ -23,10 +23,10 @@ export class ClusterChecker implements MemberObserver {
   readonly #membershipByIndex = new Map<number, string>();
   readonly #appliedByIndex = new Map<number, string>();
   readonly #lastViews = new Map<MemberId, RaftView>();
-  readonly #memberOf: (member: MemberId) => SimMember | undefined;
+  readonly #memberOf: (id: MemberId) => SimMember | undefined;
   #commitMax = 0;
 
-  constructor(memberOf: (member: MemberId) => SimMember | undefined) {
+  constructor(memberOf: (id: MemberId) => SimMember | undefined) {
     this.#memberOf = memberOf;
   }
 
@@ -35,7 +35,7 @@ export class ClusterChecker implements MemberObserver {
     return this.#commitMax;
   }
 
-  /** Checks a member after one of its steps. A view is a read-only copy of its Raft state. */
+  /** Checks a member's Raft state (`view`) after one of its steps. */
   observe(member: SimMember): void {
     const view = member.node.inspect();
     checkState(view);
@@ -82,7 +82,7 @@ export class ClusterChecker implements MemberObserver {
     this.#membershipByIndex.set(logIndex, text);
   }
 
-  /** Returns the configuration in effect at `logIndex`, from the earlier calls of `configured`. */
+  /** Returns the last configuration that `configured` recorded at or before `logIndex`. */
   membershipAt(logIndex: number): Membership {
     let at = logIndex;
     while (at > 0 && !this.#membershipByIndex.has(at)) at -= 1;
@@ -123,7 +123,7 @@ export class ClusterChecker implements MemberObserver {
     const { voters, votersOutgoing } = view.membership;
     const hasEntry = (id: MemberId): boolean =>
       this.#memberOf(id)?.disk.holds(logIndex, term) ?? false;
-    const outcome = voteResult(voters, votersOutgoing, hasEntry); // Each copy counts as a vote.
+    const outcome = voteResult(voters, votersOutgoing, hasEntry); // Each disk counts as a vote.
     assert(outcome === "won", `a quorum has entry ${String(logIndex)} on disk`);
   }
 }

@@ -38,7 +38,7 @@ export interface RaftCoreClusterOptions {
 export interface DiskLog {
   /** Term of each log entry, starting at index 1. */
   readonly terms: readonly number[];
-  /** The member's current term, in which it has not voted. Default: the highest of `terms`. */
+  /** Current term. Default: the highest of `terms`. The member has not voted. */
   readonly term?: number;
   readonly commit?: number;
 }
@@ -83,7 +83,7 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  /** Cuts only this direction. */
+  /** Leaves the opposite direction open. */
   cutLink(from: MemberId, to: MemberId): void {
     this.#cutLinks.add(`${String(from)}>${String(to)}`);
   }
@@ -136,7 +136,7 @@ export class RaftCoreCluster {
     this.settle();
   }
 
-  /** Replaces the disk's content. A core reads its disk only at startup, hence the restart. */
+  /** Also restarts the member, because a core reads its disk only at startup. */
   #fillDisk(member: SimMember, { terms, term = Math.max(0, ...terms), commit = 0 }: DiskLog): void {
     member.crash(0);
     member.disk.hardState = { term, vote: 0, commit };

@@ -43,12 +43,12 @@ export interface ScriptedMemberOptions {
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** Replaces the random part of the election timeout. Ignored if `random` is set. */
+  /** Fixed jitter of the election timeout. Ignored if `random` is set. */
   readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
-/** The message type for a kind. `Extract` would miss a type whose `kind` is itself a union. */
+/** Message type with this `kind`. Unlike `Extract`, also finds a type that has several kinds. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
@@ -75,14 +75,14 @@ function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly 
 
 /**
  * Parses a membership change such as `v4 l5 r1 u2`: add voter 4, add learner 5, remove 1, update 2.
- * An empty text is the change that leaves a joint configuration.
+ * The empty string ends a joint configuration.
  */
 export function parseChange(
-  words: string,
+  text: string,
   transition: MembershipChange["transition"] = "auto",
 ): MembershipChange {
   const kinds = { v: "addVoter", l: "addLearner", r: "remove", u: "update" } as const;
-  const steps = words.split(" ").flatMap((word): MembershipStep[] => {
+  const steps = text.split(" ").flatMap((word): MembershipStep[] => {
     if (word === "") return [];
     const kind = assertDefined(kinds[word.charAt(0) as keyof typeof kinds], "a known step");
     return [{ kind, member: Number(word.slice(1)) }];
@@ -93,7 +93,7 @@ export function parseChange(
 export class ScriptedMember {
   readonly id: MemberId;
   readonly node: RaftNode;
-  /** The next four lists collect all output of the core, for assertions. */
+  // All output of the core so far, for assertions:
   readonly applied: Entry[] = [];
   readonly readStates: ReadState[] = [];
   readonly events: RaftEvent[] = [];
@@ -181,7 +181,7 @@ export class ScriptedMember {
     for (const kind of ["preVoteResponse", "voteResponse"] as const) {
       for (const voter of new Set([...voters, ...votersOutgoing])) {
         if (voter === this.id) continue;
-        const term = kind === "voteResponse" ? this.term : this.term + 1;
+        const term = kind === "voteResponse" ? this.term : this.term + 1; // Pre-vote: next term.
         this.receive(voter, kind, { reject: false, term });
       }
     }
@@ -230,7 +230,7 @@ export class ScriptedMember {
     return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }
 
-  /** Receives a heartbeat. `readRound` identifies the ReadIndex requests that it confirms. */
+  /** Receives a heartbeat. `readRound` is 0 unless ReadIndex requests wait for it. */
   heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
     return this.receive(from, "heartbeat", { commit, readRound });
   }
@@ -265,7 +265,6 @@ export class ScriptedMember {
     return ready;
   }
 
-  /** Applies entries, and notifies the core after each entry. */
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.applied.push(entry);

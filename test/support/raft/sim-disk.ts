@@ -28,6 +28,7 @@ export class SimDisk {
     return Math.max(this.entries.at(-1)?.logIndex ?? 0, this.snapshot.logIndex);
   }
 
+  /** New entries overwrite the log from their first index. */
   write(batch: Ready): void {
     if (batch.snapshot !== undefined) {
       this.snapshot = batch.snapshot;

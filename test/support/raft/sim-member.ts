@@ -42,7 +42,7 @@ export class SimMember {
   isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
   pendingBatches: Ready[] = [];
-  toApply: Entry[] = [];
+  toApply: Entry[] = []; // Committed entries.
   /** Index of the last entry that the state machine has applied and made durable. */
   applied = 0;
   /** Applied entries by log index. Omits the entries that arrived as part of a snapshot. */
@@ -71,7 +71,7 @@ export class SimMember {
     if (last === undefined) return;
     for (const batch of batches) {
       this.disk.write(batch);
-      if (batch.snapshot !== undefined) this.#install(batch.snapshot);
+      if (batch.snapshot !== undefined) this.#installSnapshot(batch.snapshot);
       for (const message of batch.sendAfterPersist) this.#cluster.send(message);
     }
     this.node.persisted(last.mark); // `mark` is the sequence number of the batch.
@@ -102,7 +102,7 @@ export class SimMember {
     }
   }
 
-  /** Snapshots the applied state, and keeps the last `keepCount` entries that it covers. */
+  /** Takes a snapshot. The core's log keeps the last `keepCount` applied entries. */
   compact(keepCount: number): void {
     const logIndex = this.applied;
     if (logIndex <= this.disk.snapshot.logIndex || this.node.inspect().applied !== logIndex) return;
@@ -149,7 +149,7 @@ export class SimMember {
     this.#cluster.checker.observe(this);
   }
 
-  #install(snapshot: SnapshotMeta): void {
+  #installSnapshot(snapshot: SnapshotMeta): void {
     this.toApply = this.toApply.filter(({ logIndex }) => logIndex > snapshot.logIndex);
     assert(this.toApply.length === 0, "no later entry is emitted before a snapshot is installed");
     this.applied = Math.max(this.applied, snapshot.logIndex);

@@ -14,7 +14,7 @@ import { parseChange } from "./scripted-member.js";
 /** Runs one command. `words` are its arguments. */
 type Command = (words: readonly string[]) => void;
 
-const transitions = ["auto", "jointImplicit", "jointExplicit"] as const; // As in etcd.
+const transitions = ["auto", "jointImplicit", "jointExplicit"] as const; // Of membership changes.
 
 /** Runs a transcript. Returns its text with the actual output in place of the expected output. */
 export function runTranscript(text: string): string {
@@ -39,7 +39,7 @@ class Transcript {
   /** Members with a slow disk. They neither persist nor apply entries. */
   readonly #slowMembers = new Set<MemberId>();
   #output: string[] = [];
-  /** Index of the last applied entry that was printed, by member. */
+  /** Highest log index printed as "applied", by member. */
   readonly #lastPrintedIndex = new Map<MemberId, number>();
   #printedEventsCount = 0;
   #printedReadsCount = 0;

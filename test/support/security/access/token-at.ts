@@ -1,4 +1,4 @@
-/** Checks the secret of an access token at a given time. Returns its caller, expired or unknown. */
+/** Checks the secret of an access token at a given time. */
 import { TokenReader, type TokenVerdict } from "../../../../src/security/access/tokens.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 

@@ -56,11 +56,12 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
   const keys = options.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = options.issuer ?? { name, keys };
   const { asymmetricKeyType } = issuer.keys.privateKey;
-  // The encoded identifier of the algorithm: sha256WithRSAEncryption or ecdsa-with-SHA256.
+  // DER of the OID sha256WithRSAEncryption (with NULL parameters) or ecdsa-with-SHA256.
   const oid = asymmetricKeyType === "rsa" ? "06092a864886f70d01010b0500" : "06082a8648ce3d040302";
   const algorithm = sequence(hex(oid));
   const body = sequence(
     hex("a003020102"), // Version 3.
+    // The first byte 0x40 makes the number positive.
     der(tags.integer, hex(options.serial ?? `40${randomBytes(8).toString("hex")}`)),
     algorithm,
     distinguishedName(issuer.name),
@@ -95,7 +96,7 @@ function extensions(
   ];
   const subjectKeyId = der(tags.octetString, keyId(subject.publicKey));
   return [
-    extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))), // basicConstraints
+    extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))), // basicConstraints: CA
     extension("0603551d0f", der(tags.bitString, Buffer.from([0, usageBits]))), // keyUsage
     // extKeyUsage:
     ...(extended.length === 0 ? [] : [extension("0603551d25", sequence(...extended))]),
@@ -109,7 +110,6 @@ function extension(oidHex: string, value: Buffer): Buffer {
   return sequence(hex(oidHex), der(tags.octetString, value));
 }
 
-/** A name with only a common name (CN). */
 function distinguishedName(name: string): Buffer {
   const commonName = sequence(hex("0603550403"), der(utf8StringTag, Buffer.from(name)));
   return sequence(der(tags.set, commonName));

@@ -1,4 +1,4 @@
-/** Creates valid and invalid certificates in a temporary folder, and TLS setups that use them. */
+/** Creates valid and invalid certificates in a temporary folder, and loads them for TLS. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,8 +11,8 @@ import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
- * Name of a test certificate. `expired`, `revoked` and `stranger` are invalid. `stranger` is issued
- * by the CA in the folder "other". All others are issued by the cluster's CA, in the folder "own".
+ * Name of a test certificate. The last three are invalid. The cluster's CA (folder "own") issues
+ * all except `stranger`, which is from a foreign CA (folder "other").
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
@@ -65,7 +65,7 @@ export class Certificates {
   /** Returns the TLS credentials of a client. Without `holder`, it has no client certificate. */
   clientCredentials(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
     const read = (file: keyof typeof fileNames): string =>
-      readFileSync(this.path(holder ?? "m1", file), "utf8");
+      readFileSync(this.path(holder ?? "m1", file), "utf8"); // All holders trust the same CA.
     if (holder === undefined) return { ca: read("authority") };
     return { ca: read("authority"), cert: read("certificate"), key: read("key") };
   }

@@ -59,7 +59,7 @@ export class MasterFiles {
     return { mode: "required", caFile: ca, certFile: cert, keyFile: key, revokedFile: revoked };
   }
 
-  /** All three ports use these files, unless `http` gives other settings for the HTTP port. */
+  /** Raft and gRPC use these files. HTTP does too, by default. */
   config(http: ListenerTls = this.listener()): TlsConfig {
     const listener = this.listener();
     return { tls: { raft: listener, grpc: listener, http }, clusterName: "c", nodeId: "m1" };
