@@ -42,12 +42,12 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
   ["a lost write", "not-linearizable", [write(0, 1, 7), read(2, 3)]],
   ["a stale read", "not-linearizable", [write(0, 1, 7), write(2, 3, 8), read(4, 5, 7)]],
   [
-    "reading the old, then the new value during a write",
+    "reads of the old and then the new value during a write",
     "linearizable",
     [write(0, 9, 7), read(1, 2), read(3, 4, 7)],
   ],
   [
-    "reading the new, then the old value during a write",
+    "reads of the new and then the old value during a write",
     "not-linearizable",
     [write(0, 9, 7), read(1, 2, 7), read(3, 4)],
   ],
@@ -57,12 +57,12 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, 9, 1), write(0, 9, 2), read(1, 2, 1), read(3, 4, 2), read(5, 6, 1)],
   ],
   [
-    "a read of the old value at the instant a write returns",
+    "a read of the old value at the instant when a write completes",
     "linearizable",
     [write(0, 5, 7), read(5, 6), read(7, 8, 7)],
   ],
   [
-    "a read of the old value just after a write returns",
+    "a read of the old value just after a write has completed",
     "not-linearizable",
     [write(0, 5, 7), read(6, 7)],
   ],
@@ -108,7 +108,7 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, 1, 1), cas(2, 9, [1, 2, true]), cas(2, 9, [1, 3, true])],
   ],
   [
-    "a read of a value that only three unanswered writes together explain",
+    "a read whose result requires three unanswered writes to take effect",
     "linearizable",
     [
       write(0, neverReturned, 1),
@@ -170,7 +170,7 @@ function withOneLie(history: readonly RegisterOperation[], seed: number): Regist
 }
 
 describe("the linearizability checker", () => {
-  it.each(registerTable)("classifies %s as %s", (_, verdict, operations) => {
+  it.each(registerTable)("given %s, returns the verdict '%s'", (_, verdict, operations) => {
     const result = checkLinearizable(registerModel, operations);
     expect(result.verdict).toBe(verdict);
     expect(isLinearizableByForce(registerModel, operations)).toBe(verdict === "linearizable");

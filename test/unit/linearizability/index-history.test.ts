@@ -140,7 +140,7 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "index listings that match the cluster state version that they report",
+    "index listings that are each correct for their own cluster state version",
     [created([0, 1], 5), created([2, 9], 6, "b")],
     [all([3, 4], 5, { a: view(5) }), all([5, 6], 6, { a: view(5), b: view(6) })],
   ],
@@ -195,7 +195,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 5), got([2, 3], 5, { ...view(5), mark: "nobody" })],
   ],
   [
-    "an unanswered create whose index appears and disappears",
+    "a read that finds an index from an unanswered create request, and a later read that does not",
     [
       lostCreate(0),
       got([1, 2], 7, { uuid: "z", version: 7, mark: "lost" }),
@@ -212,7 +212,7 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "a failed write that takes effect",
+    "a read of data from a write that was reported as failed",
     [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
   ],
   ["two writes with one cluster state version", [created([0, 9], 5), created([1, 8], 5, "b")]],
@@ -221,7 +221,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 6), created([2, 3], 5, "b")],
   ],
   [
-    "a read from a cluster state older than another index's acknowledged write",
+    "a read of one index whose cluster state version predates an acknowledged write to a second index",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
   ],
   [
@@ -252,13 +252,13 @@ function named([name, operations, catalogueReads = []]: Row): [string, IndexHist
 }
 
 describe("the linearizability check of index operations", () => {
-  it.each(good.map(named))("accepts %s", (_, { operations, catalogueReads }) => {
+  it.each(good.map(named))("accepts a history that contains %s", (_, { operations, catalogueReads }) => {
     const judgement = judgeIndexHistory({ operations, catalogueReads });
     expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
     expect(judgement.ok).toBe(true);
   });
 
-  it.each(bad.map(named))("rejects %s", (_, { operations, catalogueReads }) => {
+  it.each(bad.map(named))("rejects a history that contains %s", (_, { operations, catalogueReads }) => {
     const judgement = judgeIndexHistory({ operations, catalogueReads });
     expect(judgement.ok).toBe(false);
     expect(judgement.verdict).toMatch(/^not linearizable/);

@@ -85,13 +85,13 @@ describe("a published history of key-value operations", () => {
   });
 });
 
-describe("the table of published verdicts for public test histories", () => {
+describe("the table of published linearizability verdicts for public history files", () => {
   it.each([
     ["lists etcd_002.log as linearizable", "etcd_002.log", true],
     ["lists etcd_003.log as not linearizable", "etcd_003.log", false],
     ["has no verdict for the empty file etcd_095.log", "etcd_095.log", undefined],
     [
-      "has no verdict for etcd_103.log, which is beyond the published set",
+      "has no verdict for the file etcd_103.log, because the published files end at number 102",
       "etcd_103.log",
       undefined,
     ],

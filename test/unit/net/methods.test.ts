@@ -70,7 +70,7 @@ describe("the table of gRPC methods", () => {
     },
   );
 
-  it("marks the same methods as leader-only or callable in-process as release 0.5", () => {
+  it("matches release 0.5 on which methods run only on the leader and which can be called in-process", () => {
     expect(namesWith(({ runsOn }) => runsOn === "leader")).toEqual(namesIn(released.onLeader));
     expect(namesWith(({ isLocal }) => isLocal === true)).toEqual(namesIn(released.local));
   });
@@ -80,14 +80,14 @@ describe("the table of gRPC methods", () => {
     expect(repeated).toEqual(namesIn(released.repeatedByMasters));
   });
 
-  it("lets clients retry the same methods as release 0.5, except allocation planning", () => {
+  it("matches release 0.5 on which methods clients may retry, except that allocation planning is no longer retried", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-client");
     expect([...repeated, "PlanAllocation"].sort()).toEqual(namesIn(released.repeatedByClient));
     expect(namesIn(released.changesOfClient).filter((name) => repeated.includes(name))).toEqual([]);
   });
 
   it.each(Object.entries(released.permissions))(
-    "keeps the audit logging of release 0.5 for methods that require the permission '%s'",
+    "matches release 0.5 on whether each method with the required permission '%s' is audited",
     (needed, list) => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);

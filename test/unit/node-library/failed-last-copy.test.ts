@@ -8,24 +8,24 @@ import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 type Event = "fails" | "is deleted" | "crashes" | "is erased";
 
 const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
-  ["not empty after the last copy of a shard fails on it", ["fails"], false],
-  ["not empty if it crashes after a shard's last copy fails on it", ["fails", "crashes"], false],
-  ["not empty while it stores a deleted index's failed shard", ["fails", "is deleted"], false],
+  ["stays incomplete if the only copy of a shard fails on the draining node", ["fails"], false],
+  ["stays incomplete if the only copy of a shard fails and the draining node then crashes", ["fails", "crashes"], false],
+  ["stays incomplete while the node stores a failed shard of a soft-deleted index", ["fails", "is deleted"], false],
   [
-    "not empty if it crashes with a deleted index's failed shard copy on disk",
+    "stays incomplete if the node crashes while storing a failed shard of a soft-deleted index",
     ["fails", "is deleted", "crashes"],
     false,
   ],
-  ["empty after its only shard copy fails and its disk is erased", ["fails", "is erased"], true],
+  ["completes if the node's only shard fails and the disk is then erased", ["fails", "is erased"], true],
   [
-    "empty after a disk wipe removes a deleted index's failed shard copy",
+    "completes if a failed shard of a soft-deleted index is erased from the node's disk",
     ["fails", "is deleted", "is erased"],
     true,
   ],
-  ["empty after its disk is erased and the node crashes", ["is erased", "crashes"], true],
+  ["completes if the node's disk is erased and the node then crashes", ["is erased", "crashes"], true],
 ];
 
-it.each(cases)("a draining node counts as %s", async (_, events, isEmpty) => {
+it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
   const shard = await ScriptedShard.open(1);
   const { cluster, primary } = shard;
   const call = (method: string, request: object): Promise<object> => {

@@ -55,7 +55,7 @@ async function work(files: NodeFiles, stores: MemoryStore[]): Promise<void> {
   if (copy.record.primaryTerm < 2) await copy.change({ primaryTerm: 2 });
 }
 
-it("a data node keeps its metadata if it is killed, restarts and then loses power", async () => {
+it("a data node that restarted after being killed loses no shard metadata in a later power failure", async () => {
   let hasCrashed = true;
   let at = 1;
   for (; hasCrashed; at += 1) {

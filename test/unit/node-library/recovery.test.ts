@@ -140,7 +140,7 @@ it("a replica is reported as recovered only after that status is saved on disk",
   expect(replica.copies[0]?.isFilled).toBe(true);
 });
 
-it("promotes the replica if the primary cannot save its metadata on a full disk", async () => {
+it("a replica is promoted if the primary cannot save its metadata on a full disk", async () => {
   const shard = await ScriptedShard.open(2);
   const { primary } = shard;
   await shard.until(() => primary.copies[0]?.authority !== undefined);
@@ -149,7 +149,7 @@ it("promotes the replica if the primary cannot save its metadata on a full disk"
   expect(shard.primary).not.toBe(primary);
 });
 
-it("after a node restart, retries a replica recovery that had failed on a full disk", async () => {
+it("a replica whose recovery failed on a full disk recovers after its node restarts with free space", async () => {
   const shard = await ScriptedShard.open(2);
   const { replica, cluster } = shard;
   replica.isDiskFull = true;

@@ -33,7 +33,7 @@ async function start(dataDir: string, kind = "memory-1", tuning = {}): Promise<D
 }
 
 it.each(["fence.json", "shards", "wal", "books"])(
-  "refuses a data directory with a file '%s' from another program, and changes nothing",
+  "a data node refuses to start if its data directory contains another program's file (file name: '%s')",
   async (name) => {
     const path = newDirectory();
     writeFileSync(join(path, name), "");
@@ -42,7 +42,7 @@ it.each(["fence.json", "shards", "wal", "books"])(
   },
 );
 
-it("refuses a data directory that is in use, is damaged or belongs to another engine", async () => {
+it("a data node refuses a data directory that is in use, is damaged or belongs to another engine", async () => {
   const path = newDirectory();
   mkdirSync(join(path, "lost+found"));
   const node = await start(path);

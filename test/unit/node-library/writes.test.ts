@@ -12,7 +12,7 @@ const source = Buffer.from("x");
 it.each([
   ["a", 0xe40c292c],
   ["foobar", 0xbf9cf968],
-])("routes the document ID '%s' by its FNV-1a hash", (id, hash) => {
+])("the document ID '%s' is routed to a shard by its FNV-1a hash", (id, hash) => {
   expect(shardOf(id, 1021)).toBe(hash % 1021);
 });
 
@@ -54,9 +54,9 @@ it.each([
   ["one other write", 0, 1],
   ["60 other requests", 60, 1],
   ["70 other requests", 70, 1],
-  ["a request of 127 writes", 1, 127],
-  ["a request of 200 writes", 1, 200],
-])("a retried write is applied only once, with %s in between", async (_, count, length) => {
+  ["a bulk request for 127 other documents", 1, 127],
+  ["a bulk request for 200 other documents", 1, 200],
+])("a retried write is applied only once, even with %s between the first attempt and the retry", async (_, count, length) => {
   const shard = await ScriptedShard.open(1);
   await shard.write([{ action: "index", id: "earlier", source }]);
   const { primary } = shard;
@@ -76,7 +76,7 @@ it.each([
   expect(await attempt("overtaken", "b")).toMatchObject([{ result: "conflict" }]);
 });
 
-it("rejects writes to an index with a write block, but still serves reads", async () => {
+it("an index with a write block rejects writes but still serves reads", async () => {
   const shard = await ScriptedShard.open(2);
   await shard.fill(0, 1);
   await shard.cluster.setCustomSettings("books", { "index.blocks.write": "true" });
@@ -86,7 +86,7 @@ it("rejects writes to an index with a write block, but still serves reads", asyn
   expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);
 });
 
-it("returns the error of an invalid query at once", async () => {
+it("a search with an invalid query fails at once", async () => {
   const shard = await ScriptedShard.open(1);
   await shard.fill(0, 1);
   const startMs = shard.cluster.clock.monotonicMs();
@@ -95,7 +95,7 @@ it("returns the error of an invalid query at once", async () => {
   expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
 });
 
-it("counts the errors of rejected operations towards the size of a log entry", async () => {
+it("the size that a shard records for a log entry includes the error messages of rejected operations", async () => {
   const shard = await ScriptedShard.open(1, { batchBytesTarget: 2000 });
   const empty = Array.from({ length: 25 }, () => ({ action: "index", id: "a" }) as const);
   await shard.write([{ action: "index", id: "a", source }, ...empty]);

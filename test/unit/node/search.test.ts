@@ -140,7 +140,7 @@ describe("a search", () => {
     expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
   });
 
-  it("does not delay writes while it runs until its timeout", async () => {
+  it("does not delay a concurrent write, even if the search is slow enough to time out", async () => {
     const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
     onTestFinished(() => limited.stop());
     const shard = await TestShard.open(limited);

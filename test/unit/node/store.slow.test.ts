@@ -147,9 +147,9 @@ describe("a damaged shard store", () => {
     ["a read", (shard: TestShard) => shard.store.read(["id9"], Infinity)],
     ["a document scan", (shard: TestShard) => shard.store.scan("id7", 1e9)],
     ["a document deletion", (shard: TestShard) => shard.put({ id9: undefined })],
-    ["an ID purge", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
+    ["a document deletion that leaves no tombstone", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
     ["the integrity check", (shard: TestShard) => shard.store.check()],
-  ])("fails %s if a corrupt SQLite index has lost its last entry", async (_, call) => {
+  ])("detects a missing entry in the SQLite index of document IDs during %s", async (_, call) => {
     const { folder, path } = await filledStore();
     const database = new DatabaseSync(path);
     const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";

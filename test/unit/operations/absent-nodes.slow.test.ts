@@ -60,9 +60,9 @@ async function cutUnderWrites(
 
 describe("a replica that its primary reports as failed", () => {
   it.each([
-    ["its node is", ["n1"]],
-    ["its node and a second node are", ["n1", "n2"]],
-  ])("is unassigned with the reason node_left if %s partitioned away", async (_label, lostIds) => {
+    ["the replica's node", ["n1"]],
+    ["two nodes at once, including the replica's node", ["n1", "n2"]],
+  ])("is unassigned with the reason node_left if a network partition isolates %s", async (_label, lostIds) => {
     const operated = await OperatedCluster.start(6);
     await operated.createIndex("logs", 6, 2);
     await cutUnderWrites(operated, lostIds);
@@ -87,7 +87,7 @@ describe("a replica that its primary reports as failed", () => {
 });
 
 describe.each(["crash", "stop"])("when data nodes %s", (how) => {
-  it("losing two nodes minutes apart does not delay new replicas of a restored index", async () => {
+  it("two node losses at different times do not count as a mass outage when a soft-deleted index is restored", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -101,7 +101,7 @@ describe.each(["crash", "stop"])("when data nodes %s", (how) => {
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
 
-  it("the delay of replica rebuilds after losing several nodes survives a leader change", async () => {
+  it("a new leader keeps postponing the rebuild of replicas that were lost in a multi-node outage", async () => {
     const operated = await OperatedCluster.start(5);
     const { cluster } = operated;
     await operated.createIndex("three", 1, 2);
@@ -122,7 +122,7 @@ describe.each(["crash", "stop"])("when data nodes %s", (how) => {
   });
 
   it.each(["before", "after"])(
-    "removing a draining node %s an index purge leaves no index tombstone or drain record",
+    "the cluster state keeps no drain or index tombstone if a draining node is removed %s its index is permanently deleted",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -161,7 +161,7 @@ it("the node list includes a stopped node only while its return is expected", as
   expect(await stoppedIds()).toEqual([]);
 });
 
-it("rebuilds a failed replica whose node sends heartbeats but answers no call", async () => {
+it("the leader rebuilds a failed replica whose node sends heartbeats but answers no call", async () => {
   const operated = await OperatedCluster.start(3);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -173,7 +173,7 @@ it("rebuilds a failed replica whose node sends heartbeats but answers no call", 
 });
 
 it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
-  "does not probe a node in a tight loop if a connection reset is followed by %s",
+  "the leader does not probe a node in a tight loop if calls fail with the gRPC status %s after a connection reset",
   async (code) => {
     const { cluster } = await OperatedCluster.start(3);
     const calls = vi
@@ -185,7 +185,7 @@ it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
   },
 );
 
-it("detects the loss of a zone although other nodes of that zone stopped days ago", () => {
+it("the leader detects the loss of a zone although other nodes of that zone stopped days ago", () => {
   const cluster = new StateFixture();
   cluster.upgrade();
   const register = (nodeId: string, zone: string): void => {
@@ -250,10 +250,10 @@ describe("a soft-deleted index", () => {
 
   it.each([
     ["primary", "stops"],
-    ["primary", "once started without its files"],
+    ["primary", "temporarily reports no shards"],
     ["replica", "stops"],
-    ["replica", "once started without its files"],
-  ])("is restorable if its %s's node is removed and its other node %s", async (role, how) => {
+    ["replica", "temporarily reports no shards"],
+  ])("stays restorable after the node with the %s is removed, even if the node with the remaining copy %s", async (role, how) => {
     const operated = await OperatedCluster.start(3);
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
@@ -285,7 +285,7 @@ describe("a soft-deleted index", () => {
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
-  it("is purged without waiting for a removed node, even across an upgrade", () => {
+  it("is permanently deleted without waiting for a removed node that had stopped before a cluster upgrade", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });

@@ -29,7 +29,7 @@ async function suggestedCommands(operated: OperatedCluster): Promise<readonly st
   return findings.find(({ kind }) => kind === "dangling_indices")?.commands ?? [];
 }
 
-it("rejects writes to a dangling index until 'index adopt' imports it", async () => {
+it("a dangling index rejects writes until 'index adopt' imports it", async () => {
   const operated = await OperatedCluster.start(1);
   await undo(operated, () => operated.createIndex("logs", 1, 0));
   expect(await isWrittenByName(operated)).toBe(false);
@@ -42,7 +42,7 @@ it("rejects writes to a dangling index until 'index adopt' imports it", async ()
   expect(await isWrittenByName(operated)).toBe(true);
 });
 
-it("a write to a blocked index does not go to a dangling index of the same name", async () => {
+it("an index with a write block rejects writes even if the node also stores a dangling index of the same name", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { "index.blocks.write": "true" });
@@ -91,7 +91,7 @@ it("'status' suggests 'index discard' if a removed node returns with a deleted i
   expect(await operated.admin(commands.join())).toMatchObject({ exit: 0 });
 });
 
-it("loses no writes if an old cluster state backup is restored, and then a newer one", async () => {
+it("an index loses no acknowledged documents if two cluster state backups are restored, the older one first", async () => {
   const operated = await OperatedCluster.start(2);
   const older = operated.state;
   await operated.createIndex("logs", 1, 1);
@@ -106,7 +106,7 @@ it("loses no writes if an old cluster state backup is restored, and then a newer
   expect(operated.cluster.writesLostOnCopies("logs")).toEqual([]);
 });
 
-it.each(["stops", "crashes"])("a dangling index import fails if a copy's node %s", async (how) => {
+it.each(["stops", "crashes"])("importing a dangling index fails after one of the two nodes that store the index %s", async (how) => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   if (how === "stops") await operated.stopNode("n1");
@@ -118,9 +118,9 @@ it.each(["stops", "crashes"])("a dangling index import fails if a copy's node %s
 });
 
 it.each([
-  { index: "it has an index that the backup lacks", isInBackup: false },
-  { index: "it received a copy after the backup", isInBackup: true },
-])("after a state restore, a draining node is not empty if $index", async ({ isInBackup }) => {
+  { index: "an index that the backup lacks", isInBackup: false },
+  { index: "a shard copy that the backup places on another node", isInBackup: true },
+])("after a cluster state backup is restored, a node drain stays incomplete if the node stores $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");

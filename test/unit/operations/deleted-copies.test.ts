@@ -6,7 +6,7 @@ import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const deletion = { kind: "index.delete", name: "logs" } as const;
 
-it("lists a soft-deleted index as incomplete after a legacy Go node has lost its files", async () => {
+it("'index deleted' lists a soft-deleted index as incomplete after a legacy Go node has lost its files", async () => {
   const operated = await OperatedCluster.start(2, { isGo: true });
   const { cluster } = operated;
   await operated.requestIndex("logs", 2, 0);
@@ -20,7 +20,7 @@ it("lists a soft-deleted index as incomplete after a legacy Go node has lost its
   expect((await operated.admin("index deleted")).output).toContain("incomplete");
 });
 
-it("warns if a stopped, draining node has the last copy of a soft-deleted index", async () => {
+it("'status' warns if a stopped, draining node has the last copy of a soft-deleted index", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2");
@@ -36,12 +36,12 @@ const losses = ["n1", "n2"].flatMap((gone) =>
   [true, false].map((isDrained) => ({
     gone,
     isDrained,
-    how: isDrained ? "during a drain" : "without a drain",
+    how: isDrained ? "while being drained" : "in normal operation",
   })),
 );
 
 it.each(losses)(
-  "restoring a soft-deleted index uses the surviving copy if node $gone has crashed $how",
+  "a soft-deleted index is restored from the surviving copy if one of its two nodes crashed $how (crashed node: $gone)",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -115,7 +115,7 @@ it("importing a stale dangling copy of a purged index raises the primary term", 
   expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);
 });
 
-it("refuses to purge a soft-deleted index while the cluster is read-only", async () => {
+it("the leader refuses to purge a soft-deleted index while the cluster is read-only", async () => {
   const operated = await OperatedCluster.start(2);
   const block = (value: string | null): Promise<unknown> =>
     operated.propose({ kind: "cluster.settings", changes: { "cluster.blocks.read_only": value } });

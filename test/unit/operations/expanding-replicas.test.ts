@@ -26,7 +26,7 @@ it.each([
   { range: "0-all", counts: [0, 1, 2] },
   { range: "1-5", counts: [1, 1, 2] },
   { range: "false", counts: [1, 1, 1] },
-])("obeys auto_expand_replicas=$range as nodes join", async ({ range, counts }) => {
+])("the replica count of an index follows the setting auto_expand_replicas=$range as nodes join", async ({ range, counts }) => {
   const operated = await withRange(1, range);
   const seen = [await replicasAfter(operated, 0)];
   for (const nodeId of ["n2", "n3"]) {
@@ -81,7 +81,7 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])("auto_expand_replicas settles at a replica count of $count after '$line'", async (one) => {
+])("with three data nodes, auto_expand_replicas settles at a replica count of $count after the command '$line'", async (one) => {
   const operated = await withRange(3, one.range);
   await operated.cluster.clock.advance(5000);
   expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("auto_expand_replicas set before the cluster supported it applies only if set again", async () => {
+it("a value of auto_expand_replicas that predates the cluster's support for the setting has no effect until it is set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });
@@ -107,7 +107,7 @@ it("auto_expand_replicas set before the cluster supported it applies only if set
   expect(await replicasAfter(operated, 5000)).toBe(1);
 });
 
-it("rejects document writes while the cluster is read-only", async () => {
+it("data nodes reject document writes while the cluster is read-only", async () => {
   const operated = await withRange(2, "0-1");
   await operated.admin("settings set cluster.blocks.read_only=true");
   await operated.cluster.clock.advance(1000);

@@ -10,7 +10,7 @@ it.each([
   [40, 2],
   [25, 3],
   [20, 4],
-])("with shards of %i GiB, a 100 GiB disk gets only %i of 5 replicas", async (copyGib, count) => {
+])("the allocator does not overfill a 100 GiB disk: of five new replicas of %i GiB each, it assigns only %i", async (copyGib, count) => {
   const copyBytes = copyGib * gib;
   const operated = await OperatedCluster.start(1, {
     equipment: { diskBytes: 1_000 * gib, copyBytes },

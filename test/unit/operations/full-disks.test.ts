@@ -34,7 +34,7 @@ it("'status' lists the indices that a full disk blocks, until they accept writes
 });
 
 it.each(["stop", "crash"])(
-  "writes stay blocked if a node with a full disk restarts after a %s",
+  "a full disk still blocks writes after a %s and restart of the data node",
   async (how) => {
     const operated = await withFullDisk();
     const { cluster } = operated;

@@ -26,7 +26,7 @@ async function withOneCopy(recoveryMs: number): Promise<OperatedCluster> {
 }
 
 describe("a node that is being drained", () => {
-  it.each(["stops", "crashes"])("is not empty if it %s with a shard's only copy", async (how) => {
+  it.each(["stops", "crashes"])("is not reported as drained if it %s while holding the only copy of a shard", async (how) => {
     const operated = await withOneCopy(30_000);
     const { cluster } = operated;
     await operated.setIntent("drain", "n1");
@@ -54,7 +54,7 @@ describe("a node that is being drained", () => {
     expect((await operated.findings()).findings).toMatchObject([{ kind: "node_drained" }]);
   });
 
-  it("is not empty while it has the last copy of a soft-deleted index", async () => {
+  it("is not reported as drained while it has the last copy of a soft-deleted index", async () => {
     const operated = await withOneCopy(0);
     const { uuid } = operated.cluster.plane.fixture.index("books");
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -73,7 +73,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: true });
   });
 
-  it("counts as empty if it only has a soft-deleted index that another node also has", async () => {
+  it("is reported as drained if it only has a soft-deleted index that another node also has", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -83,7 +83,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not empty if its copy of a soft-deleted index becomes the last one", async () => {
+  it("is not reported as drained if it stores a soft-deleted index whose only other copy is lost", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -96,7 +96,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not empty if its outdated copy is all that is left of a shard", async () => {
+  it("is not reported as drained if its outdated copy is all that is left of a shard", async () => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
     await operated.createIndex("books", 1, 1);

@@ -5,7 +5,7 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
-it.each([2, 3, 4])("starts all new primaries if 1 of %i nodes is dead", async (nodesCount) => {
+it.each([2, 3, 4])("all primaries of a new index start even if one of the %i data nodes is unreachable", async (nodesCount) => {
   const operated = await OperatedCluster.start(nodesCount);
   const { cluster } = operated;
   cluster.cut("n1", "master");
@@ -20,7 +20,7 @@ it.each([2, 3, 4])("starts all new primaries if 1 of %i nodes is dead", async (n
 });
 
 it.each([200, 500, 1_000])(
-  "a replaced primary acknowledges no write, even if it restarted %i ms into a peer recovery",
+  "a former primary acknowledges no write, even if it had restarted while copying data to a new replica (%i ms after copying began)",
   async (restartMs) => {
     const operated = await OperatedCluster.start(1);
     const { cluster } = operated;
@@ -50,7 +50,7 @@ it.each([200, 500, 1_000])(
   },
 );
 
-it("unassigns a recovering replica if its primary, the only other copy, is lost", async () => {
+it("the leader unassigns a recovering replica if its primary, the only other copy, is lost", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -68,7 +68,7 @@ it("unassigns a recovering replica if its primary, the only other copy, is lost"
   expect(await cluster.untilComplete("logs")).toBe(true);
 });
 
-it("unassigns a replica if its primary is lost before the replica's files are created", async () => {
+it("the leader unassigns a replica if its primary is lost before the replica's files are created", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);

@@ -6,7 +6,7 @@ import { serviceOf } from "../../support/cli/simulated-admin.js";
 import { BusyCluster } from "../../support/data-nodes/busy-cluster.js";
 import { intentSet } from "../../support/state/commands.js";
 
-describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
+describe.each(["a drain", "an allocation exclude filter"])("a node emptied by %s", (cause) => {
   async function withEmptyNode(): Promise<BusyCluster> {
     const cluster = await BusyCluster.withNodes(4);
     cluster.noiseRatio = 0;

@@ -15,7 +15,7 @@ async function withExpiringSetting(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("lists ongoing drains, restarts and temporary settings, each with a cancel command", async () => {
+it("'status' lists ongoing drains, restarts and temporary settings, each with a cancel command", async () => {
   const operated = await withExpiringSetting();
   const { clock } = operated.cluster;
   const restartEndMs = clock.wallMs() + expiryMs / 2;

@@ -32,7 +32,7 @@ describe.each([
   ["has just started", 0],
   ["has run for two minutes", 120_000],
 ])("a data node that %s", (_label, ageMs) => {
-  it("has its primary failed over as soon as it refuses a connection from the leader", async () => {
+  it("triggers a failover of its primary shard as soon as the leader's connection to the node is refused", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
     const handle = node.handle.bind(node);
@@ -48,7 +48,7 @@ describe.each([
     );
   });
 
-  it("has its primary failed over within 6.2 s if it stops responding", async () => {
+  it("triggers a failover of its primary shard within 6.2 s if the node stops responding", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");
@@ -64,7 +64,7 @@ describe.each([
     expect(lossesOf(cluster)).toEqual([]);
   });
 
-  it.each([5000, 15_000])("stays online if the leader is cut off for %i ms", async (cutMs) => {
+  it.each([5000, 15_000])("is not marked offline if the leader loses contact with all data nodes for %i ms", async (cutMs) => {
     const cluster = await startWithIndex(5, ageMs);
     for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
     await cluster.clock.advance(cutMs);

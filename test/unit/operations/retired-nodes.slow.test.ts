@@ -27,7 +27,7 @@ function shardsOn({ state }: OperatedCluster, nodeId: string): number[] {
     .map(({ number }) => number);
 }
 
-it("a lost empty node does not count towards a mass outage that delays replica rebuilds", async () => {
+it("replicas are rebuilt without extra delay after two nodes crash if one of those nodes was empty", async () => {
   const operated = await OperatedCluster.start(6);
   const { cluster } = operated;
   await operated.admin("node drain n6");
@@ -74,7 +74,7 @@ it("a rolling restart waits while each restarted node opens the only copy of a s
   expect(rollout).toMatchObject({ exit: 0, error: "" });
 });
 
-it("a replacement node gets its copies back after it restarts", async () => {
+it("a node that is replacing another node keeps the shard copies it has received, even if it restarts", async () => {
   const machine = { equipment: { recoveryMs: 60_000 } };
   const operated = await OperatedCluster.start(2, machine);
   await operated.createIndex("logs", 12, 1);
@@ -129,7 +129,7 @@ it("a draining node does not count as empty while it is opening a shard's last c
 });
 
 it.each([10, featureVersionMax])(
-  "a replica that misses writes still waits for its restarting node (cluster feature version %i)",
+  "in a cluster at feature version %i, a replica is not rebuilt elsewhere during a planned restart of its node, even if it misses writes",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;
@@ -148,7 +148,7 @@ it.each([10, featureVersionMax])(
   },
 );
 
-it("'shard explain' suggests a command with NEW_NODE if no node can take a lost primary", async () => {
+it("'shard explain' puts a placeholder for the node name in its suggested command if no node can take a lost primary", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.stopNode("n1");
@@ -175,7 +175,7 @@ it("a draining node does not count as empty if it has a shard's last, outdated c
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
 
-it("'node replace' moves a primary off the old node even if the new one had its replica", async () => {
+it("'node replace' moves a primary off the old node even if the replacement node had a replica of the same shard", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");

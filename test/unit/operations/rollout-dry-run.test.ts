@@ -14,7 +14,7 @@ const cases = [1, 2, 3].flatMap((nodesCount) =>
 );
 
 it.each(cases)(
-  "'rollout $flags' on idle nodes mentions no recovery (nodes: $nodesCount, replicas: $replicasCount)",
+  "the output of 'node rollout $flags' does not mention shard recoveries if none is running (nodes: $nodesCount, replicas: $replicasCount)",
   async ({ nodesCount, replicasCount, flags }) => {
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);

@@ -56,7 +56,7 @@ it.each([
   [60_000, 2],
   [60_000, 60],
 ])(
-  "a rolling restart waits while a node opens its shards for %i ms (%i shards without replicas)",
+  "a rolling restart waits for a node that needs %i ms to open its shards, in a cluster with %i unreplicated shards",
   async (openMs, soloCount) => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("logs", 1, 1);
@@ -137,7 +137,7 @@ it("a shard stays writable if it is created just as a rolling restart begins", a
   expect(writes).toEqual([true, true]);
 });
 
-it("a node excluded from allocation gets its shard copies back in a rolling restart", async () => {
+it("a node that is excluded from new allocations keeps its existing shard copies through a rolling restart", async () => {
   const operated = await OperatedCluster.start(3);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 2);
@@ -160,7 +160,7 @@ it("'rollout --dry-run' fails for an index without replicas, unless downtime is 
   expect((await rollOut(operated, "--dry-run --allow-downtime")).exit).toBe(0);
 });
 
-it("an unfinished rolling restart is listed as pending, not in the settings history", async () => {
+it("'status' lists an unfinished rolling restart as a pending operation until it is cancelled", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   expect((await rollOut(operated, command)).exit).toBe(1);

@@ -57,9 +57,9 @@ async function failedStart(at: number): Promise<string> {
   return outcome;
 }
 
-describe("a second Raft master that tries to import the state from Kubernetes", () => {
+describe("a Raft master that competes with another master to import the state from Kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
-  it.each([0, 1, 2, 3, 4])("exits with the advice to use --join (indices: %i)", async (count) => {
+  it.each([0, 1, 2, 3, 4])("exits and suggests --join if the other master has finished importing (number of indices in the state: %i)", async (count) => {
     for (let n = 0; n < count; n += 1)
       await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
     await moveTo(first);
@@ -146,8 +146,8 @@ describe("a Raft master that restarts after importing the state from Kubernetes"
   });
 });
 
-describe("moving the cluster state from Kubernetes to absent Raft masters", () => {
-  it("can be cancelled through a master that has just started", async () => {
+describe("a move of the cluster state from Kubernetes to Raft, while no Raft master is running", () => {
+  it("can be cancelled through a Kubernetes-mode master that has just restarted", async () => {
     const { kubernetes } = homes;
     await homes.commit(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
     kubernetes.kill(1);
@@ -170,7 +170,7 @@ describe("moving the cluster state from Kubernetes to absent Raft masters", () =
     expect(homes.kubernetes.events.map(({ event }) => event)).not.toContain("move-waits");
   });
 
-  it("times out even if all current masters restart", async () => {
+  it("times out even if all Kubernetes-mode masters restart", async () => {
     const { kubernetes } = homes;
     await requestMove();
     for (const at of kubernetes.indexes) kubernetes.kill(at);

@@ -44,7 +44,7 @@ async function startPods(): Promise<void> {
 }
 
 describe("cancelling a nearly finished move from Raft to Kubernetes storage", () => {
-  it("twice concurrently leaves only Raft writable", async () => {
+  it("leaves only the Raft storage writable if two cancellations run concurrently", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     homes.interfere = (method, path) =>
@@ -58,11 +58,11 @@ describe("cancelling a nearly finished move from Raft to Kubernetes storage", ()
   });
 
   it.each([
-    ["beforehand", 0],
-    ["at the first API write", 1],
-    ["at the second API write", 2],
-    ["at the third API write", 3],
-  ])("leaves exactly one writable if followers pause %s", async (_, nth) => {
+    ["before the cancellation starts", 0],
+    ["at the cancellation's first write to Kubernetes", 1],
+    ["at the cancellation's second write to Kubernetes", 2],
+    ["at the cancellation's third write to Kubernetes", 3],
+  ])("leaves exactly one storage backend writable if the Raft followers freeze %s", async (_, nth) => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     const followers = homes.raft.others(homes.raftLeader());
@@ -101,7 +101,7 @@ describe("cancelling a nearly finished move from Raft to Kubernetes storage", ()
 });
 
 describe("a cancelled move of the cluster state to Kubernetes", () => {
-  it("is not resumed by one of its commands that arrives late", async () => {
+  it("stays cancelled if a delayed request to continue the move arrives", async () => {
     homes = await TwoBackends.start();
     await stopPods();
     const move = await leaderMoveCommands(homes);
@@ -179,7 +179,7 @@ describe("moving the cluster state to Kubernetes", () => {
   });
 
   it.each([1, 2])(
-    "fails instead of hanging if copied log entry %i is deleted there",
+    "fails instead of hanging if an entry is deleted from the log's copy in Kubernetes (entry %i after the snapshot)",
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
@@ -221,8 +221,8 @@ describe("moving the cluster state to Kubernetes", () => {
   } as const;
 
   it.each<[string, readonly Command[]]>([
-    ["a token", [tokenSet("ci", "a")]],
-    ["a template", [template]],
+    ["an access token", [tokenSet("ci", "a")]],
+    ["a component template", [template]],
   ])("does not overwrite another cluster, even one that stores only %s", async (_, commands) => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
@@ -238,12 +238,12 @@ describe("moving the cluster state to Kubernetes", () => {
   });
 });
 
-describe("moving the cluster state to occupied Kubernetes storage", () => {
+describe("moving the cluster state to Kubernetes storage that holds another cluster's data", () => {
   it.each([
     ["with", true],
     ["without", false],
   ])(
-    "fails until the other cluster's data is deleted (polled %s the operation's ID)",
+    "fails until that data is deleted (the client polls for the result %s the ID of the move)",
     async (_, hasId) => {
       homes = await TwoBackends.start();
       await homes.commit(
@@ -265,7 +265,7 @@ describe("moving the cluster state to occupied Kubernetes storage", () => {
   );
 });
 
-describe("if the cluster state is deleted after moving to Kubernetes", () => {
+describe("when the cluster state is deleted from Kubernetes after a move from Raft", () => {
   it("the old Raft masters do not upload their outdated copy", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
@@ -291,7 +291,7 @@ describe("if the cluster state is deleted after moving to Kubernetes", () => {
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
-  it("cancelling the unconfirmed move requires --accept-data-loss", async () => {
+  it("cancelling the move requires --accept-data-loss even if no Kubernetes-mode master has become leader", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");

@@ -129,7 +129,7 @@ describe("a Raft master that was paused during an etcd restore", () => {
 });
 
 describe("cancelling a move from Raft to Kubernetes storage", () => {
-  it("fails if an etcd restore lets a master become leader on Kubernetes", async () => {
+  it("fails if an etcd restore reverts the cancellation and a Kubernetes-mode master takes over", async () => {
     const { server, raft } = homes;
     await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
@@ -148,9 +148,9 @@ describe("cancelling a move from Raft to Kubernetes storage", () => {
   });
 
   it.each([
-    ["writing a snapshot chunk", "POST"],
-    ["publishing the snapshot", "PUT"],
-  ])("loses no write if etcd is restored while %s", async (_, method) => {
+    ["uploads a chunk of a cluster state snapshot", "POST"],
+    ["marks an uploaded cluster state snapshot as current", "PUT"],
+  ])("loses no write if etcd is restored while the Raft leader %s", async (_, method) => {
     const { server, kubernetes, raft } = homes;
     let resume: (() => void) | undefined;
     let isArmed = false;

@@ -32,7 +32,7 @@ function retirements(): Record<Backend, (Backend | undefined)[]> {
   };
 }
 
-it("old masters retire only once the cluster state's new backend has a leader", async () => {
+it("when the cluster state moves between Raft and Kubernetes, the old masters stay in service until the new masters have a leader", async () => {
   const { raft, kubernetes } = homes;
   const seen = new Set<Backend | undefined>();
   const subscription = kubernetes.plane(0).onLeaderChange(() => {

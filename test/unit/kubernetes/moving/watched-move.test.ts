@@ -95,7 +95,7 @@ describe("a watch of the cluster state", () => {
     expect(calls).toEqual(["rejected"]);
   });
 
-  it("gets every version if moving the state to Kubernetes is cancelled", async () => {
+  it("misses no state version when a move from Raft to Kubernetes is cancelled", async () => {
     const { raft } = homes;
     const client = new WatchClient(raft.plane(0));
     await moveWithoutKubernetesLeader(homes);

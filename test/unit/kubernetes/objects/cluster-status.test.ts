@@ -68,9 +68,9 @@ it.each([
   ["Unknown", "the leader stops without releasing leadership", ["me"], 0],
   ["Unknown", "a new leader stops before its first status update", ["m1", "me", ""], 1],
   ["True", "the leader stops and another master takes over", ["me", "", "m2"], 0],
-  ["True", "a partitioned former leader stops", ["me", ""], -1],
+  ["True", "the shutdown of a leader that was already replaced", ["me", ""], -1],
   ["True", "a follower stops", ["m1", ""], 0],
-])("the cluster has Ready=%s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
+])("the QuidditchCluster resource has the condition Ready=%s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
   await kubectl.changeLeader();
   await kubectl.pass(3_000);
   const { epoch } = kubectl.leader.plane.leader();
@@ -112,7 +112,7 @@ it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
 ] as const)(
-  "a new master with %s storage suggests %s instead of replacing an existing cluster",
+  "a master in %s mode that has no data refuses to recreate an existing cluster, and suggests the setting %s",
   async (mode, way) => {
     const founder: Founder = {
       mode,
@@ -159,10 +159,10 @@ it.each([403, 429, 500])(
 );
 
 it.each([
-  ["starts", "its own cluster", "quidditch-0001", false],
+  ["starts", "the master's cluster", "quidditch-0001", false],
   ["refuses to start", "another cluster", "quidditch-test-0001", true],
 ])(
-  "a master of an existing cluster %s if the namespace's only QuidditchLog belongs to %s",
+  "a master of an existing cluster %s if the only cluster state log in the namespace belongs to %s",
   async (_verb, _owner, name, isStopped) => {
     const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
     const call = (_: string, path: string): Promise<KubeResponse> => {

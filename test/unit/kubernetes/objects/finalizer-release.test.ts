@@ -62,9 +62,9 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
 
 it.each([
   ["the leader removes", "m1", []],
-  ["a master that knows no leader removes", "", []],
+  ["a master without a known leader removes", "", []],
   ["a follower does not remove", "m2", names],
-])("%s the finalizers when the namespace is being deleted", async (_who, leaderId, left) => {
+])("%s the finalizers of QuidditchIndex resources when the namespace is being deleted", async (_who, leaderId, left) => {
   masterWith(leaderId);
   await kubectl.pass(4_100);
   kubectl.server.terminatingNamespaces.add("search");
@@ -85,22 +85,22 @@ it("a master removes finalizers even from objects that are being deleted or chan
 });
 
 it.each([
-  ["finds the namespace active", 201, ""],
+  ["shows that the namespace is active", 201, ""],
   ["gets HTTP 401", 401, "Unauthorized"],
   [
-    "is forbidden for a user named 'terminated'",
+    "gets an HTTP 403 error that contains 'terminated' only as a user name",
     403,
     'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
   ],
   [
-    "finds only that the CRD is terminating",
+    "gets the unrelated error that the CRD is terminating",
     403,
     "create not allowed while custom resource definition is terminating",
   ],
   ["gets HTTP 404", 404, "404 page not found"],
-  ["finds only that the API server is terminating", 503, "the server is terminating"],
+  ["gets the unrelated error that the API server is terminating", 503, "the server is terminating"],
 ])(
-  "a master keeps finalizers if its check for a terminating namespace %s",
+  "a master keeps the finalizers of QuidditchIndex resources if the namespace check %s",
   async (_, status, message) => {
     kubectl.leader.plane.setLeading(false);
     const master = masterWith("", (method, path, options) =>

@@ -31,12 +31,12 @@ describe("a QuidditchIndex resource", () => {
       "unknown parameter [analyzer] on mapper [title] of type [keyword]",
     ],
     [
-      "the parameter `index` on an object field",
+      "a mapping that sets the unsupported parameter `index` on a field of type object",
       { mappings: field({ type: "object", index: true }) },
       "unsupported parameters:  [index : true]",
     ],
     [
-      "a field that is both text and an object",
+      "a mapping that uses the text field `a` as the parent object of a field `a.b`",
       { mappings: { properties: { a: { type: "text" }, "a.b": { type: "text" } } } },
       "cannot be changed from type [text] to [object]",
     ],

@@ -78,7 +78,7 @@ describe("a rejected QuidditchIndex", () => {
   });
 
   it.each(["Retain", "Delete"])(
-    "is applied once a competing QuidditchIndex with deletionPolicy %s is deleted",
+    "is applied after the deletion of another QuidditchIndex that claimed the same index (with deletionPolicy %s)",
     async (deletionPolicy) => {
       kubectl.create("team-a", { index: "shared", shards: 1, replicas: 1, deletionPolicy });
       await kubectl.pass(3_000);

@@ -367,7 +367,7 @@ describe("a new leader", () => {
   }
 
   it.each([0, 1, 2, 3, 4])(
-    "finishes creating an index that the old leader abandoned after %i Kubernetes writes",
+    "finishes an interrupted index creation (Kubernetes API writes that the old leader completed: %i)",
     async (writes) => {
       await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
       expect(proposedAbout("products")).toEqual(["index.create"]);
@@ -376,7 +376,7 @@ describe("a new leader", () => {
   );
 
   it.each([0, 1, 2, 3])(
-    "finishes deleting an index that the old leader abandoned after %i Kubernetes writes",
+    "finishes an interrupted index deletion (Kubernetes API writes that the old leader completed: %i)",
     async (writes) => {
       kubectl.create("products", { shards: 2 });
       await kubectl.pass(3_000);

@@ -205,7 +205,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
 });
 
 describe("the leader's writes of custom resources", () => {
-  it("serve user-created objects first within a limit of ten per second", async () => {
+  it("are limited to ten per second, with priority for objects that users created", async () => {
     kubectl.writes.length = 0;
     for (let n = 0; n < 60; n += 1) {
       await kubectl.leader.propose(indexCreate(`logs-${String(n)}`));
@@ -321,11 +321,11 @@ describe("a cluster with too many indices to show in Kubernetes", () => {
 
 describe("the leader's cache of custom resources", () => {
   it.each([
-    ["that write", "2", ["2"]],
-    ["a later version", "2", ["3"]],
-    ["the object's later deletion", "2", []],
-    ["the deletion that was written", deleted, []],
-  ])("does not await a write's watch event if a relist returned %s", async (_, written, listed) => {
+    ["an update if a fresh list already contains the updated object", "2", ["2"]],
+    ["an update if a fresh list already contains a newer version of the object", "2", ["3"]],
+    ["an update if a fresh list shows that the object has since been deleted", "2", []],
+    ["a deletion if the object is already missing from a fresh list", deleted, []],
+  ])("needs no watch event to confirm %s", async (_, written, listed) => {
     let versions = ["1"];
     let sink: KubeWatchSink | undefined;
     const kube: KubeApi = {

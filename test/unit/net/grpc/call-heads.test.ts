@@ -10,14 +10,14 @@ function timeoutFor(leftMs: number): string | undefined {
 }
 
 it.each([
-  ["just past its deadline", -0.25, "10m"],
-  ["long past its deadline", -60_000, "10m"],
-  ["at its deadline", 0, "10m"],
+  ["whose deadline has just passed", -0.25, "10m"],
+  ["whose deadline passed long ago", -60_000, "10m"],
+  ["whose deadline is exactly now", 0, "10m"],
   ["with a fraction of a millisecond left", 1e-9, "10m"],
   ["with two seconds left", 2000, "2048m"],
   ["whose timeout exceeds the header's eight digits", 1e12, "99999990m"],
   ["without a deadline", Infinity, "99999990m"],
   ["with a deadline that is not a number", NaN, "10m"],
-])("sends a valid grpc-timeout for a call %s", (_name, leftMs, expected) => {
+])("the gRPC client sends a valid grpc-timeout header for a call %s", (_name, leftMs, expected) => {
   expect(timeoutFor(leftMs)).toBe(expected);
 });

@@ -95,31 +95,31 @@ type Row = readonly [string, (id: number) => readonly Buffer[], status, string];
 
 const shared: readonly Row[] = [
   [
-    "a trailers-only error response",
+    "NOT_FOUND if the server sends that status in a trailers-only response",
     (id) => [end(id, ...okHeaders, ["grpc-status", "5"], ["grpc-message", "not%20h%C3%A9re"])],
     status.NOT_FOUND,
     "not hére",
   ],
   [
-    "an error status after a message",
+    "INTERNAL if the server sends that status after a response message",
     (id) => [good(id), data(id, grpcMessage("m")), end(id, ["grpc-status", "13"])],
     status.INTERNAL,
     "",
   ],
   [
-    "a grpc-message that is not percent-encoded",
+    "that the server sent, even if the grpc-message header is not percent-encoded",
     (id) => [end(id, ...okHeaders, ["grpc-status", "9"], ["grpc-message", "100% full"])],
     status.FAILED_PRECONDITION,
     "100% full",
   ],
   [
-    "HTTP status 503",
+    "UNAVAILABLE if the server responds with HTTP 503",
     (id) => [headers(id, [[":status", "503"]], true)],
     status.UNAVAILABLE,
     "Received HTTP status code 503",
   ],
   [
-    "HTTP status 404 with an HTML body",
+    "UNIMPLEMENTED if the server responds with HTTP 404 and an HTML body",
     (id) => [
       headers(id, [
         [":status", "404"],
@@ -131,43 +131,43 @@ const shared: readonly Row[] = [
     "Received HTTP status code 404",
   ],
   [
-    "a response without grpc-status",
+    "INTERNAL if the response lacks a grpc-status",
     (id) => [good(id), data(id, grpcMessage("m"), true)],
     status.INTERNAL,
     "the response has no grpc-status",
   ],
   [
-    "an OK response without a message",
+    "UNIMPLEMENTED if a successful response has no body",
     (id) => [good(id), end(id, ok)],
     status.UNIMPLEMENTED,
     "No message received",
   ],
   [
-    "a message that is too large",
+    "RESOURCE_EXHAUSTED if the response message is too large",
     (id) => [good(id), data(id, grpcMessage(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],
     status.RESOURCE_EXHAUSTED,
     "the answer message is larger than max (1001 vs 1000)",
   ],
   [
-    "RST_STREAM with CANCEL",
+    "CANCELLED if the server resets the stream with the code CANCEL",
     (id) => [resetFrame(id, errorCode.cancel)],
     status.CANCELLED,
     "Call cancelled",
   ],
   [
-    "RST_STREAM with ENHANCE_YOUR_CALM",
+    "RESOURCE_EXHAUSTED if the server resets the stream with the code ENHANCE_YOUR_CALM",
     (id) => [resetFrame(id, errorCode.enhanceYourCalm)],
     status.RESOURCE_EXHAUSTED,
     "Bandwidth exhausted or memory limit exceeded",
   ],
   [
-    "RST_STREAM with INTERNAL_ERROR",
+    "INTERNAL if the server resets the stream with the code INTERNAL_ERROR",
     (id) => [good(id), resetFrame(id, errorCode.internal)],
     status.INTERNAL,
     "Received RST_STREAM with code 2",
   ],
   [
-    "RST_STREAM with REFUSED_STREAM",
+    "UNAVAILABLE if the server resets the stream with the code REFUSED_STREAM",
     (id) => [resetFrame(id, errorCode.refusedStream)],
     status.UNAVAILABLE,
     "Stream refused by server",
@@ -177,13 +177,13 @@ const shared: readonly Row[] = [
 /** Cases in which the other client is wrong or waits forever. */
 const own: readonly Row[] = [
   [
-    "two messages in a unary response",
+    "UNIMPLEMENTED if a unary response contains two messages",
     (id) => [good(id), data(id, grpcMessage("m")), data(id, grpcMessage("m")), end(id, ok)],
     status.UNIMPLEMENTED,
     "Too many responses received",
   ],
   [
-    "a response that is not gRPC",
+    "UNKNOWN if the response is not gRPC",
     (id) => [
       headers(id, [
         [":status", "200"],
@@ -194,25 +194,25 @@ const own: readonly Row[] = [
     "the response is not gRPC: its content-type is text/html",
   ],
   [
-    "an unexpectedly compressed message",
+    "INTERNAL if the response message is unexpectedly compressed",
     (id) => [good(id), data(id, grpcMessage("m", true)), end(id, ok)],
     status.INTERNAL,
     "the response is compressed, but the call does not allow that",
   ],
   [
-    "a truncated message",
+    "INTERNAL if the response message is truncated",
     (id) => [good(id), data(id, grpcMessage("m").subarray(0, 5)), end(id, ok)],
     status.INTERNAL,
     "the response is incomplete",
   ],
   [
-    "an unknown grpc-status",
+    "UNKNOWN if the server sends an undefined grpc-status code",
     (id) => [end(id, ...okHeaders, ["grpc-status", "99"])],
     status.UNKNOWN,
     "unknown grpc-status 99: ",
   ],
   [
-    "response headers without :status",
+    "INTERNAL if the response lacks the HTTP/2 :status header",
     (id) => [headers(id, [["content-type", "application/grpc"]])],
     status.INTERNAL,
     "the response violates HTTP/2",
@@ -220,13 +220,13 @@ const own: readonly Row[] = [
 ];
 
 describe("the gRPC client", () => {
-  it.each(shared)("fails with grpc-js's status for %s", async (_name, frames, code, details) => {
+  it.each(shared)("matches grpc-js in reporting the status %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
     expect(await theirs()).toMatchObject({ code });
   });
 
-  it.each(own)("fails with the right status on %s", async (_name, frames, code, details) => {
+  it.each(own)("reports the status %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
   });

@@ -15,7 +15,7 @@ import {
 const same = (bytes: Buffer): Buffer => bytes;
 const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-describe.each(["native", "grpc-js"] as const)("a unary client of a %s gRPC server", (kind) => {
+describe.each(["native", "grpc-js"] as const)("the gRPC client, when it calls the server implementation named '%s'", (kind) => {
   let service: TestService;
   let client: UnaryClient<number>;
 

@@ -219,9 +219,9 @@ describe("the gRPC client", () => {
   });
 
   it.each([
-    { name: "assumes no stream limit by default", settings: [[], []], expected: 300 },
-    { name: "obeys a stream limit in later SETTINGS", settings: [[], [250]], expected: 250 },
-    { name: "keeps a stream limit after empty SETTINGS", settings: [[150], []], expected: 150 },
+    { name: "assumes no limit on concurrent streams if the server sets none", settings: [[], []], expected: 300 },
+    { name: "obeys a limit on concurrent streams that the server sets after the handshake", settings: [[], [250]], expected: 250 },
+    { name: "still obeys the server's limit on concurrent streams after an empty SETTINGS frame", settings: [[150], []], expected: 150 },
   ])("$name", async ({ settings: [first, later], expected }) => {
     const settingsOf = (limits: readonly number[] = []): Buffer =>
       settingsFrame(limits.map((limit) => [settingId.streamsCountMax, limit]));
@@ -319,9 +319,9 @@ describe("after a call times out", () => {
   });
 
   it.each([
-    ["an unfinished connection attempt", connectMsMax, false],
-    ["an accepted but silent connection", firstResponseMsMax, true],
-  ])("%s is kept until its own timeout expires", async (_name, patienceMs, isTaken) => {
+    ["a pending connection attempt until the connect timeout expires", connectMsMax, false],
+    ["a new connection to a silent server until the timeout for the server's first response expires", firstResponseMsMax, true],
+  ])("the client does not abandon %s", async (_name, patienceMs, isTaken) => {
     server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];

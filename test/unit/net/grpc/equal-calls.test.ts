@@ -151,7 +151,7 @@ it("a handler that serves several identical calls continues if one is cancelled"
   expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
 });
 
-it("does not merge a new call with an identical call that was cancelled", async () => {
+it("the server runs the handler again for a new call if an identical earlier call was cancelled", async () => {
   client.send(call(1, "a"), resetFrame(1, 8), call(3, "a"));
   await settled();
   expect(served).toHaveLength(2);

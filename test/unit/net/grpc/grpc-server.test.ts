@@ -75,7 +75,7 @@ describe("a request", () => {
     expect(await endOf(1)).toMatchObject({ ":status": "200", "grpc-status": String(code) });
   });
 
-  it("reaches the handler without headers whose names are invalid in gRPC metadata", async () => {
+  it("is stripped of headers whose names are invalid in gRPC metadata", async () => {
     let names: string[] = [];
     service.handlers.unary = (call, respond) => {
       names = Object.keys(call.metadata.getMap());

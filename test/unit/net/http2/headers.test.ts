@@ -52,7 +52,7 @@ describe("the HPACK decoder", () => {
     ["a table size update after a field", "8220"],
     ["a dynamic table size above the allowed maximum", "3fe21f"],
     ["a whole byte of Huffman padding", "40 82 1f ff 00"],
-    ["Huffman padding with zero bits", "40 81 18 00"],
+    ["Huffman padding that consists of zeros instead of ones", "40 81 18 00"],
     ["the EOS symbol inside a string", "40 84 ffffffff 00"],
   ])("refuses %s", (_what, hex) => {
     expect(() => fieldsOf(new HeaderDecoder(), hex)).toThrow("header block");
@@ -112,7 +112,7 @@ describe("the header block of a request", () => {
   });
 });
 
-describe("a request that repeats the previous request's headers except one", () => {
+describe("a request that differs from the previous request in only one header", () => {
   const all: readonly Header[] = [
     [":method", "PUT"],
     [":scheme", "http"],
@@ -141,15 +141,15 @@ describe("a request that repeats the previous request's headers except one", () 
 
   it.each<readonly [string, number, string, object | string]>([
     [
-      "parsed with its new grpc-timeout",
+      "parsed correctly if that header is grpc-timeout",
       5,
       "499m",
       { path: "/a", method: "PUT", contentLength: 5 },
     ],
-    ["parsed with its new path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
-    ["parsed with its new content-length", 3, "7", { path: "/a", contentLength: 7 }],
-    ["rejected for an invalid content-length", 3, "x", "malformed"],
-    ["rejected for an invalid `te` header", 4, "gzip", "malformed"],
+    ["parsed correctly if that header is :path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
+    ["parsed correctly if that header is content-length", 3, "7", { path: "/a", contentLength: 7 }],
+    ["rejected if that header is content-length with an invalid value", 3, "x", "malformed"],
+    ["rejected if that header is `te` with an invalid value", 4, "gzip", "malformed"],
     ["rejected if that header contains a line break", 5, "1\r\n", "malformed"],
   ])("is %s", (_what, at, value, expected) => {
     const head = readAfter(at, value);

@@ -165,7 +165,7 @@ describe("a Raft member whose address changes with each restart", () => {
     expect(new Set(dialed)).toEqual(new Set(round));
   });
 
-  it("is dialed at each known address before the connect timeout grows", async () => {
+  it("is dialed at all known addresses with a short timeout first, and only then with a longer timeout", async () => {
     const { one } = await afterRestarts(reconnectBackoffMaxMs);
     one.logged.length = 0;
     const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
@@ -319,7 +319,7 @@ describe.each([
     await expect(one.transport.forward(2, request, 2000)).rejects.toThrow("did not answer");
   });
 
-  it("handle complete, failed and abandoned snapshot downloads", async () => {
+  it("download a whole snapshot, and do not crash if a download fails or is abandoned", async () => {
     const { one } = await pair();
     const warnings: Error[] = [];
     const onWarning = (warning: Error): unknown => warnings.push(warning);
@@ -479,7 +479,7 @@ describe.each([
     await eventually("it arrives", () => (moved.received.length > 0 ? true : undefined));
   });
 
-  it("connect to a member that discovery found at an unknown address", async () => {
+  it("connect to a member at a new address that discovery reports", async () => {
     const cluster = await clusterPeersOf(4);
     const [first, second, third, fourth] = cluster.members;
     if (!first || !second || !third || !fourth) throw new Error("four addresses");
@@ -497,7 +497,7 @@ describe.each([
     expect(two.transport.connectedAt(1)).toBe(first.address);
   });
 
-  it("send to a peer outside the Raft configuration only while it stays connected", async () => {
+  it("send messages to a peer that is not in their Raft configuration until that peer disconnects", async () => {
     const cluster = await clusterPeersOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;

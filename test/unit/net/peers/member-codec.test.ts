@@ -177,40 +177,40 @@ describe("a Raft membership message", () => {
   const member = { memberId: 1, nodeId: "m", address: "a", suffrage: "voter" } as const;
   const remove = { kind: "remove", memberId: 0 } as const;
   it.each<[string, string, () => unknown]>([
-    ["member_id", "a probe response", () => probeBack({ ...answer, memberId: 0 })],
-    ["node_id", "a probe response", () => probeBack({ ...answer, nodeId: long })],
-    ["peers", "a probe response", () => probeBack({ ...answer, peers: many.map(String) })],
+    ["member_id", "gives the sender the invalid ID 0", () => probeBack({ ...answer, memberId: 0 })],
+    ["node_id", "is too long", () => probeBack({ ...answer, nodeId: long })],
+    ["peers", "lists too many addresses", () => probeBack({ ...answer, peers: many.map(String) })],
     [
       "members",
-      "a probe response",
+      "lists too many members",
       () => probeBack({ ...answer, members: many.map(() => member) }),
     ],
-    ["removed", "a probe response", () => probeBack({ ...answer, removed: [0] })],
-    ["leader_epoch", "a probe response", () => probeBack({ ...answer, leaderEpoch: 2 ** 60 })],
+    ["removed", "contains the invalid member ID 0", () => probeBack({ ...answer, removed: [0] })],
+    ["leader_epoch", "exceeds the largest safe integer", () => probeBack({ ...answer, leaderEpoch: 2 ** 60 })],
     [
       "member_id",
-      "a membership request",
+      "has the invalid ID 0 in a request to remove a member",
       () => callBack({ clusterUuid: "c", request: remove, budgetMs: 1 }),
     ],
     [
       "cluster_uuid",
-      "a membership request",
+      "is too long",
       () => callBack({ clusterUuid: long, request: remove, budgetMs: 1 }),
     ],
     [
       "kind",
-      "a membership request",
+      "is missing from a request",
       () => decodeAdminister(Administer.requestDeserialize(Buffer.alloc(0))),
     ],
     [
       "members",
-      "a membership response",
+      "is missing from a successful response",
       () =>
         decodeAdministered(
           Administer.responseDeserialize(Administer.responseSerialize({ accepted: true })),
         ),
     ],
-  ])("is rejected if its field `%s` is out of bounds (in %s)", (field, _message, decode) => {
+  ])("is rejected if its field `%s` %s", (field, _message, decode) => {
     let thrown: unknown;
     try {
       decode();

@@ -115,7 +115,7 @@ describe("planned rebalancing moves", () => {
     expect(made.planAndApplyAll()).toHaveLength(1);
   });
 
-  it("may move the same copy a second time after a long wait", () => {
+  it("are allowed to move a copy again after the cooldown from its previous move has expired", () => {
     made.setDesiredMoves([move(0)]);
     made.settle();
     made.nowMs += limits.movedCopyRestMs;
@@ -205,9 +205,9 @@ describe("shard copies that are planned to move", () => {
   });
 
   it.each([
-    ["for a drain", "must_leave"],
-    ["for balance", "balance"],
-  ] as const)("do move %s even if thousands of other copies are unassigned", (_label, cause) => {
+    ["off a draining node", "must_leave"],
+    ["to balance the cluster", "balance"],
+  ] as const)("are relocated %s even if thousands of other copies are unassigned", (_label, cause) => {
     if (cause === "must_leave") drain(made, "n2");
     const custom = { "index.routing.allocation.require.zone": "nowhere" };
     const tiering = { defaultTier: "", tierRules: {} };

@@ -226,7 +226,7 @@ describe("balancing", () => {
     expect(countsPerNode(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
   });
 
-  it("evens out primaries between nodes with no common shard by role swaps via a third", () => {
+  it("evens out the primaries of two nodes that share no shard, by swapping primary and replica roles with a third node", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
     place(cluster, 0, ["n1", "n2"]);

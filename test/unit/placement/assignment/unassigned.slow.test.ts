@@ -93,7 +93,7 @@ describe("the initial placement of copies", () => {
     expect([primary, meant]).not.toContain(replica.nodeId);
   });
 
-  it("drops the node reservation of a replica that is placed manually or deleted", () => {
+  it("stops reserving a target node for a replica if the replica is assigned manually or its index is deleted", () => {
     const life = new AllocationDriver(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));
@@ -239,7 +239,7 @@ describe("the allocator, with many unassigned replicas", () => {
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(4, 6));
   });
 
-  it("rechecks only a few replicas to start the next recovery when one ends", () => {
+  it("starts the next recovery after a finished recovery without rechecking all replicas", () => {
     const under = [...life.view.load("n4").incoming][0] ?? "";
     const place = life.view.place(under);
     const copy = place?.shard.copies.find((one) => one.state === "INITIALIZING");

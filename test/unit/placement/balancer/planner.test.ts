@@ -48,7 +48,7 @@ describe("copies that must leave their node", () => {
     );
   });
 
-  it("leave a full disk, largest first, until it is below the low watermark", () => {
+  it("are moved off a full disk, largest first, until disk usage is below the low watermark", () => {
     const { cluster, planner } = settled(3, [["a", 12, 0]]);
     for (let shard = 0; shard < 12; shard += 1) cluster.setSize("a", shard, 10 + shard);
     for (const nodeId of cluster.nodes.keys()) {
@@ -66,8 +66,8 @@ describe("copies that must leave their node", () => {
   });
 
   it.each([
-    ["are not reported as stuck if one fits nowhere but the others free enough disk", 40, 2, 0],
-    ["are reported as stuck if one fits nowhere and the others free too little disk", 1, 3, 1],
+    ["are not reported as stuck if moving only the small copies frees enough disk space", 40, 2, 0],
+    ["are reported as stuck if the disk stays too full without moving a copy that is too large for any other node", 1, 3, 1],
   ])("%s", (_title, bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
@@ -96,7 +96,7 @@ describe("copies that must leave their node", () => {
 });
 
 describe("an unassigned copy", () => {
-  it("waits for its lost node during delayed_timeout, or while a restart is announced", () => {
+  it("waits for its lost node until delayed_timeout expires, or for as long as that node is marked as restarting", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     cluster.nowMs = 5_000;
     planner.feed(cluster.loseNode("n001"));
@@ -171,7 +171,7 @@ describe("an unassigned copy", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 3, 3]);
   });
 
-  it("is left for the next plan if the current one lists the maximum number of placements", () => {
+  it("is left for the next plan if the current plan has reached its size limit", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(20);
     for (let i = 0; i < 12; i += 1) cluster.addIndex(`i${String(i)}`, 1_000, { replicas: 0 });

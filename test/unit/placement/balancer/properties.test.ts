@@ -103,7 +103,7 @@ describe.each([
     });
   });
 
-  it("computes the same plan in one step as in many", () => {
+  it("computes the same plan whether the computation runs uninterrupted or in many small slices", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const [sliced, whole] = [plannerOf(cluster), plannerOf(cluster)];

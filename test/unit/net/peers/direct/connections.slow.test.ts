@@ -375,7 +375,7 @@ describe("a raw TCP connection between Raft members", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("delays proposals to batch them, unless a Raft message is sent first", async () => {
+  it("buffers forwarded proposals until the next Raft message or the next iteration of the event loop", async () => {
     const { connection, writes } = counted();
     for (let id = 1; id <= 3; id += 1) {
       connection.sendWithOthers({ kind: "forward", id, request });
