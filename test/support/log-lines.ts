@@ -29,7 +29,6 @@ export function recordingLogger(onLine: (fields: LogFields) => void): Logger {
   return logger;
 }
 
-/** Returns the reason why a line is invalid, or undefined if it is valid. */
 export function lineFault(line: string): string | undefined {
   let parsed: unknown;
   try {

@@ -6,7 +6,6 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseAllDocuments } from "yaml";
 
-/** Returns the absolute path of a file or folder of this repository. */
 export function projectPath(path: string): string {
   return fileURLToPath(new URL(`../../${path}`, import.meta.url));
 }
@@ -75,7 +74,7 @@ export interface Manifest {
   };
 }
 
-/** Parses all objects in a YAML text. Throws if it is invalid. */
+/** Parses all objects in a YAML text, and skips empty documents. Throws if it is invalid. */
 export function manifestsOf(text: string): readonly Manifest[] {
   return parseAllDocuments(text).flatMap((document) => {
     const [error] = document.errors;
@@ -85,7 +84,7 @@ export function manifestsOf(text: string): readonly Manifest[] {
   });
 }
 
-/** Reads checked-in Helm output, for masters that store their log in Kubernetes or use Raft. */
+/** Reads the checked-in Helm output for one backend: the Kubernetes API or Raft. */
 export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readonly Manifest[] {
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }

@@ -26,8 +26,8 @@ export function markdownOf(text: string): string {
   const pattern = [quotedText, flagOrVariable, markupCharacter]
     .map(({ source }) => source)
     .join("|");
-  return text.replace(new RegExp(pattern, "g"), (match, quoted?: string, flagOrVar?: string) => {
+  return text.replace(new RegExp(pattern, "g"), (markup, quoted?: string, flagOrVar?: string) => {
     const code = quoted ?? flagOrVar;
-    return code === undefined ? `\\${match}` : `\`${code}\``;
+    return code === undefined ? `\\${markup}` : `\`${code}\``;
   });
 }

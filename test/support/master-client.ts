@@ -100,7 +100,7 @@ export class MasterClient {
   }
 }
 
-/** Turns a unary gRPC call into a promise. `call` must pass both its arguments to the method. */
+/** Turns a unary gRPC call into a promise. `call` starts it with `deadline` and `callback`. */
 export function unary<Response>(
   call: (
     deadline: number,

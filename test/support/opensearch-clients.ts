@@ -43,7 +43,7 @@ export function skipWithoutClients(context: TestContext, name: keyof typeof down
   const expected = readFileSync(join(sourceFolder, manifest), "utf8");
   if (!existsSync(cached) || readFileSync(cached, "utf8") !== expected) {
     const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
-    // CI does not install Go, so it accepts that skip. Skipping another client fails CI.
+    // Both calls end the test. CI does not install Go, so it accepts only that skip.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
@@ -59,7 +59,6 @@ export function startPython(
 }
 
 interface JavaOutput {
-  /** Name of the main class. */
   readonly main: string;
   readonly lines: readonly string[];
 }

@@ -71,7 +71,7 @@ export function blocksOf(page: string): readonly Block[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(/^( *)```sh\n(.*?)^ *```$/gms)].map((match) => {
     const [, indent = "", commands = ""] = match;
-    const line = text.slice(0, match.index).split("\n").length + 1;
+    const line = text.slice(0, match.index).split("\n").length + 1; // Skips the opening fence.
     return { page, line, text: commands.replaceAll(new RegExp(`^${indent}`, "gm"), "") };
   });
 }
@@ -142,8 +142,8 @@ export function outputPatternsOf(page: string): readonly RegExp[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(/^```text\n(.*?)\n```$/gms)].map(([, output = ""]) => {
     const lines = output.split("\n").map((line) => {
-      const parts = line.split("...").map((part) => part.replace(/[^\w ]/g, "\\$&"));
-      return line === "..." ? "[^]*?" : parts.join(".*");
+      const escaped = line.split("...").map((part) => part.replace(/[^\w ]/g, "\\$&"));
+      return line === "..." ? "[^]*?" : escaped.join(".*"); // [^] also matches a newline.
     });
     return new RegExp(`^${lines.join("\n")}$`, "m");
   });

@@ -1,7 +1,6 @@
 /**
- * Runs a real Kubernetes API server and its etcd through apiserver.sh, and injects faults. The
- * environment variable QUIDDITCH_API_SERVER must name the server's executable, as in .ci/run.
- * Without it, the tests that need the server are skipped.
+ * Runs a real Kubernetes API server and its etcd through apiserver.sh, and injects faults. Its
+ * tests are skipped unless QUIDDITCH_API_SERVER names the server's executable, as in .ci/run.
  */
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -21,7 +20,6 @@ const scriptPath = fileURLToPath(new URL("apiserver.sh", import.meta.url));
 const run = promisify(execFile);
 const { QUIDDITCH_API_SERVER: serverExecutable = "" } = globalThis.process.env;
 
-/** Reason to skip the tests that need the server, or undefined if they can run. */
 export const apiServerSkipReason: string | undefined =
   serverExecutable === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
 
@@ -39,7 +37,6 @@ const pollMs = 50;
 export class RealServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-apiserver-"));
 
-  /** Starts a server with the project's CustomResourceDefinitions. */
   static async start(): Promise<RealServer> {
     const server = new RealServer();
     await server.#runScript("start");
@@ -62,7 +59,7 @@ export class RealServer {
     return join(this.#folder, "kubeconfig");
   }
 
-  /** Installs the missing CustomResourceDefinitions. Resolves when they are served. */
+  /** Installs the CustomResourceDefinitions (409: exists already). Waits until they are served. */
   async #installDefinitions(): Promise<void> {
     const api = new KubeClient(this.access, systemClock);
     try {
@@ -80,15 +77,15 @@ export class RealServer {
     }
   }
 
-  async #waitUntilServed(api: KubeClient, name: string): Promise<void> {
-    const [plural = "", ...group] = name.split(".");
+  async #waitUntilServed(api: KubeClient, crdName: string): Promise<void> {
+    const [plural = "", ...group] = crdName.split(".");
     const path = `/apis/${group.join(".")}/v1/namespaces/default/${plural}?limit=1`;
     for (let tries = 0; tries < 200; tries += 1) {
       const { status } = await api.call("GET", path, { timeoutMs });
       if (status === 200) return;
       await sleep(pollMs);
     }
-    throw new Error(`timed out waiting for the API server to serve ${name}`);
+    throw new Error(`timed out waiting for the API server to serve ${crdName}`);
   }
 
   async kill(target: ServerProcess): Promise<void> {
@@ -182,6 +179,7 @@ export class RealServer {
     return (await response.json()) as EtcdResponse;
   }
 
+  /** Runs apiserver.sh. Without `target`, the verb applies to both processes. */
   async #runScript(
     verb: string,
     target?: ServerProcess,

@@ -12,6 +12,7 @@ export interface RecordedRequest {
   /** Method and resource, such as `PUT leases`. A watch has `WATCH` instead of `GET`. */
   readonly kind: string;
   readonly path: string;
+  /** Arrival time, from `performance.now()`. */
   readonly atMs: number;
 }
 
@@ -42,7 +43,7 @@ export class RejectingProxy {
     return `http://127.0.0.1:${String(port)}`;
   }
 
-  /** Returns a client of this proxy. It needs no credentials, because the proxy adds them. */
+  /** The client needs no credentials, because the proxy adds them. */
   connect(clock: Clock): KubeClient {
     return new KubeClient({ server: this.url, caFile: "", tokenFile: "" }, clock);
   }
@@ -88,7 +89,7 @@ export class RejectingProxy {
 
 function toRecordedRequest(method: string, url: string): RecordedRequest {
   const [path = "", query = ""] = url.split("?", 2);
-  const plural = /\/namespaces\/[^/]+\/(\w+)/.exec(path)?.[1] ?? "";
+  const resource = /\/namespaces\/[^/]+\/(\w+)/.exec(path)?.[1] ?? "";
   const isWatch = query.includes("watch=1");
-  return { kind: `${isWatch ? "WATCH" : method} ${plural}`, path, atMs: performance.now() };
+  return { kind: `${isWatch ? "WATCH" : method} ${resource}`, path, atMs: performance.now() };
 }

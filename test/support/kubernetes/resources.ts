@@ -13,8 +13,7 @@ export interface Resource {
   readonly kind: string;
   /** Undefined for built-in kinds, which are stored without validation. */
   readonly schema: Schema | undefined;
-  /** True if the resource has the subresource `/status`. */
-  readonly hasStatus: boolean;
+  readonly hasStatus: boolean; // The subresource `/status`.
 }
 
 interface CustomResourceDefinition {
@@ -31,7 +30,6 @@ interface CustomResourceDefinition {
 
 const crdFolder = new URL("../../../config/kubernetes/crds/", import.meta.url);
 
-/** Returns the YAML text of every CustomResourceDefinition of the project. */
 export function crdTexts(): readonly string[] {
   const files = readdirSync(crdFolder).filter((name) => name.endsWith(".yaml"));
   return files.sort().map((name) => readFileSync(new URL(name, crdFolder), "utf8"));
@@ -56,5 +54,5 @@ export const resources: readonly Resource[] = [
   ...crdTexts().flatMap(customResources),
   builtIn("apis/coordination.k8s.io/v1", "leases", "Lease"),
   builtIn("apis/events.k8s.io/v1", "events", "Event"),
-  builtIn("api/v1", "events", "Event"),
+  builtIn("api/v1", "events", "Event"), // Kubernetes serves events in two API groups.
 ];

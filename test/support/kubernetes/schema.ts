@@ -1,7 +1,7 @@
 /**
  * Applies the OpenAPI schema of a custom resource as Kubernetes does: drops unknown fields, fills
- * in defaults, and rejects invalid values. The model (fake) of the API server in model-server.ts
- * uses it. An unknown keyword throws, so that a schema cannot use a feature that the model lacks.
+ * in defaults, and rejects invalid values. For the fake API server (model-server.ts).
+ * An unknown keyword throws, so that a schema cannot use a feature that the fake lacks.
  */
 import { isDeepStrictEqual } from "node:util";
 import { isJsonObject, type JsonObject } from "../../../src/base/canonical-json.js";
@@ -32,7 +32,7 @@ const checksByKeyword: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** Maps each CEL rule in the project's CRDs to a TypeScript function that does the same check. */
+/** The CEL rules of the project's CRDs, in TypeScript. They apply only to updates of a value. */
 const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObject) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>

@@ -15,7 +15,7 @@ type IndexPresence = "present" | "absent" | "unknown";
 const unknownOutcomeCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
 const readTimeoutMs = 8000;
 const pauseBetweenWritesMs = 250;
-const clientsPerMasterCount = 2;
+const clientsPerMaster = 2;
 
 export class Writers {
   readonly #cluster: KubernetesCluster;
@@ -33,7 +33,7 @@ export class Writers {
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
     // `cluster.indexes` are the numbers of the masters, not OpenSearch indices.
     this.#clients = cluster.indexes.flatMap((master) =>
-      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#runClient(master, client)),
+      Array.from({ length: clientsPerMaster }, (_, client) => this.#runClient(master, client)),
     );
   }
 
@@ -70,6 +70,7 @@ export class Writers {
     return this.counts.get("done") ?? 0;
   }
 
+  /** Creates indices until it is stopped, and deletes every third one again. */
   async #runClient(master: number, client: number): Promise<void> {
     for (let sequence = 0; !this.#isStopped; sequence += 1) {
       const name = `i-${String(master)}-${String(client)}-${String(sequence)}`;
@@ -93,7 +94,7 @@ export class Writers {
       if (!result.ok) throw new Error(`${command.kind} ${name}: ${result.code}`);
     } catch (thrown) {
       const { code } = MasterError.from(thrown);
-      if (code === "internal") throw thrown;
+      if (code === "internal") throw thrown; // Includes the plain Error thrown above.
       this.#count(code);
       if (!unknownOutcomeCodes.has(code)) this.#expected.set(name, before);
       return false;

@@ -145,7 +145,7 @@ export class LibraryNode {
       const copy = this.copies.find((each) => storeFolder === `${each.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
-    const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
+    const options = { nodeId, dataDir: dataDirectory, maxShards: 0 }; // 0 means no limit.
     const node = await ReplicatingNode.open({
       options,
       tuning,
@@ -181,7 +181,7 @@ export class LibraryNode {
       await unregister(masters, membership.request(), unregisterTimeoutMs).catch(() => undefined);
       await node.prepareStop();
       await node.close();
-      if (!lifetime.hasEnded) this.crash("process");
+      if (!lifetime.hasEnded) this.crash("process"); // Simulates the exit.
     };
     await membershipLoop;
   }
@@ -210,11 +210,11 @@ export class LibraryNode {
     // Only requests of the replication service have the field `target`.
     const isDataService = !("target" in request);
     const { service } = isDataService ? wire.DataService : replicationService;
-    const calls: unknown = isDataService ? node.data : node.replication;
-    const call = (calls as Record<string, UnaryCall<object, object>>)[method];
+    const handlers: unknown = isDataService ? node.data : node.replication;
+    const handler = (handlers as Record<string, UnaryCall<object, object>>)[method];
     const received = receivedRequest(service, method, request);
     const respond = async (): Promise<object> =>
-      assertDefined(call, `a node has ${method}`)(received);
+      assertDefined(handler, `a node has ${method}`)(received);
     const response = receivedResponse(service, method, await lifetime.rejectOnEnd(respond()));
     this.#options.onResponse?.(this, method, received, response);
     return response;
@@ -226,6 +226,7 @@ export class LibraryNode {
       this.onApplied = undefined;
       onApplied();
     }
+    // A read has shorter delays than a write.
     await pause(lifetime.clock, step === "read" ? this.#randomDiskMs() / 8 : this.#randomDiskMs());
     if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
@@ -235,7 +236,7 @@ export class LibraryNode {
   }
 }
 
-/** Some databases use numeric error codes. The library must not mistake one for a gRPC status. */
+/** Has a numeric code, as in some databases. It must not be mistaken for gRPC's ABORTED (10). */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

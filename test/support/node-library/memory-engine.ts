@@ -30,7 +30,7 @@ export interface MemoryEngineDeps {
   readonly files: NodeFiles;
   /** All stores that the simulated machine has ever had. The index is the number of the store. */
   readonly stores: MemoryStore[];
-  /** Disk delay or error: before and after a read, before a write (`apply`), and after it. */
+  /** Disk delay or error: around a `read`, and before (`apply`) and after (`applied`) a write. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
   /** Simulated size of the store in this folder, in addition to its documents. */
   readonly extraBytes?: (folder: string) => number;
@@ -51,7 +51,7 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     preparerOf: () => Promise.resolve(prepare),
     open: async (folder) => {
       const path = join(folder, storeFile);
-      const storeNumber = Number(await readJsonFile(files, path));
+      const storeNumber = Number(await readJsonFile(files, path)); // NaN if the file is missing.
       const existing = stores[storeNumber];
       if (existing !== undefined) return asShardStore(existing, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };

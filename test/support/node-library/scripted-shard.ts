@@ -48,12 +48,12 @@ export class ScriptedShard {
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
   static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
-    const [seed, devNodesCount] = [1, 0]; // The constructor adds `LibraryNode`s instead.
-    const cluster = await DevNodeCluster.withNodes(seed, devNodesCount);
+    // Seed 1 and no nodes, because the constructor adds `LibraryNode`s.
+    const cluster = await DevNodeCluster.withNodes(1, 0);
     await cluster.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
     for (const node of shard.nodes) shard.start(node);
-    await cluster.clock.advance(1000);
+    await cluster.clock.advance(1000); // Lets the nodes register.
     await cluster.createIndex("books", 1, nodesCount - 1);
     await shard.untilComplete();
     return shard;
@@ -82,7 +82,6 @@ export class ScriptedShard {
     assert(isInTime, `the condition holds within 300 s: ${String(condition)}`);
   }
 
-  /** Advances the virtual time until all copies are started. */
   untilComplete(): Promise<void> {
     return this.until(() => this.cluster.isComplete("books"));
   }

@@ -11,7 +11,7 @@ export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks 
   const callNode = nodeCallerOver(network, clock);
   return {
     call: (to, method, request, limits) =>
-      callNode(to, method, request as object, limits) as Promise<never>,
+      callNode(to, method, request as object, limits) as Promise<never>, // Fits any response type.
     close: () => undefined,
   };
 }

@@ -38,11 +38,11 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
   const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
   // A broken pipe is ignored, because the script's exit status reports the failure.
   pipeline(lines, child.stdin).catch(() => undefined);
-  const found = Promise.all([text(child.stderr), once(child, "close")]).then(([stderr]) => {
+  const result = Promise.all([text(child.stderr), once(child, "close")]).then(([stderr]) => {
     if (child.exitCode !== 0) throw new Error(`load.py failed: ${stderr.slice(0, 4000)}`);
     return hits;
   });
-  return { acknowledgedCount: () => acknowledgedCount, found };
+  return { acknowledgedCount: () => acknowledgedCount, found: result };
 }
 
 export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): Load {

@@ -64,6 +64,7 @@ export function ioBytesOf({ process }: StartedNode, name: "rchar" | "wchar"): nu
   return Number(match?.[1]);
 }
 
+/** Returns the metric `quidditch_node_<name>`, or NaN if the node does not report it. */
 export async function metricOf(node: StartedNode, name: string): Promise<number> {
   const { body } = await send<string>(node, "GET /metrics");
   const match = new RegExp(`^quidditch_node_${name} (.*)$`, "m").exec(body);

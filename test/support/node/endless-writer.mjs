@@ -1,6 +1,7 @@
 /**
  * A program that writes to a SQLite store until a test kills it. Its argument is the folder of the
  * store. Each round replaces all 50 documents, and then prints the number of the round.
+ * After a restart, it continues after the last stored round.
  */
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 

@@ -23,16 +23,16 @@ export interface StartedNode {
 
 /**
  * Sends an HTTP request, and parses the response if it is JSON.
- * @param line Method and path, such as `GET /books/_count`.
+ * @param route Method and path, such as `GET /books/_count`.
  * @param body A string or bytes are sent as they are, and other values as JSON.
  */
 export async function send<Body = unknown>(
   { url }: Pick<StartedNode, "url">,
-  line: string,
+  route: string,
   body?: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<JsonResponse<Body>> {
-  const [method = "", path = ""] = line.split(" ");
+  const [method = "", path = ""] = route.split(" ");
   const isRaw = typeof body === "string" || body instanceof Uint8Array;
   const response = await fetch(`${url}${path}`, {
     method,
@@ -44,7 +44,7 @@ export async function send<Body = unknown>(
   return { status: response.status, body: (isJson ? JSON.parse(text) : text) as Body };
 }
 
-/** Formats values as newline-delimited JSON, as in the body of a bulk request. */
+/** Formats values as the body of a bulk request (NDJSON). */
 export function jsonLines(lines: readonly unknown[]): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join("");
 }

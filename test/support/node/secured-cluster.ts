@@ -48,14 +48,14 @@ export class SecuredCluster {
     masters.startAll(["--config", file]);
     const admin = secured.issue("admin", "setup");
     const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
-    const runAsAdmin = (...words: string[]): Promise<string | undefined> =>
+    const tryAsAdmin = (...words: string[]): Promise<string | undefined> =>
       runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...tlsFlags).then(
         ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
-    const setting = "cluster.routing.allocation.disk.threshold_enabled=false";
-    await eventually("the master is ready", () => runAsAdmin("settings", "set", setting));
+    const noDiskLimits = "cluster.routing.allocation.disk.threshold_enabled=false";
+    await eventually("the master is ready", () => tryAsAdmin("settings", "set", noDiskLimits));
     const creations = accessRoles.map(async (role) => {
-      const output = await runAsAdmin("token", "create", `${role}-token`, "--role", role);
+      const output = await tryAsAdmin("token", "create", `${role}-token`, "--role", role);
       secured.#tokenSecrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
     });
     await Promise.all(creations);
@@ -71,6 +71,7 @@ export class SecuredCluster {
 
   /** Issues a certificate, and returns file paths. `revoked` is the CA's revocation list. */
   issue(role: Role, name: string): Record<"ca" | "cert" | "key" | "revoked", string> {
+    // Expiry warnings are logged from 30 days before the end.
     const request = { role, name, hosts: ["127.0.0.1", "localhost"], days: 40 };
     CertificateAuthority.open(this.#caFolder, Date.now).issue(request);
     const pathOf = (file: string): string => join(this.#caFolder, name, file);
@@ -117,7 +118,7 @@ export class SecuredCluster {
   /** Returns one client for the token of each role, and one with an unknown token. */
   tokenClients(hasTls: boolean): TestClient[] {
     const anonymous = this.client("anonymous", hasTls);
-    const unknownSecret = `qm_${"x".repeat(43)}`;
+    const unknownSecret = `qm_${"x".repeat(43)}`; // Has the format of a real secret.
     const secrets = [...this.#tokenSecrets, [undefined, unknownSecret] as const];
     return secrets.map(([role, secret]) => {
       const headers = { authorization: `Bearer ${secret}` };
@@ -130,10 +131,10 @@ export class SecuredCluster {
 export async function sendAs(
   client: Pick<TestClient, "agent" | "headers">,
   { url }: Pick<StartedNode, "url">,
-  line: string,
+  route: string,
   body?: object,
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const [method, path] = line.split(" ");
+  const [method, path] = route.split(" ");
   const { agent } = client;
   const headers = { ...client.headers, ...(body && { "content-type": "application/json" }) };
   const options = { host: "127.0.0.1", port: new URL(url).port, method, path, headers, agent };

@@ -62,7 +62,7 @@ export async function storedContents(
 async function hashDocuments(store: ShardStore): Promise<string> {
   const hash = createHash("sha256");
   for (let afterId: string | undefined = ""; afterId !== undefined;) {
-    const page = await store.scan(afterId, 2 ** 20);
+    const page = await store.scan(afterId, 2 ** 20); // About 1 MiB. Empty after the last ID.
     for (const { id, sequence, term, version, body } of page) {
       if (body === undefined) continue;
       hash.update(JSON.stringify([id, sequence, term, version, body.length])).update(body);

@@ -55,7 +55,7 @@ export class TestShard {
 
   /** Like {@link put}, for documents already in the engine's format. Drops old tombstones. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const cleanup = this.#nextSequence >= tombstoneAgeMax && {
+    const dropOption = this.#nextSequence >= tombstoneAgeMax && {
       dropMarkersThrough: this.#nextSequence - tombstoneAgeMax,
     };
     const documents = bodies.map((document) => ({
@@ -65,7 +65,7 @@ export class TestShard {
       version: 1,
     }));
     const progress = String(this.#nextSequence);
-    await this.store.apply({ ...cleanup, log: [], removedIds: [], documents, progress });
+    await this.store.apply({ ...dropOption, log: [], removedIds: [], documents, progress });
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {

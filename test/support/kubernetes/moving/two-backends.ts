@@ -47,8 +47,8 @@ export class TwoBackends implements KubernetesEnvironment {
   /** Move commands of each Raft master, by its zero-based index `at`. */
   readonly moves: MoveCommands[] = [];
   /**
-   * Called before a Raft master writes to the API. If the function returns true, the master stops
-   * without writing, and restarts a second later. This field is then reset to undefined.
+   * Called before a Raft master writes to the API. If it returns true, the master stops without
+   * writing (the call never settles), and restarts a second later. This field is then cleared.
    */
   crashesBeforeWrite: ((at: number) => boolean) | undefined;
   /** Intercepts the requests of Raft masters. A delayed request arrives even after its timeout. */
@@ -169,7 +169,7 @@ export class TwoBackends implements KubernetesEnvironment {
 
   /**
    * Starts an empty Raft master that waits to take the cluster over from Kubernetes. With `crash`,
-   * the master crashes once, and restarts from a copy of its disk.
+   * the master crashes once, and restarts from a copy of its disk, which is passed as `dataDir`.
    */
   async startTakeover(
     at: number,
@@ -177,17 +177,17 @@ export class TwoBackends implements KubernetesEnvironment {
     { crash, dataDir }: { readonly crash?: TakeoverCrash; readonly dataDir?: string } = {},
   ): Promise<void> {
     const log = this.openLog(at, crash?.wrapApi);
-    const deps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
-    const newUuid = (): string => "u".repeat(22);
+    const testDeps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
+    const newUuid = (): string => "u".repeat(22); // A UUID has 22 characters.
     crash?.prepare(this.raft, at, (copy) => this.startTakeover(at, onWait, { dataDir: copy }));
     await this.raft.restart(
       at,
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
       {
         ...(crash !== undefined && { disk: crash.disk }),
-        takeOver: (self, waitDeps) => {
+        takeOver: (self, memberDeps) => {
           const grpcAddress = `10.0.0.${String(at + 1)}:9301`;
-          return takeOver({ ...self, grpcAddress }, { ...waitDeps, ...deps, newUuid });
+          return takeOver({ ...self, grpcAddress }, { ...memberDeps, ...testDeps, newUuid });
         },
       },
     );

@@ -3,7 +3,7 @@
  * project's gRPC server (`native`) or on the server of grpc-js, so that tests can compare the two.
  */
 import { once } from "node:events";
-import { createServer, type AddressInfo, type Server as Listener, type Socket } from "node:net";
+import { createServer, type AddressInfo, type Server as TcpServer, type Socket } from "node:net";
 
 import { Client, Metadata, Server, ServerCredentials, credentials } from "@grpc/grpc-js";
 import type {
@@ -91,10 +91,10 @@ export class TestService {
   /** The native server's reports of protocol violations by clients. */
   readonly misbehaviours: string[] = [];
   port = 0;
-  /** Client of the service. Until `start`, this is an unused placeholder. */
+  /** An unused placeholder until `start`. */
   client: Client = new Client("127.0.0.1:1", credentials.createInsecure());
   readonly server: Server;
-  readonly #listener: Listener;
+  readonly #listener: TcpServer;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #sockets = new Set<Socket>();
 
@@ -159,7 +159,7 @@ export class TestService {
     return new Promise((resolve) => {
       let response: Buffer | undefined;
       let headers: Metadata | undefined;
-      const done = (_error: ServiceError | null, value?: Buffer): void => {
+      const saveResponse = (_error: ServiceError | null, value?: Buffer): void => {
         response = value;
       };
       const path = `/test.Bytes/${name}`;
@@ -170,7 +170,7 @@ export class TestService {
         message,
         metadata,
         { deadline },
-        done,
+        saveResponse,
       );
       call.on("metadata", (received: Metadata) => {
         headers = received;
@@ -197,7 +197,7 @@ export class TestService {
       connection: testLimits,
       requestBytesMax,
       responseBytesMax,
-      admit: () => undefined,
+      admit: () => undefined, // Accepts every caller.
       onMisbehaviour: (_peer, text) => {
         this.misbehaviours.push(text);
       },

@@ -41,7 +41,6 @@ export class EchoServer {
   readonly failures: unknown[] = [];
   /** Number of open streams. */
   openCount = 0;
-  /** Called with the headers of each request. */
   onHead: (head: RequestHead) => void = () => undefined;
   port = 0;
   readonly #listener: Server;

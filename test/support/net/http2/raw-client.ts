@@ -107,8 +107,8 @@ export class RawClient {
   }
 
   /**
-   * Waits until flow control permits `bytesCount` bytes in total on a stream. Assumes that no other
-   * stream sends data. Returns false if the server has ended the stream or the connection.
+   * Waits until flow control permits `bytesCount` bytes on a stream, including those already sent.
+   * No other stream may send data. Returns false if the server ended the stream or the connection.
    */
   async waitForWindow(streamId: number, bytesCount: number): Promise<boolean> {
     const endsResponse = (received: ReceivedFrame): boolean =>
@@ -132,13 +132,13 @@ export class RawClient {
       // A setting has an ID of 2 bytes and a value of 4 bytes.
       for (let offset = 0; offset < payload.length; offset += 6) {
         const isInitialWindow = payload.readUInt16BE(offset) === settingId.initialWindowBytes;
+        // The setting replaces the default with which `bytes` started.
         if (isInitialWindow) bytes += payload.readUInt32BE(offset + 2) - windowBytesDefault;
       }
     }
     return bytes;
   }
 
-  /** Waits for the server's GOAWAY frame, and returns its error code. */
   async goAwayCode(): Promise<number | undefined> {
     const goAway = await this.find(({ type }) => type === frameType.goAway);
     return goAway?.payload.readUInt32BE(4); // The code follows the 4 bytes of the last stream ID.
@@ -156,7 +156,6 @@ export class RawClient {
     return pingFrame(ping?.payload ?? Buffer.alloc(8), true);
   }
 
-  /** Waits for the server's RST_STREAM frame, and returns its error code. */
   async resetCode(streamId: number): Promise<number | undefined> {
     const reset = await this.find(
       (received) => received.type === frameType.reset && received.streamId === streamId,
@@ -164,7 +163,6 @@ export class RawClient {
     return reset?.payload.readUInt32BE(0);
   }
 
-  /** Waits for the end of a response, and returns its body. */
   async body(streamId: number): Promise<string> {
     await this.find((received) => received.streamId === streamId && endsStream(received));
     const parts = this.frames.filter(

@@ -10,7 +10,7 @@ import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/ne
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
 import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
 
-/** Builds a HEADERS frame. If `isLast` is true, the frame ends the response. */
+/** Builds a HEADERS frame. With `isLast`, it ends the response. */
 export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
   const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : frameFlag.none);
   return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
@@ -54,9 +54,9 @@ export class ScriptedConnection {
     this.socket = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _encoding, done) => {
-        const prefaceBytes = Math.min(preface.length - this.#prefaceBytesRead, chunk.length);
-        this.#prefaceBytesRead += prefaceBytes;
-        reader.read(chunk, prefaceBytes);
+        const bytesToSkip = Math.min(preface.length - this.#prefaceBytesRead, chunk.length);
+        this.#prefaceBytesRead += bytesToSkip;
+        reader.read(chunk, bytesToSkip);
         done();
       },
     });
@@ -77,7 +77,6 @@ export class ScriptedConnection {
     return Buffer.concat(parts.map(({ payload }) => payload));
   }
 
-  /** Returns the error code with which the client reset a stream. */
   resetCodeOf(streamId: number): number | undefined {
     const resets = this.#framesOfType(frameType.reset);
     const reset = resets.find((received) => received.streamId === streamId);
@@ -103,7 +102,7 @@ export class ScriptedServer {
   reply: (streamId: number, connection: ScriptedConnection) => Buffer | undefined = () => undefined;
   /** The frames that the server sends first on each connection. */
   greeting: Buffer = settingsFrame([]);
-  /** If false, new connections hang, as if the host were unreachable. */
+  /** If false, new connections stay `connecting`, like a TCP socket to an unreachable host. */
   isReachable = true;
 
   /** Opens an in-memory connection, and returns the client's socket. */
@@ -138,7 +137,6 @@ export class ScriptedServer {
     return connection;
   }
 
-  /** The newest connection. */
   get connection(): ScriptedConnection {
     return assertDefined(this.connections.at(-1), "a client has connected");
   }

@@ -29,13 +29,13 @@ export interface Peer {
 }
 
 export interface PeerOptions {
-  /** Number of starts of the member. The fake handlers treat 13 as a rolled-back disk. */
+  /** Number of starts of the member. Peers refuse the marker value 13 as a rolled-back disk. */
   readonly bootCount?: number;
   /** If false, the member uses only gRPC. By default, it also uses the binary "direct" protocol. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** Newest version of the cluster's rules that the member supports. Fake handlers reject 13. */
+  /** Newest feature version that the member supports. Peers refuse the marker value 13. */
   readonly featureVersion?: number;
   readonly handlers?: Partial<PeerHandlers>;
   /** Default: plain text. */
@@ -53,7 +53,6 @@ async function* snapshotBytes(): AsyncGenerator<Uint8Array> {
 
 const openTransports: GrpcTransport[] = [];
 
-/** Ends all members that a test started. */
 export async function closeAll(): Promise<void> {
   for (const transport of openTransports.splice(0)) await transport.close();
 }
@@ -71,7 +70,7 @@ export async function listen(
     memberId,
     nodeId: `m${String(memberId)}`,
     grpcAddress: `g${String(memberId)}`,
-    nonce: 5,
+    nonce: 5, // The nonces are arbitrary.
     listenAddress: address,
     peerAddress: overrides.peerAddress ?? address,
     boot: { count: bootCount, nonces: [3] },
@@ -79,8 +78,8 @@ export async function listen(
     featureVersion,
   };
   const handlers = { ...fakeHandlers(memberId, events), ...overrides.handlers };
-  const baseLog = recordingLogger((fields) => events.logged.push(fields.event));
-  const log: Logger = { ...baseLog, debug: baseLog.info.bind(baseLog), child: () => log };
+  const recorder = recordingLogger((fields) => events.logged.push(fields.event));
+  const log: Logger = { ...recorder, debug: recorder.info.bind(recorder), child: () => log };
   const transport = new GrpcTransport(options, { handlers, clock, log, security });
   await transport.listen();
   openTransports.push(transport);

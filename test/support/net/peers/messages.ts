@@ -16,8 +16,7 @@ const membership: fc.Arbitrary<Membership> = fc.record({
   learnersNext: memberIds,
   autoLeave: fc.boolean(),
 });
-/** Log entries without a log index. */
-const payloads = fc.array(
+const unindexedEntries = fc.array(
   fc.record({
     term: counter,
     kind: fc.constantFrom("normal" as const, "membership" as const),
@@ -35,10 +34,10 @@ const generators: readonly fc.Arbitrary<Message>[] = [
       prevLogIndex: fc.nat(1_000_000),
       prevLogTerm: counter,
       commit: counter,
-      payloads,
+      payloads: unindexedEntries,
     })
-    .map(({ payloads: drawn, ...rest }): Message => {
-      const entries = drawn.map((payload, i): Entry => ({
+    .map(({ payloads, ...rest }): Message => {
+      const entries = payloads.map((payload, i): Entry => ({
         ...payload,
         logIndex: rest.prevLogIndex + 1 + i,
       }));
