@@ -1,14 +1,14 @@
 /**
- * A reporter for vitest that writes each test that was skipped, but must run in CI, to the file
- * `--outputFile.skips`. Two kinds of tests may be skipped: those that call `skipOptional`, and slow
- * scenarios outside of a long run. A slow scenario never starts, so its result has no `note`.
+ * A vitest reporter that lists wrongly skipped tests in the file `--outputFile.skips`, for CI.
+ * Tests that call `skipOptional` may be skipped, and so may slow scenarios without `--long`.
+ * `note` is the reason that a running test gives for its skip. A slow scenario never starts.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
 
 import { optionalPrefix } from "./optional-skips.ts";
 
-function mustRun(test) {
+function isWronglySkipped(test) {
   const { state, note } = test.result();
   if (state !== "skipped" || note?.startsWith(optionalPrefix)) return false;
   const isSlowScenario = note === undefined && test.options.mode === "skip";
@@ -25,7 +25,7 @@ export default class SkipReporter {
   onTestRunEnd(modules) {
     const { root, outputFile } = this.#config;
     const tests = modules.flatMap((module) => [...module.children.allTests()]);
-    const lines = tests.filter(mustRun).map((test) => {
+    const lines = tests.filter(isWronglySkipped).map((test) => {
       const file = relative(root, test.module.moduleId);
       const reason = test.result().note ?? "no reason given";
       return `skipped, but must run in CI: ${file}: ${test.fullName}: ${reason}\n`;

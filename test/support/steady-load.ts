@@ -15,13 +15,12 @@ type Call = (client: MasterClient, round: number) => Promise<unknown>;
 export class SteadyLoad {
   /** Errors of the calls that got PERMISSION_DENIED, or that failed on every master. */
   readonly failures: string[] = [];
-  /** Number of successful calls. */
+  /** Counts only successful calls. */
   callsCount = 0;
   readonly #clients: readonly MasterClient[];
   readonly #loops: Promise<unknown>;
   #isStopped = false;
 
-  /** Each of `extraCalls` is repeated in an additional loop. */
   constructor(clients: readonly MasterClient[], extraCalls: readonly Call[] = []) {
     this.#clients = clients;
     this.#loops = Promise.all([
@@ -39,29 +38,29 @@ export class SteadyLoad {
 
   async #repeat(call: Call): Promise<void> {
     for (let round = 0; !this.#isStopped; round += 1) {
-      const errors: string[] = [];
+      const attemptErrors: string[] = [];
       // Tries each master twice.
       for (const client of [...this.#clients, ...this.#clients]) {
         try {
           await call(client, round);
           this.callsCount += 1;
-          errors.length = 0; // The earlier attempts do not count as a failure.
+          attemptErrors.length = 0; // The earlier attempts do not count as a failure.
           break;
         } catch (thrown) {
           // A denied call is a failure, even if another master accepts it.
           const isDenied = (thrown as ServiceError).code === status.PERMISSION_DENIED;
           if (isDenied) this.failures.push(String(thrown));
-          else errors.push(String(thrown));
+          else attemptErrors.push(String(thrown));
         }
       }
-      if (errors.length > 0) this.failures.push(errors.join("; "));
-      // Frequent enough to overlap every restart, but leaves processor time for the masters.
+      if (attemptErrors.length > 0) this.failures.push(attemptErrors.join("; "));
+      // Short enough not to miss a restart, but leaves CPU time for the masters.
       await pause(10);
     }
   }
 }
 
-/** Even rounds create an index, odd ones delete it. Go data nodes reject a name that is reused. */
+/** Each index gets a new name, because Go data nodes reject a reused one. */
 async function createOrDeleteIndex(client: MasterClient, round: number): Promise<void> {
   try {
     if (round % 2 === 0) await client.createIndex(`short-${String(round)}`, { timeoutMs: 3_000 });

@@ -1,6 +1,6 @@
 /**
- * Stub programs that only record their arguments. Tests that run the commands in the documentation
- * use them for programs that would be too slow, or need another machine or a cluster.
+ * Stubs that only record their arguments, for tests of documented commands. They replace programs
+ * that are too slow, or need another machine or a cluster.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,10 +17,10 @@ cat > /dev/null
 echo quidditchindex/books
 `;
 
-/** Calls `run` with a PATH in which `programs` are stubs. Returns the argv of each stub call. */
+/** `run` gets an environment in which `programs` are stubs. Returns the argv of each stub call. */
 export async function recordCalls(
   programs: readonly string[],
-  run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,
+  run: (env: Readonly<Record<string, string>>) => Promise<unknown>,
 ): Promise<readonly (readonly string[])[]> {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-stand-ins-"));
   try {

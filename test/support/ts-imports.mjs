@@ -7,15 +7,15 @@ import { existsSync } from "node:fs";
 import { enableCompileCache, registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-// Removing the types takes about a second in each process. Changed files bypass the cache.
+// Caches the removal of types, which takes about a second per process. Changed files bypass it.
 enableCompileCache(fileURLToPath(new URL("../../node_modules/.cache/node", import.meta.url)));
 
 registerHooks({
   resolve(specifier, context, next) {
     const isLocalJs = /^\.{1,2}\/.*\.js$/.test(specifier) || /^file:.*\.js$/.test(specifier);
     if (isLocalJs) {
-      const source = new URL(specifier.replace(/\.js$/, ".ts"), context.parentURL);
-      if (existsSync(source)) return next(source.href, context);
+      const tsUrl = new URL(specifier.replace(/\.js$/, ".ts"), context.parentURL);
+      if (existsSync(tsUrl)) return next(tsUrl.href, context);
     }
     return next(specifier, context);
   },

@@ -8,11 +8,11 @@ interface Timer {
 
 export class VirtualClock implements Clock {
   nowMs = 0; // Monotonic time.
-  /** Added to the wall clock only, to imitate a system time that was set wrongly. */
+  /** Added to the wall clock only, to imitate a wrong system time. */
   wallOffsetMs = 0;
-  /** If true, each `monotonicMs` call advances the clock by 1 ms, so that time budgets run out. */
+  /** If true, each `monotonicMs` call takes 1 ms, so that loops with a time limit end. */
   ticksOnRead = false;
-  /** Wall time at `nowMs` 0. Real by default, so that certificates and gRPC deadlines are valid. */
+  /** Wall time when `nowMs` is 0. The real date keeps certificates and gRPC deadlines valid. */
   #wallStartMs = Date.now();
   #skipsWaits = false;
   #pausedUntilMs = 0;
@@ -83,7 +83,7 @@ export class VirtualClock implements Clock {
     } while (this.#deferred.length > 0);
   }
 
-  /** Advances the time by `byMs`. Fires the due timers, and calls `settle` after each one. */
+  /** Fires the timers that are due within `byMs`, and calls `settle` after each. */
   async advance(byMs: number): Promise<void> {
     await this.advanceUntil(() => false, byMs);
   }

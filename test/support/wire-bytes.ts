@@ -13,11 +13,11 @@ function varint(value: bigint): Buffer {
 
 const numbers = fc.oneof(
   fc.bigInt({ min: 0n, max: 9n }),
-  fc.constantFrom(-1n, 2n ** 31n, 2n ** 53n, 2n ** 63n),
+  fc.constantFrom(-1n, 2n ** 31n, 2n ** 53n, 2n ** 63n), // Limits of integer types.
 );
 const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
-/** Mostly 1 to 12, as in the API. Sometimes up to 120, because the API also uses 100 and above. */
+/** Most fields of the gRPC API have the numbers 1 to 12. A few have 100 and above. */
 const fieldNumber = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }) },
   fc.nat(120),
@@ -36,7 +36,7 @@ function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
   );
 }
 
-/** Encodes a field. Its tag is `number << 3 | type`. The invalid field number 0 becomes 1. */
+/** Encodes a field: its tag, then `parts`. The invalid field number 0 becomes 1. */
 function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
   const tag = Math.max(1, number) * 8 + type;
   return Buffer.concat([varint(BigInt(tag)), ...parts]);

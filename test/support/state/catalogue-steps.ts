@@ -29,6 +29,7 @@ export function catalogueCommand(
     case "alias": {
       const alias = `x${String(nameNumber % 2)}`;
       const first = aliasAction(indexName, alias, action, detail);
+      // The offsets make the second action differ from the first.
       const second = aliasAction(indexNames[detail % 2] ?? "", alias, action + 3, detail + 1);
       return indexAliases(first, second);
     }
@@ -48,7 +49,7 @@ export function catalogueCommand(
     case "template": {
       const isComponent = detail % 2 === 0;
       const template = isComponent ? "component" : "index";
-      const name = "t"; // No template is named "none", so `composed_of: ["none"]` is invalid.
+      const name = "t"; // The only template name, so "none" below is a missing component.
       if (action < 3) return { kind: "template.delete", template, names: [name] };
       const indexTemplate = { composed_of: [action === 5 ? "none" : "t"], index_patterns: ["x"] };
       const body = JSON.stringify(isComponent ? { template: {}, version: action } : indexTemplate);
@@ -65,5 +66,6 @@ function aliasAction(indexName: string, alias: string, roll: number, detail: num
     ...(detail % 3 === 0 ? {} : { isWriteIndex: detail % 3 === 1 }),
     ...(detail === 5 ? { isHidden: true } : {}),
   };
+  // "books" is also the name of an index, to provoke a conflict.
   return { action: "add", indexName, alias: variant === 7 ? "books" : alias, filter: "", options };
 }

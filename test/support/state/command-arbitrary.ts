@@ -11,7 +11,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 const text = fc.oneof(fc.string({ unit: "binary", maxLength: 8 }), fc.constant("__proto__"));
 const count = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.constant(-0));
 const flag = fc.boolean();
-const featureVersion = fc.constantFrom(1, 6, 7, featureVersionMax);
+const featureVersion = fc.constantFrom(1, 6, 7, featureVersionMax); // 2 to 5 were never released.
 
 function dictionary<T>(value: Arbitrary<T>): Arbitrary<Readonly<Record<string, T>>> {
   return fc.array(fc.tuple(text, value), { maxLength: 4 }).map((all) => Object.fromEntries(all));
@@ -21,7 +21,7 @@ function shortList<T>(value: Arbitrary<T>): Arbitrary<readonly T[]> {
   return fc.array(value, { maxLength: 3 });
 }
 
-/** Generates objects with all fields of `required` and a random subset of those of `optional`. */
+/** Generates objects with all `required` fields and some `optional` ones. */
 function fields<R extends object, O extends object>(
   required: { [K in keyof R]: Arbitrary<R[K]> },
   optional: { [K in keyof O]: Arbitrary<O[K]> },
@@ -30,7 +30,7 @@ function fields<R extends object, O extends object>(
   return fc.tuple(fc.record(required), subset).map(([base, more]) => ({ ...more, ...(base as R) }));
 }
 
-/** Generates only this value, with its literal type. */
+/** `fc.constant` with a literal type. */
 const is = <const T>(value: T): Arbitrary<T> => fc.constant(value);
 const precondition = { expectedVersion: count, expectedUuid: text };
 const shardRef = { indexName: text, indexUuid: text, shard: count };
@@ -50,7 +50,7 @@ const mapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>((tie
   }),
 })).field;
 
-const mappings = fc.oneof(dictionary(mapping), text);
+const mappings = fc.oneof(dictionary(mapping), text); // gRPC fields, or OpenSearch's JSON.
 const role = fc.constantFrom("admin", "operator", "coordination", "node", "reader", "metrics");
 const template = fc.constantFrom("index", "component", "legacy");
 const aliasOptions = fields(

@@ -13,10 +13,10 @@ import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js"
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
 import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
 
-/** Lets an index use nodes of every storage tier. */
+/** The empty tier lets an index use every storage tier. */
 export const anyTier: IndexSettings["tiering"] = { defaultTier: "", tierRules: {} };
 
-/** Returns index settings with the defaults that the server uses. */
+/** Uses the defaults of the server. */
 export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSettings {
   return {
     numberOfShards: 1,
@@ -78,7 +78,7 @@ export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = 
     grpcPort: 9303,
     attributes: {
       storageTier: "hot",
-      maxShards: 0,
+      maxShards: 0, // No limit.
       simdEnabled: true,
       version: "1.0.0",
       labels: { zone: "a" },
@@ -101,7 +101,7 @@ export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}
   };
 }
 
-/** An item of the command `shard.failed`. By default, the creation of the copy has failed. */
+/** An item of `shard.failed`. By default, the copy could not be created. */
 export function failedItem(
   ref: ShardRef,
   allocationId: string,
@@ -124,7 +124,6 @@ export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}
   };
 }
 
-/** Creates a token with the role `reader`. Its hash is `hashDigit`, repeated 64 times. */
 export function tokenSet(
   name: string,
   hashDigit: string,
@@ -135,7 +134,7 @@ export function tokenSet(
     name,
     role: "reader",
     hash: hashDigit.repeat(64),
-    expiresAtMs: 0,
+    expiresAtMs: 0, // Never.
     createdBy: "ann",
     formerUntilMs: 0, // A previous secret of the token becomes invalid at once.
     ...overrides,

@@ -28,10 +28,7 @@ import { optionsOf } from "../../../src/state/commands/aliases.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { outlineOf, templateKey } from "../../../src/state/model/template.js";
 
-/**
- * `valid` is an earlier state without violations, which speeds up the check.
- * Records are immutable, so those that both states share need no second check.
- */
+/** `valid` is an earlier state without violations. Records shared with it need no new check. */
 export function checkState(state: ClusterState, valid?: ClusterState): string[] {
   const problems: string[] = [];
   const earlier = valid !== undefined && valid.version <= state.version ? valid : undefined;
@@ -40,8 +37,8 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   }
   for (const [name, index] of state.indices.entries()) {
     problems.push(...checkIndex(state, name, index, earlier));
-    const isChecked = state.nodes === earlier?.nodes && index === earlier.indices.get(name);
-    if (!isChecked) problems.push(...checkEngineKinds(state, index));
+    const isUnchanged = state.nodes === earlier?.nodes && index === earlier.indices.get(name);
+    if (!isUnchanged) problems.push(...checkEngineKinds(state, index));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
     const where = `tombstone ${uuid}`; // A deleted index. Its holders are the nodes with its files.
@@ -63,7 +60,7 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   return problems;
 }
 
-/** Returns the shards that `state` has for an index. Empty if its UUID or settings differ there. */
+/** Returns the index's shards in another `state`. Empty if its UUID or settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -90,12 +87,12 @@ function checkEngineKinds(
 
 function checkBackups({ backups, version }: ClusterState): string[] {
   const isSorted = backups.every(({ atMs }, i) => atMs >= (backups[i - 1]?.atMs ?? 0));
-  const isOlder = backups.every((backup) => backup.version < version);
+  const areOlder = backups.every((backup) => backup.version < version);
   return [
     ...unless(backups.length <= limits.backupsCountMax, "backups", "exceed their limit"),
     ...unless(isSorted, "backups", "are not sorted by time"),
     ...unless(isUnique(backups.map((backup) => String(backup.version))), "backups", "are repeated"),
-    ...unless(isOlder, "a backup", "is not older than the state"),
+    ...unless(areOlder, "a backup", "is not older than the state"),
   ];
 }
 
@@ -122,10 +119,10 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   // `state.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
   const moveChanges = changes.filter((change) => change.kind === "move");
-  const keptCount = Math.min(addedCount, limits.moveRecordsCountMax);
+  const expectedCount = Math.min(addedCount, limits.moveRecordsCountMax);
   problems.push(
     ...unless(addedCount >= 0, "the ring of moves", "went back"),
-    ...unless(moveChanges.length === keptCount, "the ring of moves", "changed unseen"),
+    ...unless(moveChanges.length === expectedCount, "the ring of moves", "changed unseen"),
   );
   for (const [name, index] of after.indices.entries()) {
     const earlier = before.indices.get(name);
@@ -239,7 +236,7 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 /**
  * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
  * After the first start, a primary initializes only if an operator forced it. `former` is then the
- * lost primary, which must stay in the in-sync set until the forced one has started.
+ * lost primary. It must stay in-sync until the forced one has started ("gave up too early").
  */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
@@ -271,7 +268,7 @@ function checkInSync(where: string, shard: ShardRecord): string[] {
   const isPrimaryActive = primary !== undefined && isActive(primary);
   const areActiveInSync = active.every((copy) => inSync.includes(copy.allocationId));
   const areInSyncKnown = inSync.every((id) => knownIds.includes(id));
-  const hasInSync = inSync.length > 0;
+  const hasInSync = inSync.length > 0; // Must be true from the first start on, and not before.
   return [
     ...unless(isAscending(inSync), where, "has an unsorted in-sync set"),
     ...unless(hasInSync === everStarted, where, "is in-sync exactly when ever started"),
@@ -293,7 +290,7 @@ function checkNodeOfCopy(where: string, copy: ShardCopy, state: ClusterState): s
   ];
 }
 
-/** An intent is an operator's request for a node, such as a drain. -1 means not counted yet. */
+/** An intent is a request such as a drain. Its two start counts are both -1 until "noted". */
 function checkIntent(key: string, intent: NodeIntent): string[] {
   const where = `intent ${key}`;
   const { kind, nodeId, replacementId, copiesAtStart, bytesAtStart } = intent;
@@ -347,6 +344,7 @@ function checkChains(state: ClusterState, valid: ClusterState | undefined): stri
 
 function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord): string[] {
   const where = `the moves of ${index.name}/${String(shard.number)}`;
+  // "are none yet": the shard refers to a future record.
   const problems = unless(shard.lastMoveSeq <= state.lastMoveSeq, where, "are none yet");
   let seq = shard.lastMoveSeq; // Follows the links from the shard's newest record to its oldest.
   let move = state.moves.get(moveKey(seq));
@@ -419,7 +417,6 @@ function activePrimaryId(shard: ShardRecord): string | undefined {
   return primary !== undefined && isActive(primary) ? primary.allocationId : undefined;
 }
 
-/** Returns a list with one violation, or an empty list if `holds` is true. */
 function unless(holds: boolean, where: string, problem: string): string[] {
   return holds ? [] : [`${where} ${problem}`];
 }
@@ -437,7 +434,6 @@ function isAscending(values: readonly (string | number)[]): boolean {
   });
 }
 
-/** Returns the violated invariants of tokens, templates and aliases. */
 function checkCatalogue(state: ClusterState): string[] {
   const { tokens, templates, indices } = state;
   const problems = [...checkTokens(state), ...checkTemplates(state)];
@@ -452,7 +448,7 @@ function checkTokens({ tokens }: ClusterState): string[] {
   const hashes = new Set<string>();
   for (const [name, token] of tokens.entries()) {
     if (token.name !== name) problems.push(`token ${name} is under another name`);
-    for (const hash of [token.hash, token.former?.hash ?? `none of ${name}`]) {
+    for (const hash of [token.hash, token.former?.hash ?? `placeholder of ${name}`]) {
       if (hashes.has(hash)) problems.push(`token ${name} shares a secret`);
       hashes.add(hash);
     }
@@ -479,7 +475,7 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
   const where = `index ${name}`;
   for (const [alias, options] of Object.entries(aliasOptions ?? {})) {
     if (!Object.hasOwn(aliases, alias)) problems.push(`${where} has stray options of ${alias}`);
-    if (Object.keys(options).length === 0) problems.push(`${where}: no options for ${alias}`);
+    if (Object.keys(options).length === 0) problems.push(`${where}: empty options of ${alias}`);
   }
   if (aliasOptions !== undefined && Object.keys(aliasOptions).length === 0) {
     problems.push(`${where} has an empty aliasOptions object`);
@@ -494,7 +490,7 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
     const hidden = allOptions.filter((options) => options.isHidden === true);
     if (!indexNamesOfAlias(state, alias).includes(name)) problems.push(`${alias} misses ${name}`);
     if (writers.length > 1) problems.push(`alias ${alias} has two write indices`);
-    const isPartlyHidden = hidden.length % allOptions.length !== 0;
+    const isPartlyHidden = hidden.length % allOptions.length !== 0; // Neither none nor all.
     if (isPartlyHidden) problems.push(`alias ${alias} is hidden on only some of its indices`);
   }
   return problems;

@@ -67,7 +67,7 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
   },
 };
 
-/** Builds the command of each event. Some events address a slot or a node that has no copy. */
+/** The command of each event. Some address a slot or a node without a copy. */
 const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 goes offline": () => nodeOffline("n1"),
   "n2 goes offline": () => nodeOffline("n2"),
@@ -110,7 +110,7 @@ export function describeTransitions(situation: string): string {
   for (const [eventName, commandOf] of Object.entries(events)) {
     const cluster = inSituation(situation);
     const text = outcome(cluster, commandOf(cluster));
-    // The second case is a command that changes the cluster state, but not this shard.
+    // Either the whole cluster state is unchanged ("="), or only this shard.
     const isUnchanged = text === "=" || text === `${initialText} | no history`;
     if (!isUnchanged && !text.startsWith("!")) {
       lines.push(`${eventName}: ${text}`);
@@ -134,14 +134,14 @@ function inSituation(situation: string): StateFixture {
 }
 
 /**
- * Applies a command. Returns "SHARD | HISTORY", where HISTORY lists the new move records, which log
- * each change of a copy. Returns "=" if the state is unchanged, and "! CODE" for a rejection.
+ * Applies a command. Returns "=" if the state is unchanged, "! CODE" for a rejection, or else
+ * "SHARD | HISTORY". HISTORY lists the new move records, which log changes of copies.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
   const { result } = cluster.apply(command);
-  const item = result.ok ? result.items[0] : result;
-  if (item?.ok === false) return `! ${item.code}`;
+  const verdict = result.ok ? result.items[0] : result; // An accepted batch may reject its item.
+  if (verdict?.ok === false) return `! ${verdict.code}`;
   if (cluster.state === before) return "=";
   const moves = moveRecordsText(before, cluster.state);
   const index = cluster.state.indices.get(indexName);

@@ -39,12 +39,12 @@ export type PartialAssignment = DistributiveOmit<
 
 export class StateFixture {
   state: ClusterState = initialState();
-  /** Term of the simulated leader. A test increases it to simulate a new leader. */
+  /** Term of the leader. Increase it to simulate a new leader. */
   epoch = 1;
-  /** Consensus backend that the commands are applied on: Raft or the Kubernetes API. */
+  /** Consensus backend: Raft or the Kubernetes API. */
   backend: Backend = "raft";
   nowMs = 1_000;
-  /** Long tests set this to false, to check only changed records and skip codec and hash. */
+  /** If false, checks only changed records, and skips `#checkCodecAndDerivedData`. Faster. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #shardsByNode = Holdings.of(initialState());
@@ -86,11 +86,11 @@ export class StateFixture {
     this.#shardsByNode.follow(applied.changes);
     const delta = { before, after: applied.state, changes: applied.changes };
     if (this.isThorough) this.#checkCodecAndDerivedData(command, { applied, delta, context });
-    const valid = this.isThorough ? undefined : this.#lastValidState;
-    expect([...checkState(applied.state, valid), ...checkDelta(delta)]).toEqual([]);
+    const checked = this.isThorough ? undefined : this.#lastValidState;
+    expect([...checkState(applied.state, checked), ...checkDelta(delta)]).toEqual([]);
     if (!applied.result.ok) expect(applied.state).toBe(before);
     this.state = applied.state;
-    this.#checkPrimaries(valid);
+    this.#checkPrimaries(checked);
     this.#lastValidState = applied.state;
     return applied;
   }
@@ -119,7 +119,7 @@ export class StateFixture {
     expect(state).toBe(before);
     expect(changes).toEqual([]);
     const outcome: CommandResult | ItemResult | undefined = result.ok ? result.items[0] : result;
-    if (outcome === undefined || outcome.ok) throw new Error("accepted");
+    if (outcome === undefined || outcome.ok) throw new Error("expected a rejection");
     expect(outcome.code).toBe(code);
     return outcome;
   }
@@ -203,7 +203,7 @@ export class StateFixture {
     });
   }
 
-  /** Returns an unused allocation ID. */
+  /** Returns a new allocation ID. */
   freshId(): string {
     this.#idsCount += 1;
     return `a${String(this.#idsCount)}`;
@@ -237,11 +237,11 @@ export class StateFixture {
   }
 
   /** Checks that no shard has ever had two primaries in one term. */
-  #checkPrimaries(valid: ClusterState | undefined): void {
+  #checkPrimaries(checked: ClusterState | undefined): void {
     for (const index of this.state.indices.values()) {
-      const validShards = shardsIn(valid, index);
+      const checkedShards = shardsIn(checked, index);
       for (const shard of index.shards) {
-        if (shard === validShards[shard.number]) continue;
+        if (shard === checkedShards[shard.number]) continue;
         const primary = primaryOf(shard);
         if (primary === undefined || !isActive(primary)) continue;
         const key = `${index.uuid}/${String(shard.number)}/${String(shard.primaryTerm)}`;

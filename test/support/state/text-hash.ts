@@ -3,7 +3,7 @@
 const fnvPrime = 0x01000193;
 
 export function textHash(text: string): bigint {
-  let [a, b, c, d] = [0x811c9dc5, 0x01000193, 0x9e3779b9, 0x85ebca6b];
+  let [a, b, c, d] = [0x811c9dc5, 0x01000193, 0x9e3779b9, 0x85ebca6b]; // Arbitrary seeds.
   for (let i = 0; i < text.length; i += 1) {
     const codeUnit = text.charCodeAt(i);
     a = Math.imul(a ^ codeUnit, fnvPrime);

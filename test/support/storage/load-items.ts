@@ -1,12 +1,12 @@
 /** Reads all items (key-value pairs) of a `StateStore`, which keeps the cluster state on disk. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** "rebuild" means that the store is unusable, and must be rebuilt from a snapshot and the log. */
+/** With the kind "rebuild", the store must be rebuilt from a snapshot and the log. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;
 
-/** The store compares the result of `hashItems` with the hash that was saved with the items. */
+/** Returns "rebuild" if the result of `hashItems` differs from the saved hash. */
 export async function loadItems(
   store: StateStore,
   hashItems: (items: ReadonlyMap<string, string>) => string,

@@ -75,9 +75,9 @@ export class MemoryDisk implements Disk {
   /** Number of the first mutating call that throws `DiskCrash`. All later ones throw it too. */
   crashAt: number | undefined;
   failure: DiskFailure | undefined;
-  /** If true, the next file sync fails. As in Linux, its sectors are never synced afterwards. */
+  /** Fails the next file sync. As in Linux, a later sync does not retry its sectors. */
   failNextSync = false;
-  /** Maximum total size of all files. */
+  /** Limit for all files together. */
   capacityBytes: number = 2 ** 40;
   /** Called before each mutating call. */
   onMutation: ((call: DiskCall, path: string) => void) | undefined;
@@ -182,7 +182,7 @@ export class MemoryDisk implements Disk {
     try {
       this.#beginMutation("sync", path);
     } catch (error) {
-      if (!(error instanceof DiskCrash)) inode.dirty.clear(); // Like `failNextSync`.
+      if (!(error instanceof DiskCrash)) inode.dirty.clear(); // As in Linux, no retry.
       throw error;
     }
     if (this.failNextSync) {
@@ -273,7 +273,7 @@ export class MemoryDisk implements Disk {
   restart(): MemoryDisk {
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
-    const copies = new Map<Inode, Inode>();
+    const copies = new Map<Inode, Inode>(); // Each inode is copied only once.
     const copyInode = (inode: Inode): Inode => {
       const existing = copies.get(inode);
       if (existing !== undefined) return existing;
@@ -399,7 +399,7 @@ function survivingChangesCount(count: number, random: Random, style: CrashStyle)
   return style === "kept" ? count : random.below(count + 1);
 }
 
-/** Lost sectors revert to their synced content. If any sector survives, so does the new length. */
+/** Lost sectors revert to their synced content. The new length may survive without any sector. */
 function contentAfterCrash(inode: Inode, random: Random, style: CrashStyle): Sectors {
   const dirty = [...inode.dirty].sort((a, b) => a - b);
   const kept = keptSectors(dirty, random, style);

@@ -17,7 +17,7 @@ import {
 } from "../../../src/storage/key-value.js";
 import { sectorBytes } from "./sectors.js";
 
-/** Byte offsets in a sector's header. A batch has `count` sectors, numbered by `index`. */
+/** Byte offsets in a sector's header. It is sector `index` of the `count` in its batch. */
 const sectorHeader = { magic: 0, index: 2, count: 4, batchNo: 6, contentLength: 10 } as const;
 const sectorHeaderBytes = 16;
 const sectorContentBytes: number = sectorBytes - sectorHeaderBytes;
@@ -31,7 +31,7 @@ const changeHeaderBytes = 9;
 const compactionBytes: number = 256 * 1024;
 const compactionFactor = 4;
 
-/** Opens stores on `disk`. Within this process, each store can be open only once at a time. */
+/** Returns a function that opens stores on `disk`, and rejects one that it already has open. */
 export function memoryKeyValue(disk: Disk): OpenKeyValue {
   const openPaths = new Set<string>();
   return (path, mode) =>
@@ -62,19 +62,18 @@ class MemoryKeyValue implements KeyValueStore {
   }
 
   open(mode: KeyValueMode): void {
-    const file = this.#fileName();
-    const exists = this.#disk.stat(file) !== undefined;
+    const name = this.#fileName();
+    const exists = this.#disk.stat(name) !== undefined;
     if (exists && mode === "create") throw new Error(`${this.#path} exists`);
     if (!exists && mode === "existing") throw new Error(`${this.#path} does not exist`);
     if (!exists) this.#disk.makeDirectory(this.#path);
-    const id = this.#disk.open(file, exists ? "readWrite" : "create");
-    this.#file = id;
+    const file = this.#disk.open(name, exists ? "readWrite" : "create");
+    this.#file = file;
     if (!exists) return;
-    const bytes = new Uint8Array(this.#disk.stat(file)?.bytes ?? 0);
-    this.#disk.pread(id, bytes, 0);
+    const bytes = new Uint8Array(this.#disk.stat(name)?.bytes ?? 0);
+    this.#disk.pread(file, bytes, 0);
     this.#replay(bytes);
-    // Opening makes the existing content durable.
-    this.#disk.fdatasync(id);
+    this.#disk.fdatasync(file); // Makes the replayed content durable.
   }
 
   hasMany(keys: readonly string[]): Promise<readonly boolean[]> {
@@ -90,7 +89,7 @@ class MemoryKeyValue implements KeyValueStore {
   }
 
   async write(input: KeyValueChanges, { sync }: { readonly sync: boolean }): Promise<void> {
-    await Promise.resolve(); // Like a real write, this one does not take effect synchronously.
+    await Promise.resolve(); // A real write is asynchronous too.
     const changes = { puts: [...input.puts], deletes: input.deletes };
     const bytes = encodeBatch(changes, this.#nextBatchNo);
     const file = this.#requireFile();

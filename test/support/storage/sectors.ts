@@ -46,11 +46,11 @@ export class Sectors {
     const end = Math.min(position + target.byteLength, this.#byteLength);
     const targetBuffer = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
     for (let at = position; at < end;) {
-      const start = at % sectorBytes; // Offset within the sector.
-      const length = Math.min(sectorBytes - start, end - at);
-      const sector = this.#sectors[(at - start) / sectorBytes];
+      const inSector = at % sectorBytes;
+      const length = Math.min(sectorBytes - inSector, end - at);
+      const sector = this.#sectors[(at - inSector) / sectorBytes];
       if (sector === undefined) targetBuffer.fill(0, at - position, at - position + length);
-      else targetBuffer.write(sector.slice(start, start + length), at - position, "latin1");
+      else targetBuffer.write(sector.slice(inSector, inSector + length), at - position, "latin1");
       at += length;
     }
     return Math.max(0, end - position);
@@ -58,12 +58,12 @@ export class Sectors {
 
   write(source: Uint8Array, position: number): void {
     this.grow(position + source.byteLength);
-    for (let at = 0; at < source.byteLength;) {
-      const start = (position + at) % sectorBytes; // Offset within the sector.
-      const part = source.subarray(at, at + sectorBytes - start);
-      const sectorIndex = (position + at - start) / sectorBytes;
-      this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, start);
-      at += part.byteLength;
+    for (let written = 0; written < source.byteLength;) {
+      const inSector = (position + written) % sectorBytes;
+      const part = source.subarray(written, written + sectorBytes - inSector);
+      const sectorIndex = (position + written - inSector) / sectorBytes;
+      this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, inSector);
+      written += part.byteLength;
     }
   }
 
@@ -72,7 +72,7 @@ export class Sectors {
     this.#byteLength = Math.max(this.#byteLength, byteLength);
   }
 
-  /** Copies the sector that starts at the byte `offset` from another file to the same offset. */
+  /** Copies the sector at the byte `offset` from another file. */
   copySector(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }

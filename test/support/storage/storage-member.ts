@@ -1,6 +1,6 @@
 /**
  * Runs the storage layer of one member for crash tests. The test makes the calls that Raft would
- * make. The state is a map of strings, whose pairs are called items. The state store keeps them on
+ * make. The state is a map of strings. The state store keeps its pairs, called items, on
  * disk. The committed entries are fixed, so the state at every log index is known in advance.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -29,12 +29,13 @@ const dataDirectory = "/data";
 const clusterUuid = "8f0d3c62-1a3b-4c57-9d55-0a52b7a7d0f1";
 const memberId = 77_000_001;
 
-/** The committed entry at a log index. Its payload is `key=value`, with 11 keys in rotation. */
+/** The payload is `key=value`, with 11 keys in rotation and values of varying length. */
 export function committedEntry(logIndex: number): Entry {
   const data = Buffer.from(`k${logIndex % 11}=${"v".repeat(logIndex % 90)}${logIndex}`);
   return { logIndex, term: termAt(logIndex), kind: "normal", data: Uint8Array.from(data) };
 }
 
+/** Term of a committed entry: 1 up to index 3, then 2, rising at each multiple of 30. */
 export function termAt(logIndex: number): number {
   return logIndex <= 3 ? 1 : 2 + Math.floor(logIndex / 30);
 }
@@ -62,7 +63,7 @@ function appliedAt(logIndex: number, items: ReadonlyMap<string, string>): Applie
   return { logIndex, term, hash: sortedJson(items), meta: `at ${logIndex}` };
 }
 
-/** Returns the bytes of a snapshot file, as another member would send them. */
+/** Returns a snapshot file as another member would send it. It fits in one chunk. */
 export async function peerSnapshot(disk: Disk, logIndex: number): Promise<Uint8Array> {
   const store = new SnapshotStore({ disk, directory: "/peer", clusterUuid });
   await writeSnapshot(store, logIndex);
@@ -104,7 +105,7 @@ interface OpenedStorage {
 export class StorageMember {
   /** Content of the log when it was opened. */
   readonly recovered: RecoveredLog;
-  /** Log index of the newest snapshot that was readable when the storage was opened, or 0. */
+  /** Log index of the newest readable snapshot at opening, or 0. */
   readonly newestSnapshotLogIndex: number;
   readonly #storage: OpenedStorage;
   #items: Map<string, string>;
@@ -170,6 +171,7 @@ export class StorageMember {
       monotonicMs: () => 0,
     });
     const isStoreCurrent = stored.kind === "loaded" && storedLogIndex >= snapshot.logIndex;
+    // Applying resumes from the newer of the state store and the snapshot.
     const base = isStoreCurrent ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
     assert(base.logIndex >= recovered.floorLogIndex, "no unapplied entry was compacted away");
     if (!isStoreCurrent) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
@@ -277,7 +279,7 @@ async function newestReadableSnapshot(
       snapshots.confirmUsable(id);
       return { items, logIndex, term };
     } catch (error) {
-      // A MasterError means that this snapshot is damaged. The loop then tries the next older one.
+      // A MasterError means a damaged snapshot. Tries the next older one.
       if (!(error instanceof Error) || error.name !== "MasterError") throw error;
     }
   }

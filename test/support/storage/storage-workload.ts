@@ -23,7 +23,7 @@ export function bootedDisk(): MemoryDisk {
   return disk;
 }
 
-/** Opens the member's storage as a new process would, without the locks of earlier calls. */
+/** Opens the storage as a new process would, without the locks of earlier calls. */
 export function openMember(disk: MemoryDisk): Promise<StorageMember> {
   return StorageMember.open(disk, memoryKeyValue(disk));
 }
@@ -40,7 +40,7 @@ export interface DurableData {
 export class DurabilityRecord {
   /** Content of the log after each append, in order. The last may not be durable yet. */
   readonly contents: LogContent[] = [...expectedContents([])];
-  /** Number of leading elements of `contents` that are durable. The first is the empty log. */
+  /** Length of the durable prefix of `contents`, which starts with the empty log. */
   durableCount = 1;
   /** Log index of the newest snapshot that was reported complete. */
   snapshotLogIndex = 0;
@@ -84,7 +84,7 @@ export class StorageWorkload {
     return files;
   }
 
-  /** The open member. Undefined while the member opens its storage, and after a stop. */
+  /** Undefined while the member opens its storage, and after a stop. */
   get running(): StorageMember | undefined {
     return this.#running;
   }
@@ -95,7 +95,7 @@ export class StorageWorkload {
 
   async run(): Promise<void> {
     await this.#start();
-    this.#append({ hardState: { term: 1, vote: 5, commit: 0 } });
+    this.#append({ hardState: { term: 1, vote: 5, commit: 0 } }); // Votes are arbitrary member IDs.
     this.#append({ entries: [1, 2, 3].map(committedEntry) });
     this.#append({ entries: [uncommittedEntry(4), uncommittedEntry(5), uncommittedEntry(6)] });
     this.#append({ hardState: { term: 2, vote: 0, commit: 2 } });
@@ -149,7 +149,7 @@ export class StorageWorkload {
   #append(step: { readonly hardState?: HardState; readonly entries?: readonly Entry[] }): void {
     const { hardState, entries = [] } = step;
     const { last } = this.durability;
-    const first = entries[0]; // It replaces the old entries from its log index on.
+    const first = entries[0]; // Replaces the entries from its index on. They start at floor + 1.
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
     const entryTexts = [...kept, ...entries.map(entryText)];

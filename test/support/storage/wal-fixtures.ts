@@ -47,7 +47,7 @@ export function openBlockingLog(options: OpenLogOptions): BlockingLog {
   return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
 }
 
-/** A synchronous log writer. `WalWriter` only yields disk operations, and `workNow` runs them. */
+/** `WalWriter` only yields disk operations. This class runs them synchronously. */
 class BlockingWriter {
   readonly #writer: WalWriter;
   readonly #disk: Disk;
@@ -80,7 +80,7 @@ class BlockingWriter {
   }
 }
 
-/** Returns `count` consecutive entries. Each payload depends on the log index and the term. */
+/** Each payload depends on the log index and the term. Every fifth entry has another kind. */
 export function entriesOf(
   firstLogIndex: number,
   count: number,
@@ -137,11 +137,11 @@ export function expectedContents(batches: readonly WalBatch[]): LogContent[] {
       floor = snapshot.logIndex;
       kept = [];
     }
-    const firstNew = entries[0]; // It replaces the old entries from its log index on.
+    const firstNew = entries[0]; // Replaces `kept` from its index on. `kept[0]` is at floor + 1.
     if (firstNew !== undefined) kept = kept.slice(0, firstNew.logIndex - floor - 1);
-    const all = [...kept, ...entries.map(entryText)];
+    const texts = [...kept, ...entries.map(entryText)];
     const { term, vote, commit } = hardState ?? content;
-    content = { term, vote, commit, marker, floor, entries: all };
+    content = { term, vote, commit, marker, floor, entries: texts };
     contents.push(content);
   }
   return contents;

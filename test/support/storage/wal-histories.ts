@@ -21,10 +21,10 @@ import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js
 const headerVersionOffset = 8;
 const headerCrcOffset = 508;
 const recordCrcOffset = 76;
-/** Unused type codes. A batch is one synced write of records, and both begin with such a code. */
+/** Unassigned values for the type code that starts each record and each batch of records. */
 const unknownKinds = { record: 7, batch: 9 } as const;
 
-/** Returns `count` appends, each of which is valid after the previous ones. */
+/** Returns a valid sequence of `count` appends. */
 function randomBatches(random: Random, count: number): WalBatch[] {
   let term = 1;
   let lastLogIndex = 0;
@@ -122,11 +122,11 @@ export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): v
     records: [record],
   });
   if (part === "batch") new DataView(content.buffer).setUint16(0, unknownKinds.batch, true);
-  const target = new Uint8Array(sectorsFor(content.byteLength) * sectorBytes);
+  const sectors = new Uint8Array(sectorsFor(content.byteLength) * sectorBytes);
   const { sequence } = segment.header;
-  writeSectors(target, content, scan.nextBatchNo, { sequence, offset: segment.end });
+  writeSectors(sectors, content, scan.nextBatchNo, { sequence, offset: segment.end });
   disk.damage(lastSegment(disk), (bytes) => {
-    bytes.set(target, segment.end);
+    bytes.set(sectors, segment.end);
     return bytes;
   });
 }
@@ -137,12 +137,13 @@ function randomSegment(disk: MemoryDisk, random: Random): string {
   return pick(random, segmentPaths(disk));
 }
 
+/** Picks a written sector, or the first one after them. */
 function randomSectorOffset(disk: MemoryDisk, path: string, random: Random): number {
   const end = Math.max(sectorBytes, writtenEnd(disk.bytesOf(path)));
   return random.below(end / sectorBytes + 1) * sectorBytes;
 }
 
-/** Kinds of damage by name. Each damages the log on the disk at a random location. */
+/** Each function damages the log at a random location. */
 export const damages: Readonly<Record<string, Damage>> = {
   none: () => undefined,
   flippedBit: (disk, random) => {
@@ -172,6 +173,7 @@ export const damages: Readonly<Record<string, Damage>> = {
     const at = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => bytes.fill(1 + random.below(255), at, at + sectorBytes));
   },
+  // Copies one sector over another.
   movedSector: (disk, random) => {
     const path = randomSegment(disk, random);
     const from = randomSectorOffset(disk, path, random);
@@ -194,6 +196,7 @@ export const damages: Readonly<Record<string, Damage>> = {
     const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
     disk.putFile(copyPath, disk.bytesOf(path).slice());
   },
+  // Copies one segment over another.
   swappedSegment: (disk, random) => {
     const bytes = disk.bytesOf(randomSegment(disk, random)).slice();
     disk.damage(randomSegment(disk, random), () => bytes);

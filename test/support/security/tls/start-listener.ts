@@ -18,7 +18,7 @@ export interface RunningListener {
 }
 
 /**
- * For the kind `members`, the caller must afterwards call `closeAll` of net/peers/members.ts.
+ * The cleanups close `tls` and the server. For `members`, also call `members.closeAll` afterwards.
  * `admission` authenticates and authorizes gRPC and HTTP requests.
  */
 export async function startTlsListener(
@@ -37,16 +37,16 @@ export async function startTlsListener(
     return { port, protocol: "http2" };
   }
   const admissionOption = admission === undefined ? {} : { admission };
-  const grpcServer = new GrpcHarness({ security: tls.of("grpc"), ...admissionOption });
+  const harness = new GrpcHarness({ security: tls.of("grpc"), ...admissionOption });
   if (kind !== "HTTP") {
-    await grpcServer.start();
-    addCleanup(() => grpcServer.stop());
-    return { port: grpcServer.port, protocol: "http2", log: grpcServer.deps.log };
+    await harness.start();
+    addCleanup(() => harness.stop());
+    return { port: harness.port, protocol: "http2", log: harness.deps.log };
   }
-  // The HTTP server uses only the fake dependencies of the gRPC server, which is not started.
+  // The HTTP server only borrows the fake dependencies of the harness.
   const security = tls.of("http");
-  const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, grpcServer.deps);
+  const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, harness.deps);
   const port = await server.bind();
-  addCleanup(() => server.stop(1_000));
-  return { port, protocol: "http", log: grpcServer.deps.log };
+  addCleanup(() => server.stop(1_000)); // Grace period in ms.
+  return { port, protocol: "http", log: harness.deps.log };
 }

@@ -5,7 +5,7 @@ import { get as getHttps } from "node:https";
 
 export type Protocol = "http" | "http2";
 
-/** Credentials of the client. Undefined for plain text. */
+/** Undefined for a client without TLS. */
 export type ClientCredentials = { ca: string; cert?: string; key?: string } | undefined;
 
 /** Returns "served" if the server sends any HTTP response, or the SETTINGS frame of HTTP/2. */
@@ -21,7 +21,7 @@ const host = "127.0.0.1";
 
 function tryHttp(port: number, credentials: ClientCredentials): Promise<"served" | "refused"> {
   return new Promise((resolve) => {
-    const target = { host, port, path: "/livez", agent: false };
+    const target = { host, port, path: "/livez", agent: false }; // No connection reuse.
     const request =
       credentials === undefined ? get(target) : getHttps({ ...target, ...credentials });
     request.on("response", (response) => {

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** Mounts the overlay in $1, binds the folder $2 into it, and runs the other arguments there. */
+/** Mounts the overlay in $1, binds the folder $2 into it, and runs $3... in the chroot. */
 const enterScript = `
 work=$1 shared=$2
 shift 2
@@ -22,19 +22,19 @@ mount --bind "$shared" "$work/root$shared"
 rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
-/** Returns the argv to put before a command. `work` is an empty folder. Only `shared` persists. */
+/** Returns an argv prefix. `work` is an empty folder. Only writes below `shared` persist. */
 export function overlayCommand(work: string, shared: string): readonly [string, ...string[]] {
   // "own-root" becomes $0, the script's name in error messages.
   return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
 }
 
-/** Tries to mount an overlay. Returns the reason for a failure, or undefined if it works. */
+/** Runs `true` in an overlay. Returns the reason for a failure, or undefined. */
 export async function overlayUnavailableReason(
   work: string,
   shared: string,
 ): Promise<string | undefined> {
-  const [program, ...words] = [...overlayCommand(work, shared), "true"];
-  return await run(program, words).then(
+  const [program, ...args] = [...overlayCommand(work, shared), "true"];
+  return await run(program, args).then(
     () => undefined,
     (error: unknown) => `needs root and the overlay file system: ${String(error)}`,
   );
