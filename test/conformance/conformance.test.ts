@@ -70,10 +70,22 @@ describe("the parser of etcd-style Raft test files", () => {
 describe("the runner of etcd-style quorum test files", () => {
   const chart = ["    idx", "x>    4    (id=1)", "?     0    (id=2)", ">     3    (id=5)"];
   it.each([
-    { name: "computes the commit index of a majority", lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"] },
-    { name: "computes an infinite commit index for an empty quorum", lines: ["committed", "----", "<empty majority quorum>∞"] },
-    { name: "reports an election as won if two of three voters vote yes", lines: ["vote cfg=(1,2,3) votes=(y,_,y)", "----", "VoteWon"] },
-    { name: "reports an election as pending if only one half of a joint quorum has voted", lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"] },
+    {
+      name: "computes the commit index of a majority",
+      lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"],
+    },
+    {
+      name: "computes an infinite commit index for an empty quorum",
+      lines: ["committed", "----", "<empty majority quorum>∞"],
+    },
+    {
+      name: "reports an election as won if two of three voters vote yes",
+      lines: ["vote cfg=(1,2,3) votes=(y,_,y)", "----", "VoteWon"],
+    },
+    {
+      name: "reports an election as pending if only one half of a joint quorum has voted",
+      lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"],
+    },
     {
       name: "reports an election as lost if the only voter of a joint quorum votes no",
       lines: ["vote cfg=(1) cfgj=zero votes=(n)", "----", "VoteLost"],
@@ -236,7 +248,11 @@ describe("the runner of etcd-style test files for Raft message exchanges", () =>
     ["a candidate not to persist its own vote", "Vote:1 ", ""],
     ["committed entries to be uncommitted", "  CommittedEntries:", "  Entries:"],
     ["wrong data in an entry", '1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
-    ["a member to receive messages when it does not", "> 1 handling Ready", "> 1 receiving messages"],
+    [
+      "a member to receive messages when it does not",
+      "> 1 handling Ready",
+      "> 1 receiving messages",
+    ],
     ["a wrong leader ID", "Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
   ])("reports a mismatch if a file expects %s (cluster of one member)", (_, was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
@@ -311,20 +327,23 @@ describe("the runner of etcd-style test files for Raft message exchanges", () =>
     expect(describeReport(report).at(-1)).toContain("line 4 stopped with Error: no");
   });
 
-  it.each(leftOutFeatures)("skips a file that needs the unsupported etcd feature '$name'", ({ name, reason }) => {
-    const members = (setting: string): readonly string[] => {
-      return [`add-nodes 1 voters=(1) ${setting}`, "----"];
-    };
-    const blocks: Readonly<Record<string, readonly string[]>> = {
-      "async-storage-writes": members("async-storage-writes=true"),
-      "lease-reads": members("read-only=lease-based"),
-      "disabled-change-validation": members("disable-conf-change-validation=true"),
-      "leading-after-removal": ["propose-conf-change 1", "r1", "----"],
-      "forwarded-proposals": ["stabilize", "----", "2->1 MsgProp Term:0 Log:0/0"],
-    };
-    const report = run(interactionSuite, members(""), blocks[name] ?? []);
-    expect(describeReport(report)).toEqual([`skipped own.txt: needs ${name}: ${reason}`]);
-  });
+  it.each(leftOutFeatures)(
+    "skips a file that needs the unsupported etcd feature '$name'",
+    ({ name, reason }) => {
+      const members = (setting: string): readonly string[] => {
+        return [`add-nodes 1 voters=(1) ${setting}`, "----"];
+      };
+      const blocks: Readonly<Record<string, readonly string[]>> = {
+        "async-storage-writes": members("async-storage-writes=true"),
+        "lease-reads": members("read-only=lease-based"),
+        "disabled-change-validation": members("disable-conf-change-validation=true"),
+        "leading-after-removal": ["propose-conf-change 1", "r1", "----"],
+        "forwarded-proposals": ["stabilize", "----", "2->1 MsgProp Term:0 Log:0/0"],
+      };
+      const report = run(interactionSuite, members(""), blocks[name] ?? []);
+      expect(describeReport(report)).toEqual([`skipped own.txt: needs ${name}: ${reason}`]);
+    },
+  );
 
   it.each(["explode 1", "add-nodes 1 voters=(1) index=4 colour=red", "campaign 3"])(
     "rejects a file that names an unknown directive, option or member, as in the line %j",

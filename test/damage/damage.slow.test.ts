@@ -57,10 +57,15 @@ it.each([
   ["log", "wal"],
   ["snapshot", "snapshots"],
   ["state store", "state/gen-2"],
-] as const)("the bit-flip test tool reports a failure if a master does not detect corruption in its %s", async (kind, folder) => {
-  const dataDir = join(base.folder, "m1");
-  const names = readdirSync(join(dataDir, folder)).filter((name) => /\.(wal|snap|log)$/.test(name));
-  const file = join(folder, names.sort().at(-1) ?? "");
-  const verdict = await judgeUnnoticed(dataDir, { ...aFlip, kind, file });
-  expect(verdict).toEqual({ outcome: "failed", why: "damage went unnoticed" });
-});
+] as const)(
+  "the bit-flip test tool reports a failure if a master does not detect corruption in its %s",
+  async (kind, folder) => {
+    const dataDir = join(base.folder, "m1");
+    const names = readdirSync(join(dataDir, folder)).filter((name) =>
+      /\.(wal|snap|log)$/.test(name),
+    );
+    const file = join(folder, names.sort().at(-1) ?? "");
+    const verdict = await judgeUnnoticed(dataDir, { ...aFlip, kind, file });
+    expect(verdict).toEqual({ outcome: "failed", why: "damage went unnoticed" });
+  },
+);

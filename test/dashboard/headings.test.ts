@@ -189,21 +189,24 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(titledRows)("the CLI, metrics and dashboard report the same cluster health when %s", async ([, row], context) => {
-  if (noBrowser !== undefined) context.skip(noBrowser);
-  const { states, heading } = row;
-  const { port, httpPort } = await arrange(states);
-  const status = await runStatus(port);
-  expect(status.text.split("\n")[0]).toBe(heading);
-  expect(status.exit).toBe(heading === "act now" ? 10 : 0);
-  // Nothing that needs action follows an `ok`.
-  if (heading === "ok") expect(status.text).not.toContain("quidditch-admin");
-  expect(await headingOfMetric(httpPort)).toBe(heading);
-  const { page } = await openDashboard(browser, httpPort);
-  await page.locator("#health h2").waitFor();
-  expect(await headingOfPage(page)).toBe(heading);
-  await page.close();
-});
+it.for(titledRows)(
+  "the CLI, metrics and dashboard report the same cluster health when %s",
+  async ([, row], context) => {
+    if (noBrowser !== undefined) context.skip(noBrowser);
+    const { states, heading } = row;
+    const { port, httpPort } = await arrange(states);
+    const status = await runStatus(port);
+    expect(status.text.split("\n")[0]).toBe(heading);
+    expect(status.exit).toBe(heading === "act now" ? 10 : 0);
+    // Nothing that needs action follows an `ok`.
+    if (heading === "ok") expect(status.text).not.toContain("quidditch-admin");
+    expect(await headingOfMetric(httpPort)).toBe(heading);
+    const { page } = await openDashboard(browser, httpPort);
+    await page.locator("#health h2").waitFor();
+    expect(await headingOfPage(page)).toBe(heading);
+    await page.close();
+  },
+);
 
 it("a health alert that names a long setting fits a 320 px screen", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);

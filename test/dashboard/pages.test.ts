@@ -203,26 +203,23 @@ describe("the dashboard of a cluster that has lost a zone", () => {
 
   testEveryPage("lost-zone", false);
 
-  browserTest(
-    "filters the event timeline by kind, text and time",
-    async () => {
-      await visit(page, "#/timeline");
-      await page.getByLabel("Show").selectOption("node");
-      await page.getByLabel("Find text").fill("OFFLINE");
-      await expect
-        .poll(() => page.locator("#timeline tbody tr").count(), { timeout: patienceMs })
-        .toBe(2);
-      const lostAt = await page.locator("#timeline time").first().innerText();
-      await page.getByLabel("Go back to").fill("2001-02-03 03:12");
-      await shows("#timeline", "No event matches.");
-      await page.getByLabel("Go back to").fill(lostAt.slice(11, 16));
-      await shows("#timeline", `up to ${lostAt.slice(0, 16)}:59`);
-      await page.waitForURL(/until=1\d{12}/);
-      await page.reload();
-      await shows("#timeline", /Node node-[25] became offline/);
-      expect(await page.getByLabel("Go back to").inputValue()).toBe(lostAt.slice(0, 16));
-    },
-  );
+  browserTest("filters the event timeline by kind, text and time", async () => {
+    await visit(page, "#/timeline");
+    await page.getByLabel("Show").selectOption("node");
+    await page.getByLabel("Find text").fill("OFFLINE");
+    await expect
+      .poll(() => page.locator("#timeline tbody tr").count(), { timeout: patienceMs })
+      .toBe(2);
+    const lostAt = await page.locator("#timeline time").first().innerText();
+    await page.getByLabel("Go back to").fill("2001-02-03 03:12");
+    await shows("#timeline", "No event matches.");
+    await page.getByLabel("Go back to").fill(lostAt.slice(11, 16));
+    await shows("#timeline", `up to ${lostAt.slice(0, 16)}:59`);
+    await page.waitForURL(/until=1\d{12}/);
+    await page.reload();
+    await shows("#timeline", /Node node-[25] became offline/);
+    expect(await page.getByLabel("Go back to").inputValue()).toBe(lostAt.slice(0, 16));
+  });
 });
 
 describe("the dashboard of a cluster that has lost its leader", () => {
@@ -235,22 +232,25 @@ describe("the dashboard of a cluster that has lost its leader", () => {
 
   testEveryPage("no-leader", true);
 
-  browserTest("still shows past events in a master's timeline after that master restarts", async () => {
-    scene.cluster.master(1).start();
-    await page.goto("about:blank");
-    const url = `http://127.0.0.1:${String(scene.cluster.config(1).httpPort)}/#/timeline`;
-    await expect
-      .poll(
-        () =>
-          page.goto(`${url}?find=node-1+is`).then(
-            () => true,
-            () => false,
-          ),
-        { timeout: patienceMs },
-      )
-      .toBe(true);
-    await shows("#timeline", "Node node-1 is no longer excluded from new copies");
-    await visit(page, "#/timeline?kind=leader");
-    await shows("#timeline", /became the leader.*m1 has no leader.*became the leader/s);
-  });
+  browserTest(
+    "still shows past events in a master's timeline after that master restarts",
+    async () => {
+      scene.cluster.master(1).start();
+      await page.goto("about:blank");
+      const url = `http://127.0.0.1:${String(scene.cluster.config(1).httpPort)}/#/timeline`;
+      await expect
+        .poll(
+          () =>
+            page.goto(`${url}?find=node-1+is`).then(
+              () => true,
+              () => false,
+            ),
+          { timeout: patienceMs },
+        )
+        .toBe(true);
+      await shows("#timeline", "Node node-1 is no longer excluded from new copies");
+      await visit(page, "#/timeline?kind=leader");
+      await shows("#timeline", /became the leader.*m1 has no leader.*became the leader/s);
+    },
+  );
 });

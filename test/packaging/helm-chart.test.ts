@@ -203,19 +203,22 @@ describe("the Helm chart", () => {
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
-  it.each(["operator", "raft"])("takes the masters' replica count, CPU and memory from the values section 'controlPlane.%s'", (name) => {
-    const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
-    const mode = name === "raft" ? "raft" : "k8s";
-    const values = given.map((value) => `controlPlane.${name}.${value}`);
-    const { workload, container } = masterWorkloadOf(
-      render("q", `controlPlane.mode=${mode}`, ...values),
-    );
-    expect(workload.spec?.replicas).toBe(5);
-    expect(container).toHaveProperty("resources", {
-      requests: { cpu: 2, memory: "1Gi" },
-      limits: { memory: "1Gi" },
-    });
-  });
+  it.each(["operator", "raft"])(
+    "takes the masters' replica count, CPU and memory from the values section 'controlPlane.%s'",
+    (name) => {
+      const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
+      const mode = name === "raft" ? "raft" : "k8s";
+      const values = given.map((value) => `controlPlane.${name}.${value}`);
+      const { workload, container } = masterWorkloadOf(
+        render("q", `controlPlane.mode=${mode}`, ...values),
+      );
+      expect(workload.spec?.replicas).toBe(5);
+      expect(container).toHaveProperty("resources", {
+        requests: { cpu: 2, memory: "1Gi" },
+        limits: { memory: "1Gi" },
+      });
+    },
+  );
 
   it("ignores controlPlane.operator.enabled if controlPlane.mode is raft", () => {
     const raft = "controlPlane.mode=raft";
@@ -258,9 +261,12 @@ describe("the Helm chart", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("rejects the invalid or incomplete configuration '%s' with an error that points to '%s'", (value, place) => {
-    const { status, stderr } = helmTemplate("q", value);
-    expect(status).not.toBe(0);
-    expect(stderr).toContain(place);
-  });
+  ])(
+    "rejects the invalid or incomplete configuration '%s' with an error that points to '%s'",
+    (value, place) => {
+      const { status, stderr } = helmTemplate("q", value);
+      expect(status).not.toBe(0);
+      expect(stderr).toContain(place);
+    },
+  );
 });

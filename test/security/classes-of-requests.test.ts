@@ -74,11 +74,14 @@ function widened(permission: Permission, calls: string): readonly AccessRole[] {
 describe("API authorization", () => {
   const routes = [...httpPermissions].filter(([, permission]) => changing.has(permission));
 
-  it.each(routes)("a role may send the HTTP request %s only if it may make the same change over gRPC", (route, permission) => {
-    const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
-    expect(calls, "say in the table above which calls do the same").not.toBe("");
-    expect(widened(permission, calls)).toEqual([]);
-  });
+  it.each(routes)(
+    "a role may send the HTTP request %s only if it may make the same change over gRPC",
+    (route, permission) => {
+      const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
+      expect(calls, "say in the table above which calls do the same").not.toBe("");
+      expect(widened(permission, calls)).toEqual([]);
+    },
+  );
 
   it.each(callsOfCalls)(
     "no role can use the gRPC method %s to bypass the permission check of a related method",

@@ -196,7 +196,10 @@ describe.each(listeners)("%s", (_, start) => {
         "a flood of empty DATA frames",
         () => [head(1), ...Array<Buffer>(20).fill(times(500, () => frame(frameType.data, 0, 1)))],
       ],
-      ["a request in HTTP/1.1 instead of HTTP/2", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
+      [
+        "a request in HTTP/1.1 instead of HTTP/2",
+        () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")],
+      ],
     ];
 
     it.each(floods)("keeps serving, with bounded memory, after %s", async (_name, parts) => {
@@ -254,15 +257,12 @@ describe.each(listeners)("%s", (_, start) => {
       ["invalid protobuf", message(Buffer.alloc(40, 0xff)), []],
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
-    it.each(bodies)(
-      "rejects a call with %s and keeps serving",
-      async (_name, body, fields) => {
-        const client = connect();
-        client.send(head(1, server.path, fields), data(1, body));
-        expect(await statusOf(client, 1)).not.toBe("0");
-        await othersAreServed();
-      },
-    );
+    it.each(bodies)("rejects a call with %s and keeps serving", async (_name, body, fields) => {
+      const client = connect();
+      client.send(head(1, server.path, fields), data(1, body));
+      expect(await statusOf(client, 1)).not.toBe("0");
+      await othersAreServed();
+    });
   });
 
   describe("when a client sends a non-canonical request path", () => {

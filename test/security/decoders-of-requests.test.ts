@@ -50,14 +50,17 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
 ];
 
 describe("REST request parsers", () => {
-  it.each(readers)("accept or cleanly reject the fuzzed body of %s request", async (_name, sample, read) => {
-    await fuzzDecoder({
-      inputs: corruptedJson(fc.constant(sample)),
-      read,
-      isExpectedError: isRefusal,
-      runsCount: 200,
-    });
-  });
+  it.each(readers)(
+    "accept or cleanly reject the fuzzed body of %s request",
+    async (_name, sample, read) => {
+      await fuzzDecoder({
+        inputs: corruptedJson(fc.constant(sample)),
+        read,
+        isExpectedError: isRefusal,
+        runsCount: 200,
+      });
+    },
+  );
 
   const text = Buffer.from(JSON.stringify(index));
   it.each([

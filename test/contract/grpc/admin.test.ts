@@ -279,25 +279,29 @@ describe("changes to the Raft membership", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("a failed member removal reports its error code '%s' to the caller and in the server log", async (code, grpc) => {
-    const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
-    admin.failures.push(new MasterError(code, text));
-    expect(await refused("RemoveMember", { member_id: 103 })).toEqual({
-      code: grpc,
-      errorCode: code,
-      text,
-    });
-    expect(harness.deps.log.lines).toContainEqual({
-      level: "info",
-      fields: expect.objectContaining({
-        event: "members-not-changed",
-        operation: "remove",
-        memberId: 103,
-        code,
-        reason: text,
-      }) as object,
-    });
-  });
+  ] as const)(
+    "a failed member removal reports its error code '%s' to the caller and in the server log",
+    async (code, grpc) => {
+      const text =
+        "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
+      admin.failures.push(new MasterError(code, text));
+      expect(await refused("RemoveMember", { member_id: 103 })).toEqual({
+        code: grpc,
+        errorCode: code,
+        text,
+      });
+      expect(harness.deps.log.lines).toContainEqual({
+        level: "info",
+        fields: expect.objectContaining({
+          event: "members-not-changed",
+          operation: "remove",
+          memberId: 103,
+          code,
+          reason: text,
+        }) as object,
+      });
+    },
+  );
 
   it("RemoveMember is refused while the gRPC server shuts down", async () => {
     const stopped = harness.server.stop(1_000);

@@ -254,10 +254,13 @@ describe("a request to move shards", () => {
   it.each([
     ["ASCII letters", "e".repeat(128), "e".repeat(119)],
     ["emoji", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is recorded with a truncated operator name if that name has too many %s", async (_, owner, shown) => {
-    await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
-    expect(await lastOrigin()).toBe(`operator ${shown}`);
-  });
+  ])(
+    "is recorded with a truncated operator name if that name has too many %s",
+    async (_, owner, shown) => {
+      await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
+      expect(await lastOrigin()).toBe(`operator ${shown}`);
+    },
+  );
 
   it("is recorded with a truncated operator name if that name is 1024 characters long", async () => {
     await planDrain();
@@ -269,12 +272,15 @@ describe("a request to move shards", () => {
   it.each([
     ["too long", "e".repeat(129)],
     ["not printable", "e\nve"],
-  ])("is rejected without any effect if it applies a plan under an operator name that is %s", async (_, owner) => {
-    const request = { plan_id: await planDrain(), owner };
-    const { version } = harness.controlPlane.state;
-    expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);
-    expect(harness.controlPlane.state.version).toBe(version);
-  });
+  ])(
+    "is rejected without any effect if it applies a plan under an operator name that is %s",
+    async (_, owner) => {
+      const request = { plan_id: await planDrain(), owner };
+      const { version } = harness.controlPlane.state;
+      expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);
+      expect(harness.controlPlane.state.version).toBe(version);
+    },
+  );
 });
 
 describe("a what-if plan for shard allocation", () => {

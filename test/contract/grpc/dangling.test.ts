@@ -95,12 +95,15 @@ describe("importing a dangling index (AdoptIndex)", () => {
   it.each([
     ["not set", 0],
     ["2", 2],
-  ])("imports two shards from the node that the request names for each, if number_of_shards is %s", async (_, count) => {
-    show("n1", { "books/0": copy(), "books/1": copy() });
-    const settings = { number_of_shards: count };
-    const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
-    expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
-  });
+  ])(
+    "imports two shards from the node that the request names for each, if number_of_shards is %s",
+    async (_, count) => {
+      show("n1", { "books/0": copy(), "books/1": copy() });
+      const settings = { number_of_shards: count };
+      const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
+      expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
+    },
+  );
 
   it("finds dangling shards even if their list in the cluster state is truncated", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));

@@ -74,76 +74,79 @@ async function startBalancer(portOf: () => number): Promise<string> {
   return `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe.each(["raft", "kubernetes"] as const)("migration to new masters that use the '%s' consensus backend", (to) => {
-  const moved = {
-    code: status.UNAVAILABLE,
-    errorCode: "cluster_moved",
-    text: movedError(to).message,
-  };
+describe.each(["raft", "kubernetes"] as const)(
+  "migration to new masters that use the '%s' consensus backend",
+  (to) => {
+    const moved = {
+      code: status.UNAVAILABLE,
+      errorCode: "cluster_moved",
+      text: movedError(to).message,
+    };
 
-  it("an old master rejects changes but serves stale reads during the migration", async () => {
-    move(to, "closed");
-    passChecks();
-    old.controlPlane.failures.push(movedError(to));
-    expect(await old.refused("CreateIndex", creation)).toEqual(moved);
-    expect((await old.ok("GetClusterState", {})).stale).toBe(true);
-  });
-
-  it("an old master rejects reads and heartbeats while the migration is marked as finished", async () => {
-    const { leaderView } = old.controlPlane;
-    move(to, "finished");
-    expect(await old.refused("GetClusterState", {})).toEqual(moved);
-    expect(await old.refused("GetIndexMetadata", { index_name: "newer" })).toEqual(moved);
-    expect(await old.refused("NodeHeartbeat", { node_id: "n1" })).toEqual(moved);
-    old.controlPlane.setLeader(leaderView);
-    expect((await old.ok("GetClusterState", {})).cluster_uuid).toBe("cluster-uuid");
-  });
-
-  it("an old master ends all watches once the migration has finished", async () => {
-    const { version } = old.controlPlane.state;
-    const first = old.watch({});
-    await first.untilVersion(version);
-    move(to, "closed");
-    passChecks();
-    expect(old.controlPlane.watchCount).toBe(1);
-    move(to, "finished");
-    passChecks();
-    for (const watch of [first, old.watch({ from_version: version + 5 })]) {
-      await watch.until(({ endError }) => endError !== undefined);
-      expect(watch.endError).toMatchObject({ code: moved.code, details: moved.text });
-    }
-  });
-
-  it("a client behind a load balancer reconnects until it reaches the new master", async () => {
-    const successor = await startSuccessor();
-    successor.controlPlane.accept(indexCreate("newer"));
-    const ports = [old.port, old.port, old.port];
-    const address = await startBalancer(() => ports.shift() ?? successor.port);
-    const client = new wire.MasterService(address, credentials.createInsecure());
-    onTestFinished(() => {
-      client.close();
-    });
-    const { GetClusterState, GetIndexMetadata } = wire.MasterService.service;
-    await unaryCall(client, GetClusterState, { request: {}, deadline: Infinity });
-    move(to, "finished");
-    const { metadata } = await eventually("the new master responds", () => {
+    it("an old master rejects changes but serves stale reads during the migration", async () => {
+      move(to, "closed");
       passChecks();
-      const call = { request: { index_name: "newer" }, deadline: Infinity };
-      return unaryCall(client, GetIndexMetadata, call);
+      old.controlPlane.failures.push(movedError(to));
+      expect(await old.refused("CreateIndex", creation)).toEqual(moved);
+      expect((await old.ok("GetClusterState", {})).stale).toBe(true);
     });
-    expect(metadata?.index_name).toBe("newer");
-  });
 
-  it("an old master warns only once that it has been replaced", () => {
-    const subscription = logRetirement(old.deps);
-    move(to, "finished");
-    passChecks((3 * retirementWarningMs) / retirementCheckMs);
-    subscription.close();
-    expect(old.deps.log.lines.filter(({ level }) => level === "warn")).toEqual([
-      { level: "warn", fields: { event: "master-retired", movedTo: to } },
-    ]);
-  });
-});
+    it("an old master rejects reads and heartbeats while the migration is marked as finished", async () => {
+      const { leaderView } = old.controlPlane;
+      move(to, "finished");
+      expect(await old.refused("GetClusterState", {})).toEqual(moved);
+      expect(await old.refused("GetIndexMetadata", { index_name: "newer" })).toEqual(moved);
+      expect(await old.refused("NodeHeartbeat", { node_id: "n1" })).toEqual(moved);
+      old.controlPlane.setLeader(leaderView);
+      expect((await old.ok("GetClusterState", {})).cluster_uuid).toBe("cluster-uuid");
+    });
+
+    it("an old master ends all watches once the migration has finished", async () => {
+      const { version } = old.controlPlane.state;
+      const first = old.watch({});
+      await first.untilVersion(version);
+      move(to, "closed");
+      passChecks();
+      expect(old.controlPlane.watchCount).toBe(1);
+      move(to, "finished");
+      passChecks();
+      for (const watch of [first, old.watch({ from_version: version + 5 })]) {
+        await watch.until(({ endError }) => endError !== undefined);
+        expect(watch.endError).toMatchObject({ code: moved.code, details: moved.text });
+      }
+    });
+
+    it("a client behind a load balancer reconnects until it reaches the new master", async () => {
+      const successor = await startSuccessor();
+      successor.controlPlane.accept(indexCreate("newer"));
+      const ports = [old.port, old.port, old.port];
+      const address = await startBalancer(() => ports.shift() ?? successor.port);
+      const client = new wire.MasterService(address, credentials.createInsecure());
+      onTestFinished(() => {
+        client.close();
+      });
+      const { GetClusterState, GetIndexMetadata } = wire.MasterService.service;
+      await unaryCall(client, GetClusterState, { request: {}, deadline: Infinity });
+      move(to, "finished");
+      const { metadata } = await eventually("the new master responds", () => {
+        passChecks();
+        const call = { request: { index_name: "newer" }, deadline: Infinity };
+        return unaryCall(client, GetIndexMetadata, call);
+      });
+      expect(metadata?.index_name).toBe("newer");
+    });
+
+    it("an old master warns only once that it has been replaced", () => {
+      const subscription = logRetirement(old.deps);
+      move(to, "finished");
+      passChecks((3 * retirementWarningMs) / retirementCheckMs);
+      subscription.close();
+      expect(old.deps.log.lines.filter(({ level }) => level === "warn")).toEqual([
+        { level: "warn", fields: { event: "master-retired", movedTo: to } },
+      ]);
+    });
+  },
+);
 
 it("a write fails with UNAVAILABLE while the cluster migrates to new masters", async () => {
   move("kubernetes", "closed");

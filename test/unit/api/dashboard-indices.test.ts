@@ -99,10 +99,13 @@ describe("the dashboard's page for a shard", () => {
     });
   });
 
-  it.each(["1", "-1", "x"])("returns status 400 for the shard number '%s' if the index has only shard 0", async (shard) => {
-    const { request } = await withLostReplica();
-    expect((await request(`explanation?index=logs&shard=${shard}`)).status).toBe(400);
-  });
+  it.each(["1", "-1", "x"])(
+    "returns status 400 for the shard number '%s' if the index has only shard 0",
+    async (shard) => {
+      const { request } = await withLostReplica();
+      expect((await request(`explanation?index=logs&shard=${shard}`)).status).toBe(400);
+    },
+  );
 });
 
 it("the dashboard lists changed settings with their author, expiry and a short value", async () => {

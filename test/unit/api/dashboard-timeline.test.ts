@@ -45,9 +45,12 @@ describe("the dashboard's timeline", () => {
     ["find=BECAME", ["n2 became offline: silent"]],
     ["index=a&find=lost", ["a copy of shard 0 lost on n2: node n2 is offline: silent"]],
     ["node=constructor", []],
-  ])("lists only the events that match the filter in the URL (query string ?%s)", async (query, lines) => {
-    expect(await linesOf(await withLostNode(), query)).toEqual(lines);
-  });
+  ])(
+    "lists only the events that match the filter in the URL (query string ?%s)",
+    async (query, lines) => {
+      expect(await linesOf(await withLostNode(), query)).toEqual(lines);
+    },
+  );
 
   it("includes the events at the time `until`, and no later ones", async () => {
     const dashboard = await withLostNode();

@@ -143,9 +143,12 @@ describe("a long date math expression", () => {
     ["operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
     ["index names", "<{now}>,".repeat(3_000)],
-  ])("is rejected if it has so many %s that the input is longer than 16384 characters", (_kind, given) => {
-    expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
-  });
+  ])(
+    "is rejected if it has so many %s that the input is longer than 16384 characters",
+    (_kind, given) => {
+      expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
+    },
+  );
 
   it("is accepted if only ordinary index names take it over the length limit", () => {
     const plain = "a,".repeat(20_000);

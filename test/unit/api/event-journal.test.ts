@@ -27,32 +27,35 @@ function copy(from: EventJournal, to: EventJournal, cursor: string): string {
 describe("a master's event journal", () => {
   const seeds = Array.from({ length: casesCount({ all: 5, long: 200 }) }, (_, seed) => seed);
 
-  it.each(seeds)("holds the newest events of each kind after it syncs with another journal at random times (seed %i)", (seed) => {
-    const random = createRandom(seed);
-    const [first, second] = [new EventJournal("first"), new EventJournal("second")];
-    const times = { leader: new Set<number>(), index: new Set<number>() };
-    let [ofFirst, ofSecond] = ["", ""];
-    for (let count = 0; count < 4 * eventsPerKindMax; count += 1) {
-      const kind = random.below(10) === 0 ? "leader" : "index";
-      const atMs = random.below(5 * eventsPerKindMax);
-      times[kind].add(atMs);
-      (random.below(2) === 0 ? first : second).add(eventAt(atMs, kind));
-      if (random.below(700) === 0) ofFirst = copy(first, second, ofFirst);
-      if (random.below(700) === 0) ofSecond = copy(second, first, ofSecond);
-    }
-    ofFirst = copy(first, second, ofFirst);
-    ofSecond = copy(second, first, ofSecond);
-    const expected = (["leader", "index"] as const).flatMap((kind) =>
-      [...times[kind]]
-        .sort((a, b) => a - b)
-        .slice(-eventsPerKindMax)
-        .map((atMs) => eventAt(atMs, kind)),
-    );
-    expect(first.all()).toEqual(expected);
-    expect(second.all()).toEqual(expected);
-    copy(first, second, ofFirst);
-    expect(second.after(ofSecond).events).toEqual([]);
-  });
+  it.each(seeds)(
+    "holds the newest events of each kind after it syncs with another journal at random times (seed %i)",
+    (seed) => {
+      const random = createRandom(seed);
+      const [first, second] = [new EventJournal("first"), new EventJournal("second")];
+      const times = { leader: new Set<number>(), index: new Set<number>() };
+      let [ofFirst, ofSecond] = ["", ""];
+      for (let count = 0; count < 4 * eventsPerKindMax; count += 1) {
+        const kind = random.below(10) === 0 ? "leader" : "index";
+        const atMs = random.below(5 * eventsPerKindMax);
+        times[kind].add(atMs);
+        (random.below(2) === 0 ? first : second).add(eventAt(atMs, kind));
+        if (random.below(700) === 0) ofFirst = copy(first, second, ofFirst);
+        if (random.below(700) === 0) ofSecond = copy(second, first, ofSecond);
+      }
+      ofFirst = copy(first, second, ofFirst);
+      ofSecond = copy(second, first, ofSecond);
+      const expected = (["leader", "index"] as const).flatMap((kind) =>
+        [...times[kind]]
+          .sort((a, b) => a - b)
+          .slice(-eventsPerKindMax)
+          .map((atMs) => eventAt(atMs, kind)),
+      );
+      expect(first.all()).toEqual(expected);
+      expect(second.all()).toEqual(expected);
+      copy(first, second, ofFirst);
+      expect(second.after(ofSecond).events).toEqual([]);
+    },
+  );
 
   it("does not exchange events with a peer endlessly if both journals are at capacity and all timestamps are equal", () => {
     const [first, second] = [new EventJournal("first"), new EventJournal("second")];

@@ -63,12 +63,15 @@ const cases: readonly (readonly [path: string, wanted: object])[] = [
 ];
 
 describe("the query parameter filter_path", () => {
-  it.each(cases)("selects the same response fields as in OpenSearch for the field path %j", (path, wanted) => {
-    const query = { filter_path: path };
-    expect(filtered(answer, query)).toEqual(wanted);
-    const text = [...jsonPieces(filtered(unfolding(answer), query), false)].join("");
-    expect(JSON.parse(text)).toEqual(wanted);
-  });
+  it.each(cases)(
+    "selects the same response fields as in OpenSearch for the field path %j",
+    (path, wanted) => {
+      const query = { filter_path: path };
+      expect(filtered(answer, query)).toEqual(wanted);
+      const text = [...jsonPieces(filtered(unfolding(answer), query), false)].join("");
+      expect(JSON.parse(text)).toEqual(wanted);
+    },
+  );
 
   it.each([
     ["absent", undefined],

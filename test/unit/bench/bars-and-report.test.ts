@@ -18,18 +18,42 @@ describe("the benchmark's performance targets", () => {
       ours: standing(1.5, 2500),
       met: [true, true, true],
     },
-    { name: "are missed if write latency is too high", ours: standing(1.51, 2500), met: [false, true, true] },
-    { name: "are missed if write throughput is below etcd's", ours: standing(1.5, 2499), met: [true, false, true] },
-    { name: "are missed if throughput is below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
+    {
+      name: "are missed if write latency is too high",
+      ours: standing(1.51, 2500),
+      met: [false, true, true],
+    },
+    {
+      name: "are missed if write throughput is below etcd's",
+      ours: standing(1.5, 2499),
+      met: [true, false, true],
+    },
+    {
+      name: "are missed if throughput is below 1000 writes/s",
+      ours: standing(1.5, 999),
+      met: [true, false, false],
+    },
   ])("$name", ({ ours, met }) => {
     const verdicts = judgeWrites(ours, standing(1.25, 2500));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
   it.each([
-    { name: "are met if the read results equal the target values", ours: standing(0.7, 5200), met: [true, true] },
-    { name: "are missed if read latency is too high", ours: standing(0.71, 5200), met: [false, true] },
-    { name: "are missed if read throughput is below etcd's", ours: standing(0.7, 5199), met: [true, false] },
+    {
+      name: "are met if the read results equal the target values",
+      ours: standing(0.7, 5200),
+      met: [true, true],
+    },
+    {
+      name: "are missed if read latency is too high",
+      ours: standing(0.71, 5200),
+      met: [false, true],
+    },
+    {
+      name: "are missed if read throughput is below etcd's",
+      ours: standing(0.7, 5199),
+      met: [true, false],
+    },
   ])("$name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);

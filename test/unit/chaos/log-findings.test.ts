@@ -14,10 +14,13 @@ describe("the chaos test's check of master logs", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("reports a log line with level '%s' and event name '%s' as an unexpected problem", (level, event) => {
-    const bad = line(level, event);
-    expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
-  });
+  ])(
+    "reports a log line with level '%s' and event name '%s' as an unexpected problem",
+    (level, event) => {
+      const bad = line(level, event);
+      expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
+    },
+  );
 
   it.each([
     ["error", "disk-low"],
@@ -26,9 +29,12 @@ describe("the chaos test's check of master logs", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("accepts a log line with level '%s' and event name '%s' as a normal result of injected faults", (level, event) => {
-    expect(logFindings(line(level, event))).toEqual([]);
-  });
+  ])(
+    "accepts a log line with level '%s' and event name '%s' as a normal result of injected faults",
+    (level, event) => {
+      expect(logFindings(line(level, event))).toEqual([]);
+    },
+  );
 
   it("finds an error that directly follows a truncated line", () => {
     const bad = line("error", "suspect");

@@ -165,12 +165,15 @@ describe("command-line validation", () => {
     ["member add m4:99999", "ADDRESS: "],
     ["member add http://m4:9300", "ADDRESS: "],
     ["member replace m3 m4:x", "ADDRESS: "],
-  ])("rejects the invalid arguments '%s' with a one-line error that explains the mistake", (line, text) => {
-    const { exit, message } = refusal(line);
-    expect(exit).toBe(exitCode.usage);
-    expect(message).toContain(text);
-    expect(message).toMatch(/^[^\n]+; see 'quidditch-admin [^\n]*--help'$/);
-  });
+  ])(
+    "rejects the invalid arguments '%s' with a one-line error that explains the mistake",
+    (line, text) => {
+      const { exit, message } = refusal(line);
+      expect(exit).toBe(exitCode.usage);
+      expect(message).toContain(text);
+      expect(message).toMatch(/^[^\n]+; see 'quidditch-admin [^\n]*--help'$/);
+    },
+  );
 
   it.each([
     ["member list --jsn", "member list --help"],
@@ -234,12 +237,15 @@ describe("typographic characters in arguments", () => {
       "an en dash (U+2013)",
       "use - instead",
     ],
-  ])("cause an error that names the character if the user enters %s", (_label, args, name, remedy) => {
-    const parse = (): unknown => parseAdminArguments(args);
-    expect(parse).toThrow(FatalError);
-    expect(parse).toThrow(name);
-    expect(parse).toThrow(remedy);
-  });
+  ])(
+    "cause an error that names the character if the user enters %s",
+    (_label, args, name, remedy) => {
+      const parse = (): unknown => parseAdminArguments(args);
+      expect(parse).toThrow(FatalError);
+      expect(parse).toThrow(name);
+      expect(parse).toThrow(remedy);
+    },
+  );
 
   it("are accepted in free text, in paths, and in names after the '--' separator", () => {
     const reason = "it’s broken – see the log";

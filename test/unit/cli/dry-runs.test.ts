@@ -42,11 +42,14 @@ it.each([
   "shard cancel logs 0 n2",
   "index adopt logs --shards 1",
   "index discard logs --accept-data-loss",
-])("a dry run of the command '%s' that fails on leader loss reports that nothing was changed", async (line) => {
-  const args = [...line.split(" "), "--endpoint", endpoint];
-  const real = await runAdminInProcess(...args);
-  expect(real.stderr).toContain("the change may have been made");
-  const dry = await runAdminInProcess(...args, "--dry-run");
-  expect(dry.code).toBe(exitCode.temporary);
-  expect(dry.stderr).toContain("the leader was lost\nnothing was changed; try again");
-});
+])(
+  "a dry run of the command '%s' that fails on leader loss reports that nothing was changed",
+  async (line) => {
+    const args = [...line.split(" "), "--endpoint", endpoint];
+    const real = await runAdminInProcess(...args);
+    expect(real.stderr).toContain("the change may have been made");
+    const dry = await runAdminInProcess(...args, "--dry-run");
+    expect(dry.code).toBe(exitCode.temporary);
+    expect(dry.stderr).toContain("the leader was lost\nnothing was changed; try again");
+  },
+);

@@ -98,23 +98,25 @@ describe("the status command", () => {
       /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m,
       false,
     ],
-    ["that a master with an empty disk has no scheduled time to rejoin", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])(
-    "shows %s",
-    async (_, untilMs, line, isManual) => {
-      scene.registerNodes("n1");
-      admin.edit(103, { lastContactMs: 60_000 });
-      const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
-      admin.view = { ...admin.view, waitingMasters };
-      const { text } = await status();
-      expect(text).toMatch(/^Master m3 runs with an empty disk, and has no vote.* \[attention\]$/m);
-      expect(text).toContain("If the disk is only unmounted, stop m3");
-      expect(text).not.toContain("does not answer");
-      expect(text).toContain(`member replace m3 ${isManual ? "HOST" : "m3"}:9300`);
-      expect(text.split("\npending:\n")[1]).toMatch(line);
-      expect(text).not.toContain("to cancel: quidditch-admin");
-    },
-  );
+    [
+      "that a master with an empty disk has no scheduled time to rejoin",
+      undefined,
+      /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m,
+      true,
+    ],
+  ])("shows %s", async (_, untilMs, line, isManual) => {
+    scene.registerNodes("n1");
+    admin.edit(103, { lastContactMs: 60_000 });
+    const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
+    admin.view = { ...admin.view, waitingMasters };
+    const { text } = await status();
+    expect(text).toMatch(/^Master m3 runs with an empty disk, and has no vote.* \[attention\]$/m);
+    expect(text).toContain("If the disk is only unmounted, stop m3");
+    expect(text).not.toContain("does not answer");
+    expect(text).toContain(`member replace m3 ${isManual ? "HOST" : "m3"}:9300`);
+    expect(text.split("\npending:\n")[1]).toMatch(line);
+    expect(text).not.toContain("to cancel: quidditch-admin");
+  });
 
   it("lists a pending operation with the command that cancels it", async () => {
     scene.registerNodes("n1", "n2");

@@ -49,7 +49,11 @@ describe("the list of masters that must be restarted for an upgrade", () => {
       "m3 m1",
     ],
     ["only the leader if the others are upgraded", sight([{ release: "1.8.0" }]), "m1"],
-    ["a master that is too old to report its software version", sight([{}, {}, { release: "" }]), "m3"],
+    [
+      "a master that is too old to report its software version",
+      sight([{}, {}, { release: "" }]),
+      "m3",
+    ],
     [
       "only the master with the older feature set if all masters report the same software version",
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),

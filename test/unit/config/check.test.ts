@@ -82,16 +82,15 @@ describe("the command `config check`", () => {
 
   it.each([
     ["no subcommand", ["config"], "the command after 'config' must be check"],
-    [
-      "a misspelled subcommand",
-      ["config", "chek"],
-      "the command after 'config' must be check",
-    ],
-  ])("is suggested in a usage error if the user types `config` with %s", (_label, argv, message) => {
-    const failed = (): unknown => load(argv, "");
-    expect(failed).toThrow(message);
-    expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
-  });
+    ["a misspelled subcommand", ["config", "chek"], "the command after 'config' must be check"],
+  ])(
+    "is suggested in a usage error if the user types `config` with %s",
+    (_label, argv, message) => {
+      const failed = (): unknown => load(argv, "");
+      expect(failed).toThrow(message);
+      expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
+    },
+  );
 });
 
 describe("the audit log", () => {

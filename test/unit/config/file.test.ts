@@ -115,9 +115,12 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("uses all defaults for the file content %j", (text) => {
-    expect(yaml(text).config).toEqual(serve({}).config);
-  });
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])(
+    "uses all defaults for the file content %j",
+    (text) => {
+      expect(yaml(text).config).toEqual(serve({}).config);
+    },
+  );
 
   it("keeps a node ID such as 007 as text, not as a number", () => {
     expect(yaml("node_id: 007").config.nodeId).toBe("007");

@@ -37,7 +37,12 @@ type Row = readonly [
 
 const rows: readonly Row[] = [
   // An explicit setting wins, unless it would abandon a Raft cluster.
-  ["Raft is selected if no mode is set", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
+  [
+    "Raft is selected if no mode is set",
+    { asked: "raft", askedAt: "default" },
+    "raft",
+    "it is the default",
+  ],
   [
     "mode 'raft' selects Raft, even if the master runs in a pod",
     { asked: "raft", ...pod },
@@ -130,7 +135,12 @@ const rows: readonly Row[] = [
     "raft",
     "this is not a pod, and no Kubernetes API is configured",
   ],
-  ["mode 'auto' selects Kubernetes if the master runs in a pod", pod, "kubernetes", "this is a pod"],
+  [
+    "mode 'auto' selects Kubernetes if the master runs in a pod",
+    pod,
+    "kubernetes",
+    "this is a pod",
+  ],
   [
     "mode 'auto' selects Kubernetes if kubernetes_server is set",
     server,

@@ -79,11 +79,31 @@ const inTheWay = failure("failed to create Diagon shard: shard at path /d alread
 
 describe("the leader's requests to data nodes", () => {
   it.each([
-    ["creating a shard copy succeeds as soon as a legacy Go node confirms the request", run(create, done), "done"],
-    ["creating an empty shard copy finishes without a recovery", run(create, done, { peerRecovery: true }), "done"],
-    ["creating a shard copy from a peer is still in progress after the node accepts the request", run(fromPeer, done, { peerRecovery: true }), "recovering"],
-    ["creating a shard copy succeeds if that copy is already started", run(create, exists, loaded), "done"],
-    ["creating a shard copy fails if its directory holds old files", run(create, inTheWay), "refused"],
+    [
+      "creating a shard copy succeeds as soon as a legacy Go node confirms the request",
+      run(create, done),
+      "done",
+    ],
+    [
+      "creating an empty shard copy finishes without a recovery",
+      run(create, done, { peerRecovery: true }),
+      "done",
+    ],
+    [
+      "creating a shard copy from a peer is still in progress after the node accepts the request",
+      run(fromPeer, done, { peerRecovery: true }),
+      "recovering",
+    ],
+    [
+      "creating a shard copy succeeds if that copy is already started",
+      run(create, exists, loaded),
+      "done",
+    ],
+    [
+      "creating a shard copy fails if its directory holds old files",
+      run(create, inTheWay),
+      "refused",
+    ],
     [
       "creating a shard copy is retried if the copy exists but its state cannot be read",
       run(create, exists, { phase: failure("?") }),
@@ -99,7 +119,11 @@ describe("the leader's requests to data nodes", () => {
       run(create, failure("bad", grpcStatus.invalidArgument)),
       "refused",
     ],
-    ["a request is retried after an unrecognized error", run(create, failure("disk is slow")), "retry"],
+    [
+      "a request is retried after an unrecognized error",
+      run(create, failure("disk is slow")),
+      "retry",
+    ],
     [
       "a request is retried after a timeout",
       run(create, failure("", grpcStatus.deadlineExceeded, "timeout")),
@@ -127,8 +151,16 @@ describe("the leader's requests to data nodes", () => {
       "done",
     ],
     ["deleting a shard copy is retried after an error", run(remove, failure("busy")), "retry"],
-    ["updating a shard copy counts as done if the node does not implement the call", run(update, failure("", 12, "unimplemented")), "done"],
-    ["updating a shard copy is retried after the gRPC status NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
+    [
+      "updating a shard copy counts as done if the node does not implement the call",
+      run(update, failure("", 12, "unimplemented")),
+      "done",
+    ],
+    [
+      "updating a shard copy is retried after the gRPC status NOT_FOUND",
+      run(update, failure("", grpcStatus.notFound)),
+      "retry",
+    ],
   ] as const)("%s", async (_name, outcome, kind) => {
     expect((await outcome).kind).toBe(kind);
   });

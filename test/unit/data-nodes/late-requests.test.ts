@@ -79,8 +79,11 @@ describe("cancelling allocate-stale-primary", () => {
     return { cluster, cancelled: late, stale: { ...late, allocationId } };
   }
 
-  it.each(["cancelled", "stale"] as const)("does not delete shard data that the node reports under the %s copy's allocation ID", (id) => {
-    const after = afterSecondForce();
-    expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
-  });
+  it.each(["cancelled", "stale"] as const)(
+    "does not delete shard data that the node reports under the %s copy's allocation ID",
+    (id) => {
+      const after = afterSecondForce();
+      expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
+    },
+  );
 });

@@ -95,12 +95,9 @@ describe("disk watermarks", () => {
     [700, "reaches a low watermark of 300 free bytes", absolute, "low"],
     [800, "reaches a high watermark of 200 free bytes", absolute, "high"],
     [900, "reaches a flood-stage watermark of 100 free bytes", absolute, "flood"],
-  ] as const)(
-    "a disk with %i of 1000 bytes in use %s",
-    (usedBytes, _, settings, stage) => {
-      expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
-    },
-  );
+  ] as const)("a disk with %i of 1000 bytes in use %s", (usedBytes, _, settings, stage) => {
+    expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
+  });
 });
 
 describe("mixed versions of data nodes", () => {

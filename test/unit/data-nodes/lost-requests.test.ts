@@ -16,18 +16,21 @@ const blocks: Record<string, Command> = {
   },
 };
 
-it.each(Object.entries(blocks))("the leader resends a lost request to block writes to %s within 13 s", async (_, command) => {
-  const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
-  await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
-  await harness.clock.advance(5_000);
-  const node = harness.node("n1");
-  node.requestsToLoseCount = 1;
-  await harness.propose(command);
-  await harness.clock.advance(9_000);
-  expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
-  await harness.clock.advance(4_000);
-  expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
-});
+it.each(Object.entries(blocks))(
+  "the leader resends a lost request to block writes to %s within 13 s",
+  async (_, command) => {
+    const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
+    await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+    await harness.clock.advance(5_000);
+    const node = harness.node("n1");
+    node.requestsToLoseCount = 1;
+    await harness.propose(command);
+    await harness.clock.advance(9_000);
+    expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
+    await harness.clock.advance(4_000);
+    expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
+  },
+);
 
 it("the leader resends a lost request to create a shard copy after 30 s", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });

@@ -24,12 +24,15 @@ it("the leader keeps a node's last disk usage and CPU load if a heartbeat omits 
 it.each([
   ["temporary", 60_000],
   ["permanent", Infinity],
-])("a node's %s ban on hosting a shard stays unchanged if the shard fails there again", (_label, untilMs) => {
-  const tracker = newTracker();
-  tracker.refuseUntil("logs/0", 10);
-  tracker.refuseUntil("logs/0", untilMs);
-  tracker.refuseUntil("logs/0", 20);
-  tracker.noteBroken("logs/0", 0);
-  tracker.noteBroken("logs/0", 1);
-  expect(tracker.refusals.get("logs/0")).toBe(untilMs);
-});
+])(
+  "a node's %s ban on hosting a shard stays unchanged if the shard fails there again",
+  (_label, untilMs) => {
+    const tracker = newTracker();
+    tracker.refuseUntil("logs/0", 10);
+    tracker.refuseUntil("logs/0", untilMs);
+    tracker.refuseUntil("logs/0", 20);
+    tracker.noteBroken("logs/0", 0);
+    tracker.noteBroken("logs/0", 1);
+    expect(tracker.refusals.get("logs/0")).toBe(untilMs);
+  },
+);

@@ -84,21 +84,27 @@ describe("a healthy data node", () => {
 describe("marking a data node offline", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("takes at most 4 s if the node freezes %i ms into a heartbeat interval", async (ms) => {
-    const harness = await started({ capable: 1 });
-    await pass(harness, 90_000 + ms);
-    harness.node("n1").condition = "hung";
-    expect(await untilOffline(harness, "n1")).toBeLessThanOrEqual(
-      limits.lostFloorMs + limits.tickMs,
-    );
-  });
+  it.each(phases)(
+    "takes at most 4 s if the node freezes %i ms into a heartbeat interval",
+    async (ms) => {
+      const harness = await started({ capable: 1 });
+      await pass(harness, 90_000 + ms);
+      harness.node("n1").condition = "hung";
+      expect(await untilOffline(harness, "n1")).toBeLessThanOrEqual(
+        limits.lostFloorMs + limits.tickMs,
+      );
+    },
+  );
 
-  it.each(phases)("takes at most 1.2 s if the node crashes %i ms into a heartbeat interval", async (ms) => {
-    const harness = await started({ capable: 1, go: 1 });
-    await pass(harness, 10_000 + ms);
-    harness.node("n1").kill();
-    harness.node("g1").kill();
-    const first = await untilOffline(harness, "n1");
-    expect(first + (await untilOffline(harness, "g1"))).toBeLessThanOrEqual(1_200);
-  });
+  it.each(phases)(
+    "takes at most 1.2 s if the node crashes %i ms into a heartbeat interval",
+    async (ms) => {
+      const harness = await started({ capable: 1, go: 1 });
+      await pass(harness, 10_000 + ms);
+      harness.node("n1").kill();
+      harness.node("g1").kill();
+      const first = await untilOffline(harness, "n1");
+      expect(first + (await untilOffline(harness, "g1"))).toBeLessThanOrEqual(1_200);
+    },
+  );
 });

@@ -26,8 +26,16 @@ describe("a shard recovery", () => {
   it.each([
     ["does not count as stalled if it has just begun", [{}], false],
     ["counts as stalled if no bytes arrive for 30 min", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
-    ["does not count as stalled while the new copy grows in size", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
-    ["does not count as stalled while the new copy gains documents", [{ docsCount: 1 }, { docsCount: 2 }], false],
+    [
+      "does not count as stalled while the new copy grows in size",
+      [{ sizeBytes: 5 }, { sizeBytes: 6 }],
+      false,
+    ],
+    [
+      "does not count as stalled while the new copy gains documents",
+      [{ docsCount: 1 }, { docsCount: 2 }],
+      false,
+    ],
     ["does not count as stalled if it has just restarted", [{ allocationId: "a0" }, {}], false],
     ["does not count as stalled once the node stops reporting it", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {

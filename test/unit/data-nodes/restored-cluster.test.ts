@@ -46,16 +46,19 @@ describe("a shard that had not yet started when the masters were backed up", () 
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a node reports a non-primary copy", "a node is silent"])("is not recreated empty if %s when the restore queries the data nodes", (why) => {
-    const before = created();
-    const isHeld = why !== "a node is silent";
-    const copy = held(before, { allocationId: "later", primaryTerm: 1 });
-    const stock = new Map([["n1", isHeld ? [copy] : []]]);
-    const { cluster, undecidedCount } = settled(before, stock, isHeld);
-    // Only an operator makes a primary of it: from the files of a node, or empty.
-    expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(true);
-    expect(undecidedCount).toBe(1);
-  });
+  it.each(["a node reports a non-primary copy", "a node is silent"])(
+    "is not recreated empty if %s when the restore queries the data nodes",
+    (why) => {
+      const before = created();
+      const isHeld = why !== "a node is silent";
+      const copy = held(before, { allocationId: "later", primaryTerm: 1 });
+      const stock = new Map([["n1", isHeld ? [copy] : []]]);
+      const { cluster, undecidedCount } = settled(before, stock, isHeld);
+      // Only an operator makes a primary of it: from the files of a node, or empty.
+      expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(true);
+      expect(undecidedCount).toBe(1);
+    },
+  );
 
   it("gives its index the storage engine of the node that holds the shard at restore time", () => {
     const before = created();

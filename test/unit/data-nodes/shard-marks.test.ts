@@ -248,14 +248,17 @@ function pick<T>(random: Random, list: readonly T[]): T {
 
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
-it.each(seeds)("data nodes hold the shards that the cluster state lists after random faults (seed %i)", async (seed) => {
-  const history = new RandomHistory(seed);
-  await history.begin();
-  for (let step = 0; step < 150; step += 1) await history.step();
-  await history.calmDown();
-  expect(history.leader.overlooked()).toEqual([]);
-  expect(history.differences()).toEqual([]);
-});
+it.each(seeds)(
+  "data nodes hold the shards that the cluster state lists after random faults (seed %i)",
+  async (seed) => {
+    const history = new RandomHistory(seed);
+    await history.begin();
+    for (let step = 0; step < 150; step += 1) await history.step();
+    await history.calmDown();
+    expect(history.leader.overlooked()).toEqual([]);
+    expect(history.differences()).toEqual([]);
+  },
+);
 
 it.each([
   ["records the deletion of a relocated shard's old copy", true],

@@ -40,12 +40,22 @@ describe("the adaptive failure timeouts for a data node", () => {
       limits.suspectFloorMs,
       limits.lostFloorMs,
     ],
-    ["tolerate 6 s of silence if the node responds every 2 s", heard(2000, 40), limits.suspectFloorMs, 6000],
+    [
+      "tolerate 6 s of silence if the node responds every 2 s",
+      heard(2000, 40),
+      limits.suspectFloorMs,
+      6000,
+    ],
     ["grow after the node pauses once for 2.5 s", heard(1000, 60, 2500), 3750, 7500],
     ["grow if a newly joined node pauses for 5 s", heard(1000, 5, 5000), 7500, 15_000],
     ["are capped at 20 s after long node pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
     ["do not exceed 6 s if the node was down once for 60 s", heard(1000, 60, 60_000), 3300, 6000],
-    ["do not exceed 6 s if the node was down twice for 60 s", heard(1000, 60, 60_000, 60_000), 3300, 6000],
+    [
+      "do not exceed 6 s if the node was down twice for 60 s",
+      heard(1000, 60, 60_000, 60_000),
+      3300,
+      6000,
+    ],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
@@ -81,11 +91,14 @@ describe("the adaptive failure timeouts for a data node", () => {
     expect(verdictOf(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
-  it.each([100, 1500, 30_000])("still treat a silent node as silent if the leader pauses for %i ms", (ms) => {
-    const paused = discountPause(steady(120), ms, 120_100 + ms);
-    expect(isSilentSince(paused, 120_000)).toBe(false);
-    expect(isSilentSince(paused, 120_050)).toBe(true);
-  });
+  it.each([100, 1500, 30_000])(
+    "still treat a silent node as silent if the leader pauses for %i ms",
+    (ms) => {
+      const paused = discountPause(steady(120), ms, 120_100 + ms);
+      expect(isSilentSince(paused, 120_000)).toBe(false);
+      expect(isSilentSince(paused, 120_050)).toBe(true);
+    },
+  );
 
   it("do not count the time during which the leader was paused", () => {
     const before = observe(steady(120), { kind: "asked" }, 121_000);

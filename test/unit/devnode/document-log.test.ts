@@ -132,7 +132,12 @@ describe("a write to a document", () => {
       b: [1, 4],
       newer: true,
     },
-    { name: "does not supersede a version with the same term and sequence number", a: [1, 5], b: [1, 5], newer: false },
+    {
+      name: "does not supersede a version with the same term and sequence number",
+      a: [1, 5],
+      b: [1, 5],
+      newer: false,
+    },
     {
       name: "supersedes a version from an earlier term, whatever the sequence numbers",
       a: [2, 1],

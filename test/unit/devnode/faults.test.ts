@@ -104,42 +104,35 @@ describe("crash injection", () => {
 
   it.each([
     ["just after copying all documents", "recovery-filled", "SHARD_STATE_INITIALIZING", 0],
-    [
-      "just before reporting success to the masters",
-      "recovery-recorded",
-      "SHARD_STATE_STARTED",
-      0,
-    ],
-    [
-      "just after reporting success to the masters",
-      "recovery-reported",
-      "SHARD_STATE_STARTED",
-      1,
-    ],
-  ])("a replica finishes its peer recovery despite a crash %s", async (_, step, state, reportsCount) => {
-    await client.create(emptyPrimaryRequest("a1"));
-    await client.update(updateRequest("a1", 1, []));
-    await client.put("d1", "x");
-    const second = await harness.node("n2");
-    const other = harness.client(second);
-    await client.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
-    await other.setFaults({ crash_at: step });
-    await other.create(replicaRequest("b1", node));
-    await until(async () => !(await isUp(other)));
-    await second.kill();
-    expect(harness.master.started).toHaveLength(reportsCount);
+    ["just before reporting success to the masters", "recovery-recorded", "SHARD_STATE_STARTED", 0],
+    ["just after reporting success to the masters", "recovery-reported", "SHARD_STATE_STARTED", 1],
+  ])(
+    "a replica finishes its peer recovery despite a crash %s",
+    async (_, step, state, reportsCount) => {
+      await client.create(emptyPrimaryRequest("a1"));
+      await client.update(updateRequest("a1", 1, []));
+      await client.put("d1", "x");
+      const second = await harness.node("n2");
+      const other = harness.client(second);
+      await client.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
+      await other.setFaults({ crash_at: step });
+      await other.create(replicaRequest("b1", node));
+      await until(async () => !(await isUp(other)));
+      await second.kill();
+      expect(harness.master.started).toHaveLength(reportsCount);
 
-    // No answer arrives for the primary, so the test can see the state that it restarts with.
-    await client.setFaults({ refuse: true });
-    harness.master.responses.started = status.UNAVAILABLE;
-    const again = await harness.node("n2");
-    const back = harness.client(again);
-    expect(await back.shard()).toMatchObject({ allocation_id: "b1", state });
-    await client.setFaults({});
-    harness.master.responses.started = "ok";
-    await harness.master.until(() => harness.master.started.length > reportsCount);
-    expect(await back.list()).toEqual(["d1"]);
-  });
+      // No answer arrives for the primary, so the test can see the state that it restarts with.
+      await client.setFaults({ refuse: true });
+      harness.master.responses.started = status.UNAVAILABLE;
+      const again = await harness.node("n2");
+      const back = harness.client(again);
+      expect(await back.shard()).toMatchObject({ allocation_id: "b1", state });
+      await client.setFaults({});
+      harness.master.responses.started = "ok";
+      await harness.master.until(() => harness.master.started.length > reportsCount);
+      expect(await back.list()).toEqual(["d1"]);
+    },
+  );
 });
 
 async function isUp(asked: DevNodeClient): Promise<boolean> {

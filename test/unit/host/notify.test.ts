@@ -45,28 +45,25 @@ describe("the systemd notifier", () => {
   it.each([
     { name: "eight times per watchdog interval", watchdogMs: 120_000, expected: 8 + 3 },
     { name: "every 15 s if no watchdog is configured", watchdogMs: 0, expected: 8 + 3 },
-  ])(
-    "repeats the READY=1 message $name",
-    async ({ watchdogMs, expected }) => {
-      vi.useFakeTimers({ toFake: ["setInterval", "setTimeout", "clearTimeout"] });
-      onTestFinished(() => {
-        vi.useRealTimers();
-      });
-      const out = join(folder, "out");
-      const sut = notifier(`echo "$*" >> ${out}`, "/run/n.sock", watchdogMs);
-      vi.advanceTimersByTime(120_000);
-      await sut.ready();
-      vi.advanceTimersByTime(120_000);
-      const linesOf = (): string[] => readFileSync(out, "utf8").trim().split("\n");
-      const repeats = Array<string>(expected).fill("READY=1 WATCHDOG=1");
-      await vi.waitFor(() => {
-        expect(linesOf()).toEqual(["READY=1", ...repeats]);
-      });
-      await sut.stopping();
-      vi.advanceTimersByTime(120_000);
-      expect(linesOf().slice(1 + expected)).toEqual(["STOPPING=1"]);
-    },
-  );
+  ])("repeats the READY=1 message $name", async ({ watchdogMs, expected }) => {
+    vi.useFakeTimers({ toFake: ["setInterval", "setTimeout", "clearTimeout"] });
+    onTestFinished(() => {
+      vi.useRealTimers();
+    });
+    const out = join(folder, "out");
+    const sut = notifier(`echo "$*" >> ${out}`, "/run/n.sock", watchdogMs);
+    vi.advanceTimersByTime(120_000);
+    await sut.ready();
+    vi.advanceTimersByTime(120_000);
+    const linesOf = (): string[] => readFileSync(out, "utf8").trim().split("\n");
+    const repeats = Array<string>(expected).fill("READY=1 WATCHDOG=1");
+    await vi.waitFor(() => {
+      expect(linesOf()).toEqual(["READY=1", ...repeats]);
+    });
+    await sut.stopping();
+    vi.advanceTimersByTime(120_000);
+    expect(linesOf().slice(1 + expected)).toEqual(["STOPPING=1"]);
+  });
 
   it("delivers READY=1 even if the first two messages are lost", async () => {
     const [count, out] = [join(folder, "count"), join(folder, "out")];

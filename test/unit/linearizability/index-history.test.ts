@@ -252,18 +252,24 @@ function named([name, operations, catalogueReads = []]: Row): [string, IndexHist
 }
 
 describe("the linearizability check of index operations", () => {
-  it.each(good.map(named))("accepts a history that contains %s", (_, { operations, catalogueReads }) => {
-    const judgement = judgeIndexHistory({ operations, catalogueReads });
-    expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
-    expect(judgement.ok).toBe(true);
-  });
+  it.each(good.map(named))(
+    "accepts a history that contains %s",
+    (_, { operations, catalogueReads }) => {
+      const judgement = judgeIndexHistory({ operations, catalogueReads });
+      expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
+      expect(judgement.ok).toBe(true);
+    },
+  );
 
-  it.each(bad.map(named))("rejects a history that contains %s", (_, { operations, catalogueReads }) => {
-    const judgement = judgeIndexHistory({ operations, catalogueReads });
-    expect(judgement.ok).toBe(false);
-    expect(judgement.verdict).toMatch(/^not linearizable/);
-    expect(judgement.lines.length).toBeGreaterThan(2);
-  });
+  it.each(bad.map(named))(
+    "rejects a history that contains %s",
+    (_, { operations, catalogueReads }) => {
+      const judgement = judgeIndexHistory({ operations, catalogueReads });
+      expect(judgement.ok).toBe(false);
+      expect(judgement.verdict).toMatch(/^not linearizable/);
+      expect(judgement.lines.length).toBeGreaterThan(2);
+    },
+  );
 
   it("returns 'unknown' if it reaches its limit of search steps", () => {
     const history = {

@@ -9,20 +9,36 @@ type Event = "fails" | "is deleted" | "crashes" | "is erased";
 
 const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
   ["stays incomplete if the only copy of a shard fails on the draining node", ["fails"], false],
-  ["stays incomplete if the only copy of a shard fails and the draining node then crashes", ["fails", "crashes"], false],
-  ["stays incomplete while the node stores a failed shard of a soft-deleted index", ["fails", "is deleted"], false],
+  [
+    "stays incomplete if the only copy of a shard fails and the draining node then crashes",
+    ["fails", "crashes"],
+    false,
+  ],
+  [
+    "stays incomplete while the node stores a failed shard of a soft-deleted index",
+    ["fails", "is deleted"],
+    false,
+  ],
   [
     "stays incomplete if the node crashes while storing a failed shard of a soft-deleted index",
     ["fails", "is deleted", "crashes"],
     false,
   ],
-  ["completes if the node's only shard fails and the disk is then erased", ["fails", "is erased"], true],
+  [
+    "completes if the node's only shard fails and the disk is then erased",
+    ["fails", "is erased"],
+    true,
+  ],
   [
     "completes if a failed shard of a soft-deleted index is erased from the node's disk",
     ["fails", "is deleted", "is erased"],
     true,
   ],
-  ["completes if the node's disk is erased and the node then crashes", ["is erased", "crashes"], true],
+  [
+    "completes if the node's disk is erased and the node then crashes",
+    ["is erased", "crashes"],
+    true,
+  ],
 ];
 
 it.each(cases)("a node drain %s", async (_, events, isEmpty) => {

@@ -56,25 +56,28 @@ it.each([
   ["70 other requests", 70, 1],
   ["a bulk request for 127 other documents", 1, 127],
   ["a bulk request for 200 other documents", 1, 200],
-])("a retried write is applied only once, even with %s between the first attempt and the retry", async (_, count, length) => {
-  const shard = await ScriptedShard.open(1);
-  await shard.write([{ action: "index", id: "earlier", source }]);
-  const { primary } = shard;
-  const { record } = assertDefined(primary.copies[0], "the node has a copy");
-  const target = targetOf({ engine: { kind: "memory-1" } }, record, primary.nodeId);
-  const attempt = async (requestId: string, id: string): Promise<unknown> => {
-    const operations = [{ action: "create", id, source, has_new_id: true }];
-    const request = { target, request_id: requestId, after_position: 1, operations };
-    const response = await shard.resultOf(primary.handle("Write", request));
-    return (response as Response<"Write">).outcomes;
-  };
-  const first = await attempt("repeated", "a");
-  expect(first).toMatchObject([{ result: "created" }]);
-  await shard.write([{ action: "index", id: "b", source }]);
-  for (let at = 0; at < count; at += 1) await shard.fill(at * length, (at + 1) * length);
-  expect(await attempt("repeated", "a")).toEqual(first);
-  expect(await attempt("overtaken", "b")).toMatchObject([{ result: "conflict" }]);
-});
+])(
+  "a retried write is applied only once, even with %s between the first attempt and the retry",
+  async (_, count, length) => {
+    const shard = await ScriptedShard.open(1);
+    await shard.write([{ action: "index", id: "earlier", source }]);
+    const { primary } = shard;
+    const { record } = assertDefined(primary.copies[0], "the node has a copy");
+    const target = targetOf({ engine: { kind: "memory-1" } }, record, primary.nodeId);
+    const attempt = async (requestId: string, id: string): Promise<unknown> => {
+      const operations = [{ action: "create", id, source, has_new_id: true }];
+      const request = { target, request_id: requestId, after_position: 1, operations };
+      const response = await shard.resultOf(primary.handle("Write", request));
+      return (response as Response<"Write">).outcomes;
+    };
+    const first = await attempt("repeated", "a");
+    expect(first).toMatchObject([{ result: "created" }]);
+    await shard.write([{ action: "index", id: "b", source }]);
+    for (let at = 0; at < count; at += 1) await shard.fill(at * length, (at + 1) * length);
+    expect(await attempt("repeated", "a")).toEqual(first);
+    expect(await attempt("overtaken", "b")).toMatchObject([{ result: "conflict" }]);
+  },
+);
 
 it("an index with a write block rejects writes but still serves reads", async () => {
   const shard = await ScriptedShard.open(2);

@@ -147,7 +147,10 @@ describe("a damaged shard store", () => {
     ["a read", (shard: TestShard) => shard.store.read(["id9"], Infinity)],
     ["a document scan", (shard: TestShard) => shard.store.scan("id7", 1e9)],
     ["a document deletion", (shard: TestShard) => shard.put({ id9: undefined })],
-    ["a document deletion that leaves no tombstone", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
+    [
+      "a document deletion that leaves no tombstone",
+      ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] }),
+    ],
     ["the integrity check", (shard: TestShard) => shard.store.check()],
   ])("detects a missing entry in the SQLite index of document IDs during %s", async (_, call) => {
     const { folder, path } = await filledStore();

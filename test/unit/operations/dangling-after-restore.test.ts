@@ -106,36 +106,42 @@ it("an index loses no acknowledged documents if two cluster state backups are re
   expect(operated.cluster.writesLostOnCopies("logs")).toEqual([]);
 });
 
-it.each(["stops", "crashes"])("importing a dangling index fails after one of the two nodes that store the index %s", async (how) => {
-  const operated = await OperatedCluster.start(2);
-  await undo(operated, () => operated.createIndex("logs", 1, 1));
-  if (how === "stops") await operated.stopNode("n1");
-  else operated.cluster.node("n1").crash();
-  await operated.cluster.clock.advance(5000);
-  const { exit, output } = await operated.admin("index adopt logs --shards 1");
-  expect(exit).toBe(1);
-  expect(output).toContain("also on node [n1]");
-});
+it.each(["stops", "crashes"])(
+  "importing a dangling index fails after one of the two nodes that store the index %s",
+  async (how) => {
+    const operated = await OperatedCluster.start(2);
+    await undo(operated, () => operated.createIndex("logs", 1, 1));
+    if (how === "stops") await operated.stopNode("n1");
+    else operated.cluster.node("n1").crash();
+    await operated.cluster.clock.advance(5000);
+    const { exit, output } = await operated.admin("index adopt logs --shards 1");
+    expect(exit).toBe(1);
+    expect(output).toContain("also on node [n1]");
+  },
+);
 
 it.each([
   { index: "an index that the backup lacks", isInBackup: false },
   { index: "a shard copy that the backup places on another node", isInBackup: true },
-])("after a cluster state backup is restored, a node drain stays incomplete if the node stores $index", async ({ isInBackup }) => {
-  const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
-  if (isInBackup) await operated.createIndex("logs", 1, 0);
-  await operated.addNode("late");
-  await undo(operated, async () => {
-    if (!isInBackup) return operated.createIndex("logs", 1, 0);
-    await operated.admin("node drain n1");
-    await operated.cluster.clock.advance(20_000);
-    operated.cluster.node("late").crash();
-  });
-  if (isInBackup) await operated.startNode("late");
-  await operated.admin("node drain late");
-  await operated.stopNode("late");
-  expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
-  expect((await operated.admin("node remove late")).output).toContain("keep its disk");
-});
+])(
+  "after a cluster state backup is restored, a node drain stays incomplete if the node stores $index",
+  async ({ isInBackup }) => {
+    const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
+    if (isInBackup) await operated.createIndex("logs", 1, 0);
+    await operated.addNode("late");
+    await undo(operated, async () => {
+      if (!isInBackup) return operated.createIndex("logs", 1, 0);
+      await operated.admin("node drain n1");
+      await operated.cluster.clock.advance(20_000);
+      operated.cluster.node("late").crash();
+    });
+    if (isInBackup) await operated.startNode("late");
+    await operated.admin("node drain late");
+    await operated.stopNode("late");
+    expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
+    expect((await operated.admin("node remove late")).output).toContain("keep its disk");
+  },
+);
 
 it("importing a dangling index whose only node is stopped advises starting that node", async () => {
   const operated = await OperatedCluster.start(1);

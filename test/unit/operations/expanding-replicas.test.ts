@@ -26,15 +26,18 @@ it.each([
   { range: "0-all", counts: [0, 1, 2] },
   { range: "1-5", counts: [1, 1, 2] },
   { range: "false", counts: [1, 1, 1] },
-])("the replica count of an index follows the setting auto_expand_replicas=$range as nodes join", async ({ range, counts }) => {
-  const operated = await withRange(1, range);
-  const seen = [await replicasAfter(operated, 0)];
-  for (const nodeId of ["n2", "n3"]) {
-    await operated.addNode(nodeId);
-    seen.push(await replicasAfter(operated, 5000));
-  }
-  expect(seen).toEqual(counts);
-});
+])(
+  "the replica count of an index follows the setting auto_expand_replicas=$range as nodes join",
+  async ({ range, counts }) => {
+    const operated = await withRange(1, range);
+    const seen = [await replicasAfter(operated, 0)];
+    for (const nodeId of ["n2", "n3"]) {
+      await operated.addNode(nodeId);
+      seen.push(await replicasAfter(operated, 5000));
+    }
+    expect(seen).toEqual(counts);
+  },
+);
 
 it.each(["crash", "stop"])("auto_expand_replicas reacts to a node %s with a delay", async (how) => {
   const operated = await withRange(3, "0-all");
@@ -81,18 +84,21 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])("with three data nodes, auto_expand_replicas settles at a replica count of $count after the command '$line'", async (one) => {
-  const operated = await withRange(3, one.range);
-  await operated.cluster.clock.advance(5000);
-  expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
-  await untilMovesEnd(operated);
-  const nodeIds = (): unknown =>
-    operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
-  const atEnd = nodeIds();
-  expect(atEnd).toHaveLength(one.count + 1);
-  await operated.cluster.clock.advance(30_000);
-  expect(nodeIds()).toEqual(atEnd);
-});
+])(
+  "with three data nodes, auto_expand_replicas settles at a replica count of $count after the command '$line'",
+  async (one) => {
+    const operated = await withRange(3, one.range);
+    await operated.cluster.clock.advance(5000);
+    expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
+    await untilMovesEnd(operated);
+    const nodeIds = (): unknown =>
+      operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
+    const atEnd = nodeIds();
+    expect(atEnd).toHaveLength(one.count + 1);
+    await operated.cluster.clock.advance(30_000);
+    expect(nodeIds()).toEqual(atEnd);
+  },
+);
 
 it("a value of auto_expand_replicas that predates the cluster's support for the setting has no effect until it is set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);

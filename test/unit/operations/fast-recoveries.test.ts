@@ -10,25 +10,28 @@ it.each([
   [40, 2],
   [25, 3],
   [20, 4],
-])("the allocator does not overfill a 100 GiB disk: of five new replicas of %i GiB each, it assigns only %i", async (copyGib, count) => {
-  const copyBytes = copyGib * gib;
-  const operated = await OperatedCluster.start(1, {
-    equipment: { diskBytes: 1_000 * gib, copyBytes },
-  });
-  const { cluster } = operated;
-  const names = ["a", "b", "c", "d", "e"];
-  for (const name of names) await operated.createIndex(name, 1, 0);
-  const changes = { "cluster.routing.rebalance.enable": "none" };
-  await operated.propose({ kind: "cluster.settings", changes });
-  await operated.addNode("n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
-  await cluster.clock.advance(60_000);
-  for (const name of names) {
-    await cluster.setReplicas(name, 1);
-    await cluster.clock.advance(50);
-  }
-  await cluster.clock.advance(3_000);
-  expect(names.filter((name) => cluster.isComplete(name))).toHaveLength(count);
-  const replicas = names.flatMap((name) => cluster.shard(name).copies.slice(1));
-  // A copy that was assigned, and failed on the full disk, would name its node.
-  expect(replicas.filter((copy) => copy.nodeId !== "")).toHaveLength(count);
-});
+])(
+  "the allocator does not overfill a 100 GiB disk: of five new replicas of %i GiB each, it assigns only %i",
+  async (copyGib, count) => {
+    const copyBytes = copyGib * gib;
+    const operated = await OperatedCluster.start(1, {
+      equipment: { diskBytes: 1_000 * gib, copyBytes },
+    });
+    const { cluster } = operated;
+    const names = ["a", "b", "c", "d", "e"];
+    for (const name of names) await operated.createIndex(name, 1, 0);
+    const changes = { "cluster.routing.rebalance.enable": "none" };
+    await operated.propose({ kind: "cluster.settings", changes });
+    await operated.addNode("n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
+    await cluster.clock.advance(60_000);
+    for (const name of names) {
+      await cluster.setReplicas(name, 1);
+      await cluster.clock.advance(50);
+    }
+    await cluster.clock.advance(3_000);
+    expect(names.filter((name) => cluster.isComplete(name))).toHaveLength(count);
+    const replicas = names.flatMap((name) => cluster.shard(name).copies.slice(1));
+    // A copy that was assigned, and failed on the full disk, would name its node.
+    expect(replicas.filter((copy) => copy.nodeId !== "")).toHaveLength(count);
+  },
+);

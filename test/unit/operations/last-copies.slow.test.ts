@@ -26,22 +26,25 @@ async function withOneCopy(recoveryMs: number): Promise<OperatedCluster> {
 }
 
 describe("a node that is being drained", () => {
-  it.each(["stops", "crashes"])("is not reported as drained if it %s while holding the only copy of a shard", async (how) => {
-    const operated = await withOneCopy(30_000);
-    const { cluster } = operated;
-    await operated.setIntent("drain", "n1");
-    await cluster.clock.advance(2_000);
-    if (how === "stops") await operated.finish(cluster.node("n1").stop());
-    else cluster.node("n1").crash();
-    await cluster.clock.advance(30_000);
-    expect(await progressOf(operated)).toMatchObject({
-      is_empty: false,
-      last_copies: [{ index_name: "books", shard_id: 0, is_deleted: false }],
-    });
-    await operated.finish(cluster.node("n1").start());
-    await cluster.clock.advance(180_000);
-    expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
-  });
+  it.each(["stops", "crashes"])(
+    "is not reported as drained if it %s while holding the only copy of a shard",
+    async (how) => {
+      const operated = await withOneCopy(30_000);
+      const { cluster } = operated;
+      await operated.setIntent("drain", "n1");
+      await cluster.clock.advance(2_000);
+      if (how === "stops") await operated.finish(cluster.node("n1").stop());
+      else cluster.node("n1").crash();
+      await cluster.clock.advance(30_000);
+      expect(await progressOf(operated)).toMatchObject({
+        is_empty: false,
+        last_copies: [{ index_name: "books", shard_id: 0, is_deleted: false }],
+      });
+      await operated.finish(cluster.node("n1").start());
+      await cluster.clock.advance(180_000);
+      expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
+    },
+  );
 
   it("is reported as drained only after its last copy has moved", async () => {
     const operated = await withOneCopy(30_000);

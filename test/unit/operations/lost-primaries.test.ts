@@ -5,19 +5,22 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
-it.each([2, 3, 4])("all primaries of a new index start even if one of the %i data nodes is unreachable", async (nodesCount) => {
-  const operated = await OperatedCluster.start(nodesCount);
-  const { cluster } = operated;
-  cluster.cut("n1", "master");
-  await operated.requestIndex("books", nodesCount, nodesCount - 1);
-  await cluster.clock.advance(60_000);
-  const { shards } = cluster.plane.fixture.index("books");
-  expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
-  const startedCounts = shards.map(
-    ({ copies }) => copies.filter(({ state }) => state === "STARTED").length,
-  );
-  expect(startedCounts).toEqual(shards.map(() => nodesCount - 1));
-});
+it.each([2, 3, 4])(
+  "all primaries of a new index start even if one of the %i data nodes is unreachable",
+  async (nodesCount) => {
+    const operated = await OperatedCluster.start(nodesCount);
+    const { cluster } = operated;
+    cluster.cut("n1", "master");
+    await operated.requestIndex("books", nodesCount, nodesCount - 1);
+    await cluster.clock.advance(60_000);
+    const { shards } = cluster.plane.fixture.index("books");
+    expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
+    const startedCounts = shards.map(
+      ({ copies }) => copies.filter(({ state }) => state === "STARTED").length,
+    );
+    expect(startedCounts).toEqual(shards.map(() => nodesCount - 1));
+  },
+);
 
 it.each([200, 500, 1_000])(
   "a former primary acknowledges no write, even if it had restarted while copying data to a new replica (%i ms after copying began)",

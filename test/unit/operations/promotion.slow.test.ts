@@ -64,14 +64,17 @@ describe.each([
     expect(lossesOf(cluster)).toEqual([]);
   });
 
-  it.each([5000, 15_000])("is not marked offline if the leader loses contact with all data nodes for %i ms", async (cutMs) => {
-    const cluster = await startWithIndex(5, ageMs);
-    for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
-    await cluster.clock.advance(cutMs);
-    cluster.cuts.clear();
-    await cluster.clock.advance(20_000);
-    expect(lossesOf(cluster)).toEqual([]);
-  });
+  it.each([5000, 15_000])(
+    "is not marked offline if the leader loses contact with all data nodes for %i ms",
+    async (cutMs) => {
+      const cluster = await startWithIndex(5, ageMs);
+      for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
+      await cluster.clock.advance(cutMs);
+      cluster.cuts.clear();
+      await cluster.clock.advance(20_000);
+      expect(lossesOf(cluster)).toEqual([]);
+    },
+  );
 });
 
 it("the leader marks all data nodes offline if none responds for 30 s", async () => {

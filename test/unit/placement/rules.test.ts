@@ -155,14 +155,17 @@ const severities: readonly SeverityCase[] = [
 ];
 
 describe("the combined verdict of the placement rules", () => {
-  it.each(severities)("is '$verdict' if the list of objections from individual rules is $kinds", ({ kinds, verdict, codes }) => {
-    const question = objectionable(kinds);
-    const worst = codes.find((code) =>
-      objections(question).some((made) => made.code === code && made.verdict === verdict),
-    );
-    expect(decideNode(question)).toMatchObject({ verdict, code: worst ?? "ok" });
-    expect(objections(question).map(({ code }) => code)).toEqual(codes);
-  });
+  it.each(severities)(
+    "is '$verdict' if the list of objections from individual rules is $kinds",
+    ({ kinds, verdict, codes }) => {
+      const question = objectionable(kinds);
+      const worst = codes.find((code) =>
+        objections(question).some((made) => made.code === code && made.verdict === verdict),
+      );
+      expect(decideNode(question)).toMatchObject({ verdict, code: worst ?? "ok" });
+      expect(objections(question).map(({ code }) => code)).toEqual(codes);
+    },
+  );
 
   it("is the most severe verdict of all rules", () => {
     const order: readonly Verdict[] = ["yes", "not_preferred", "throttle", "no"];

@@ -431,15 +431,18 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 });
 
 describe("a candidate's vote for itself", () => {
-  it.each([false, true])("has no effect if it becomes durable after another member has won (preVote=%s)", (preVote) => {
-    const solo = new ScriptedMember({ config: { preVote } });
-    solo.node.stepLocal({ kind: "hup" });
-    const { mark } = solo.takeReady();
-    solo.deliver(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
-    solo.node.persisted(mark);
-    solo.settle();
-    expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
-  });
+  it.each([false, true])(
+    "has no effect if it becomes durable after another member has won (preVote=%s)",
+    (preVote) => {
+      const solo = new ScriptedMember({ config: { preVote } });
+      solo.node.stepLocal({ kind: "hup" });
+      const { mark } = solo.takeReady();
+      solo.deliver(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
+      solo.node.persisted(mark);
+      solo.settle();
+      expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
+    },
+  );
 
   it("does not carry over from the pre-vote to the real election", () => {
     const solo = new ScriptedMember({ config: { preVote: true } });

@@ -178,8 +178,20 @@ describe("a linearizable read that a member forwards to the leader", () => {
   const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5], learners: [], learnersNext: [] };
 
   it.each([
-    { what: "a follower in a two-voter cluster", options: { voters: [1, 2] }, from: 2, atOnce: true, needs: "no" },
-    { what: "a follower in a three-voter cluster", options: {}, from: 3, atOnce: true, needs: "no" },
+    {
+      what: "a follower in a two-voter cluster",
+      options: { voters: [1, 2] },
+      from: 2,
+      atOnce: true,
+      needs: "no",
+    },
+    {
+      what: "a follower in a three-voter cluster",
+      options: {},
+      from: 3,
+      atOnce: true,
+      needs: "no",
+    },
     {
       what: "a follower in a four-voter cluster",
       options: { voters: [1, 2, 3, 4] },

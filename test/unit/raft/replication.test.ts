@@ -228,9 +228,21 @@ describe("a new leader (Raft paper 5.4.2)", () => {
 
 describe("a follower that receives an append (Raft paper 5.3)", () => {
   it.each([
-    { does: "accepts the append if its log has", prev: [0, 0], answer: { logIndex: 1, reject: false } },
-    { does: "accepts the append if its log has", prev: [1, 1], answer: { logIndex: 1, reject: false } },
-    { does: "accepts the append if its log has", prev: [2, 2], answer: { logIndex: 2, reject: false } },
+    {
+      does: "accepts the append if its log has",
+      prev: [0, 0],
+      answer: { logIndex: 1, reject: false },
+    },
+    {
+      does: "accepts the append if its log has",
+      prev: [1, 1],
+      answer: { logIndex: 1, reject: false },
+    },
+    {
+      does: "accepts the append if its log has",
+      prev: [2, 2],
+      answer: { logIndex: 2, reject: false },
+    },
     {
       does: "rejects the append if its log conflicts with",
       prev: [2, 1],

@@ -215,13 +215,16 @@ describe("a received snapshot", () => {
     ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
     ["a voter that is being removed", outgoing],
     ["a voter that is being demoted to learner", { ...outgoing, learnersNext: [1] }],
-  ])("that lists the receiver as %s changes the membership only after the disk write", (_, membership) => {
-    const solo = new ScriptedMember({ term: 3 });
-    solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
-    expect(solo.view.membership).toEqual(three);
-    solo.settle();
-    expect(solo.view.membership).toEqual(membership);
-  });
+  ])(
+    "that lists the receiver as %s changes the membership only after the disk write",
+    (_, membership) => {
+      const solo = new ScriptedMember({ term: 3 });
+      solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
+      expect(solo.view.membership).toEqual(three);
+      solo.settle();
+      expect(solo.view.membership).toEqual(membership);
+    },
+  );
 
   it("lets a learner campaign if it lists that learner as a voter", () => {
     const solo = new ScriptedMember({ voters: [2, 3], learners: [1], term: 3 });

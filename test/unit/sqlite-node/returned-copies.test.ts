@@ -29,9 +29,12 @@ it.each<[string, Scene]>([
   ["now has all its copies on other nodes", { activeIds: ["n2", "n3"] }],
   ["has no active copy on any node", { activeIds: [] }],
   ["belongs to an index that was deleted and recreated", { activeIds: ["n2"], uuid: "later" }],
-])("a restarted node reports readiness without waiting for a shard that %s", async (_title, scene) => {
-  expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
-});
+])(
+  "a restarted node reports readiness without waiting for a shard that %s",
+  async (_title, scene) => {
+    expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
+  },
+);
 
 it("a restarted node reports readiness permanently once it has been healthy with all its shards active", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };

@@ -43,20 +43,25 @@ describe("the delay before primaries may move to a node that has joined or rejoi
     expect(waitMs(cluster, "go1")).toBe(35_000);
   });
 
-  it.each(["lost", "stopped"])("is long enough for gRPC clients to reconnect after the node was %s", (cause) => {
-    // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
-    let shortestAbsenceMs = 0;
-    for (let pauseMs = 1_000, attempt = 0; attempt < 14; attempt += 1) {
-      const cluster = called();
-      cluster.ok(cause === "lost" ? nodeOffline("e1") : { kind: "node.unregister", nodeId: "e1" });
-      cluster.nowMs += Math.round(shortestAbsenceMs);
-      cluster.ok(cause === "lost" ? nodeOffline("e1", { status: "healthy" }) : register());
-      expect(waitMs(cluster)).toBeGreaterThanOrEqual(Math.max(35_000, 1.2 * pauseMs));
-      expect(waitMs(cluster)).toBeLessThanOrEqual(150_000);
-      shortestAbsenceMs += 0.8 * pauseMs;
-      pauseMs = Math.min(1.6 * pauseMs, 120_000);
-    }
-  });
+  it.each(["lost", "stopped"])(
+    "is long enough for gRPC clients to reconnect after the node was %s",
+    (cause) => {
+      // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
+      let shortestAbsenceMs = 0;
+      for (let pauseMs = 1_000, attempt = 0; attempt < 14; attempt += 1) {
+        const cluster = called();
+        cluster.ok(
+          cause === "lost" ? nodeOffline("e1") : { kind: "node.unregister", nodeId: "e1" },
+        );
+        cluster.nowMs += Math.round(shortestAbsenceMs);
+        cluster.ok(cause === "lost" ? nodeOffline("e1", { status: "healthy" }) : register());
+        expect(waitMs(cluster)).toBeGreaterThanOrEqual(Math.max(35_000, 1.2 * pauseMs));
+        expect(waitMs(cluster)).toBeLessThanOrEqual(150_000);
+        shortestAbsenceMs += 0.8 * pauseMs;
+        pauseMs = Math.min(1.6 * pauseMs, 120_000);
+      }
+    },
+  );
 
   it("applies only if a coordinating node was active within the last day", () => {
     const cluster = called();

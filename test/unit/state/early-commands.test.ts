@@ -86,7 +86,15 @@ const early: readonly (readonly [string, number, string, Command])[] = [
       ...({ kind: "template.set", ...template } as const),
       ...{ body: '{"template":{},"version":1.0}', mustBeNew: false },
     },
-  ].map((command) => [`preserving the trailing zero of a JSON number, command type ${command.kind}`, 7, "the number 1.0", command] as const),
+  ].map(
+    (command) =>
+      [
+        `preserving the trailing zero of a JSON number, command type ${command.kind}`,
+        7,
+        "the number 1.0",
+        command,
+      ] as const,
+  ),
   [
     "creating an index with a hidden alias",
     ...([6, "an alias with more than a filter"] as const),
@@ -104,19 +112,22 @@ function replacing(): Command {
 }
 
 describe("during a rolling upgrade", () => {
-  it.each(early)("the master rejects a command that the old release does not support (%s)", (_label, needed, what, command) => {
-    const cluster = new StateFixture();
-    const featureVersion = needed === 6 ? 1 : needed - 1;
-    cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
-    cluster.ok(indexCreate("a"));
-    const { message } = cluster.rejects(command, "wrong_state");
-    expect(message).toBe(
-      `${what} needs feature version ${String(needed)}, and the cluster has ` +
-        `${String(featureVersion)}: run \`quidditch-admin upgrade finish\` once every master runs ` +
-        "this release",
-    );
-    expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
-  });
+  it.each(early)(
+    "the master rejects a command that the old release does not support (%s)",
+    (_label, needed, what, command) => {
+      const cluster = new StateFixture();
+      const featureVersion = needed === 6 ? 1 : needed - 1;
+      cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
+      cluster.ok(indexCreate("a"));
+      const { message } = cluster.rejects(command, "wrong_state");
+      expect(message).toBe(
+        `${what} needs feature version ${String(needed)}, and the cluster has ` +
+          `${String(featureVersion)}: run \`quidditch-admin upgrade finish\` once every master runs ` +
+          "this release",
+      );
+      expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
+    },
+  );
 
   it("a new index is stored in the previous release's format", () => {
     const cluster = new StateFixture();

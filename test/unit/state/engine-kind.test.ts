@@ -93,7 +93,12 @@ describe("the storage engine of an index", () => {
 
   it.each([
     ["is copied from the node that receives the index's first shard", "e1", "n1", "sqlite-1"],
-    ["stays unset if the node that receives the first shard reports no engine", "n1", "e1", undefined],
+    [
+      "stays unset if the node that receives the first shard reports no engine",
+      "n1",
+      "e1",
+      undefined,
+    ],
   ])("%s", (_title, first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));

@@ -36,152 +36,155 @@ function refusal(cluster: StateFixture, decision: PartialAssignment): string {
   return cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state").message;
 }
 
-describe.each(["stalePrimary", "emptyPrimary"] as const)("force-allocating a primary (allocation action: %s)", (action) => {
-  it("keeps the lost primary in the in-sync set until the new primary has started", () => {
-    const cluster = lost();
-    const { allocationId } = cluster.copy("logs", 1);
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-    expect(cluster.shard("logs")).toMatchObject({ inSync: [allocationId], primaryTerm: 3 });
-    expect(formerPrimaries(cluster.shard("logs"))).toEqual([
-      { nodeId: "n2", allocationId, reason: "node_left" },
-    ]);
-    expect(cluster.shard("logs").superseded).toEqual([]);
-    cluster.start("logs", 1);
-    expect(cluster.shard("logs")).toMatchObject({
-      inSync: ["forced"],
-      primaryTerm: 3,
-      superseded: [{ nodeId: "n2", allocationId }],
+describe.each(["stalePrimary", "emptyPrimary"] as const)(
+  "force-allocating a primary (allocation action: %s)",
+  (action) => {
+    it("keeps the lost primary in the in-sync set until the new primary has started", () => {
+      const cluster = lost();
+      const { allocationId } = cluster.copy("logs", 1);
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+      expect(cluster.shard("logs")).toMatchObject({ inSync: [allocationId], primaryTerm: 3 });
+      expect(formerPrimaries(cluster.shard("logs"))).toEqual([
+        { nodeId: "n2", allocationId, reason: "node_left" },
+      ]);
+      expect(cluster.shard("logs").superseded).toEqual([]);
+      cluster.start("logs", 1);
+      expect(cluster.shard("logs")).toMatchObject({
+        inSync: ["forced"],
+        primaryTerm: 3,
+        superseded: [{ nodeId: "n2", allocationId }],
+      });
+      cluster.assign("logs", 0, "n4");
+      cluster.start("logs", 0);
+      expect(cluster.shard("logs").inSync).toHaveLength(2);
     });
-    cluster.assign("logs", 0, "n4");
-    cluster.start("logs", 0);
-    expect(cluster.shard("logs").inSync).toHaveLength(2);
-  });
 
-  it.each([
-    ["the target node goes offline", (): Command => nodeOffline("n3")],
-    ["the target node unregisters", (): Command => ({ kind: "node.unregister", nodeId: "n3" })],
-    ["the new primary fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
-    [
-      "the allocation is cancelled",
-      (cluster: StateFixture): Command =>
-        cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
-    ],
-  ])("is undone, so that the old primary can still return, if %s", (_, command) => {
-    const cluster = lost();
-    const before = cluster.copy("logs", 1);
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-    cluster.ok(command(cluster));
-    const { nodeId, allocationId } = before;
-    const back = { state: "UNASSIGNED", nodeId, allocationId, reason: "node_left" };
-    expect(cluster.copy("logs", 1)).toMatchObject(back);
-    const evidence = action === "emptyPrimary" ? [{ nodeId: "n3", allocationId: "forced" }] : [];
-    expect(cluster.shard("logs").superseded).toEqual(evidence);
-    cluster.ok(nodeRegister("n2"));
-    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 1 }));
-    expect(cluster.copies("logs")[1]).toBe("1 primary STARTED n2");
-    expect(cluster.shard("logs").primaryTerm).toBe(4);
-  });
-
-  it("can be retried on another node after a failed attempt", () => {
-    const cluster = lost();
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-    cluster.ok(failure(cluster, "forced", { detail: "no space" }));
-    const what = action === "stalePrimary" ? "stale" : "empty";
-    expect(cluster.copy("logs", 1)).toMatchObject({
-      failedAttempts: 1,
-      detail: `${what} primary on node n3 given up: no space`,
+    it.each([
+      ["the target node goes offline", (): Command => nodeOffline("n3")],
+      ["the target node unregisters", (): Command => ({ kind: "node.unregister", nodeId: "n3" })],
+      ["the new primary fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
+      [
+        "the allocation is cancelled",
+        (cluster: StateFixture): Command =>
+          cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
+      ],
+    ])("is undone, so that the old primary can still return, if %s", (_, command) => {
+      const cluster = lost();
+      const before = cluster.copy("logs", 1);
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+      cluster.ok(command(cluster));
+      const { nodeId, allocationId } = before;
+      const back = { state: "UNASSIGNED", nodeId, allocationId, reason: "node_left" };
+      expect(cluster.copy("logs", 1)).toMatchObject(back);
+      const evidence = action === "emptyPrimary" ? [{ nodeId: "n3", allocationId: "forced" }] : [];
+      expect(cluster.shard("logs").superseded).toEqual(evidence);
+      cluster.ok(nodeRegister("n2"));
+      cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 1 }));
+      expect(cluster.copies("logs")[1]).toBe("1 primary STARTED n2");
+      expect(cluster.shard("logs").primaryTerm).toBe(4);
     });
-    cluster.ok(
-      cluster.assignCommand("logs", force(action, { nodeId: "n4", allocationId: "again" })),
-    );
-    expect(cluster.shard("logs").primaryTerm).toBe(4);
-  });
 
-  it("is rejected with a warning about lost documents unless acceptDataLoss is set", () => {
-    const cluster = lost();
-    const command = cluster.assignCommand("logs", force(action, { acceptDataLoss: false }));
-    const { message } = cluster.rejects(command, "invalid_argument");
-    expect(message).toContain("shard [logs][0]: documents that exist only on its lost copies");
-    expect(message).toContain("acceptDataLoss");
-  });
+    it("can be retried on another node after a failed attempt", () => {
+      const cluster = lost();
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+      cluster.ok(failure(cluster, "forced", { detail: "no space" }));
+      const what = action === "stalePrimary" ? "stale" : "empty";
+      expect(cluster.copy("logs", 1)).toMatchObject({
+        failedAttempts: 1,
+        detail: `${what} primary on node n3 given up: no space`,
+      });
+      cluster.ok(
+        cluster.assignCommand("logs", force(action, { nodeId: "n4", allocationId: "again" })),
+      );
+      expect(cluster.shard("logs").primaryTerm).toBe(4);
+    });
 
-  it("is rejected unless the target is the unassigned primary of a shard with no active copy", () => {
-    const cluster = StateFixture.withNodes(4);
-    cluster.startedIndex("logs", 1);
-    const text = "its copy on node [n1] is active";
-    expect(refusal(cluster, force(action, { slot: 0 }))).toContain(text);
-    expect(refusal(cluster, force(action))).toContain(text);
-    cluster.ok(nodeOffline("n1"));
-    expect(refusal(cluster, force(action))).toContain("its copy on node [n2] is active");
-    cluster.ok(nodeOffline("n2"));
-    expect(refusal(cluster, force(action, { slot: 0 }))).toContain("slot 0 is a replica");
-    cluster.rejects(cluster.assignCommand("logs", force(action, { slot: 7 })), "shard_not_found");
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-    const again = force(action, { nodeId: "n4", allocationId: "again" });
-    expect(refusal(cluster, again)).toContain("slot 1 is INITIALIZING, not unassigned");
-  });
+    it("is rejected with a warning about lost documents unless acceptDataLoss is set", () => {
+      const cluster = lost();
+      const command = cluster.assignCommand("logs", force(action, { acceptDataLoss: false }));
+      const { message } = cluster.rejects(command, "invalid_argument");
+      expect(message).toContain("shard [logs][0]: documents that exist only on its lost copies");
+      expect(message).toContain("acceptDataLoss");
+    });
 
-  it("is rejected while a healthy node may still have the in-sync copy", () => {
-    const cluster = lost();
-    const { allocationId } = cluster.copy("logs", 1);
-    cluster.ok(nodeRegister("n2"));
-    expect(refusal(cluster, force(action))).toContain(
-      `node [n2] is healthy and may have its complete copy ${allocationId}; ` +
-        "wait for it to resume, or retry if it is reported missing",
-    );
-    cluster.ok(failure(cluster, allocationId, { reason: "copy_missing" }));
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-    cluster.ok(failure(cluster, "forced"));
-    // That the copy is missing is not forgotten with the failed try.
-    cluster.ok(cluster.assignCommand("logs", force(action, { allocationId: "again" })));
-  });
+    it("is rejected unless the target is the unassigned primary of a shard with no active copy", () => {
+      const cluster = StateFixture.withNodes(4);
+      cluster.startedIndex("logs", 1);
+      const text = "its copy on node [n1] is active";
+      expect(refusal(cluster, force(action, { slot: 0 }))).toContain(text);
+      expect(refusal(cluster, force(action))).toContain(text);
+      cluster.ok(nodeOffline("n1"));
+      expect(refusal(cluster, force(action))).toContain("its copy on node [n2] is active");
+      cluster.ok(nodeOffline("n2"));
+      expect(refusal(cluster, force(action, { slot: 0 }))).toContain("slot 0 is a replica");
+      cluster.rejects(cluster.assignCommand("logs", force(action, { slot: 7 })), "shard_not_found");
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+      const again = force(action, { nodeId: "n4", allocationId: "again" });
+      expect(refusal(cluster, again)).toContain("slot 1 is INITIALIZING, not unassigned");
+    });
 
-  it("is allowed while the node with the last in-sync copy is unhealthy", () => {
-    const cluster = lost();
-    cluster.ok(nodeRegister("n2"));
-    const incarnation = 2;
-    cluster.ok(nodeOffline("n2", { incarnation, status: "unhealthy", reason: "slow" }));
-    cluster.ok(cluster.assignCommand("logs", force(action)));
-  });
+    it("is rejected while a healthy node may still have the in-sync copy", () => {
+      const cluster = lost();
+      const { allocationId } = cluster.copy("logs", 1);
+      cluster.ok(nodeRegister("n2"));
+      expect(refusal(cluster, force(action))).toContain(
+        `node [n2] is healthy and may have its complete copy ${allocationId}; ` +
+          "wait for it to resume, or retry if it is reported missing",
+      );
+      cluster.ok(failure(cluster, allocationId, { reason: "copy_missing" }));
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+      cluster.ok(failure(cluster, "forced"));
+      // That the copy is missing is not forgotten with the failed try.
+      cluster.ok(cluster.assignCommand("logs", force(action, { allocationId: "again" })));
+    });
 
-  it("is rejected for an unknown, offline or non-data node, or a used allocation ID", () => {
-    const cluster = lost();
-    const { allocationId } = cluster.copy("logs", 1);
-    const decide = (overrides: Partial<PartialAssignment>): Command =>
-      cluster.assignCommand("logs", force(action, overrides));
-    cluster.rejects(decide({ nodeId: "n9" }), "node_not_found");
-    cluster.rejects(decide({ nodeId: "n1" }), "wrong_state");
-    cluster.ok(nodeRegister("m1", { nodeType: "master" }));
-    cluster.rejects(decide({ nodeId: "m1" }), "wrong_state");
-    expect(refusal(cluster, force(action, { allocationId }))).toContain("was used before");
-    cluster.rejects({ ...decide({}), epoch: 9 } as Command, "wrong_state");
-  });
+    it("is allowed while the node with the last in-sync copy is unhealthy", () => {
+      const cluster = lost();
+      cluster.ok(nodeRegister("n2"));
+      const incarnation = 2;
+      cluster.ok(nodeOffline("n2", { incarnation, status: "unhealthy", reason: "slow" }));
+      cluster.ok(cluster.assignCommand("logs", force(action)));
+    });
 
-  it("cancels replicas that were recovering from the lost primary", () => {
-    const cluster = StateFixture.withNodes(4);
-    cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
-    cluster.assign("logs", 0, "n1");
-    cluster.start("logs", 0);
-    cluster.assign("logs", 1, "n2");
-    cluster.ok(nodeOffline("n1"));
-    cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
-    expect(cluster.copies("logs")).toEqual([
-      "0 primary INITIALIZING n3",
-      "1 replica UNASSIGNED n2 allocation_cancelled",
-    ]);
-    expect(cluster.copy("logs", 1)).toMatchObject({ failedAttempts: 0 });
-  });
+    it("is rejected for an unknown, offline or non-data node, or a used allocation ID", () => {
+      const cluster = lost();
+      const { allocationId } = cluster.copy("logs", 1);
+      const decide = (overrides: Partial<PartialAssignment>): Command =>
+        cluster.assignCommand("logs", force(action, overrides));
+      cluster.rejects(decide({ nodeId: "n9" }), "node_not_found");
+      cluster.rejects(decide({ nodeId: "n1" }), "wrong_state");
+      cluster.ok(nodeRegister("m1", { nodeType: "master" }));
+      cluster.rejects(decide({ nodeId: "m1" }), "wrong_state");
+      expect(refusal(cluster, force(action, { allocationId }))).toContain("was used before");
+      cluster.rejects({ ...decide({}), epoch: 9 } as Command, "wrong_state");
+    });
 
-  it("tracks the lost primary's files, so that deleting the index also deletes them", () => {
-    const cluster = StateFixture.withNodes(4);
-    cluster.startedIndex("logs", 0);
-    cluster.ok(nodeOffline("n1"));
-    cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
-    cluster.ok({ kind: "index.delete", name: "logs" });
-    const [grave] = cluster.state.tombstones.sortedValues();
-    expect(grave?.holders).toEqual({ n1: [0], n3: [0] });
-  });
-});
+    it("cancels replicas that were recovering from the lost primary", () => {
+      const cluster = StateFixture.withNodes(4);
+      cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
+      cluster.assign("logs", 0, "n1");
+      cluster.start("logs", 0);
+      cluster.assign("logs", 1, "n2");
+      cluster.ok(nodeOffline("n1"));
+      cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
+      expect(cluster.copies("logs")).toEqual([
+        "0 primary INITIALIZING n3",
+        "1 replica UNASSIGNED n2 allocation_cancelled",
+      ]);
+      expect(cluster.copy("logs", 1)).toMatchObject({ failedAttempts: 0 });
+    });
+
+    it("tracks the lost primary's files, so that deleting the index also deletes them", () => {
+      const cluster = StateFixture.withNodes(4);
+      cluster.startedIndex("logs", 0);
+      cluster.ok(nodeOffline("n1"));
+      cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
+      cluster.ok({ kind: "index.delete", name: "logs" });
+      const [grave] = cluster.state.tombstones.sortedValues();
+      expect(grave?.holders).toEqual({ n1: [0], n3: [0] });
+    });
+  },
+);
 
 describe("forcibly replacing an active primary with a stale copy", () => {
   function replaced(): StateFixture {

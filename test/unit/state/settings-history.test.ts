@@ -75,13 +75,16 @@ describe("a cluster setting with an expiry time", () => {
     expect(cluster.state.settings).toEqual({});
   });
 
-  it.each(["none", "primaries"])("no longer expires if it is set again without an expiry (new setting value: %j)", (value) => {
-    const cluster = upgraded();
-    cluster.ok(set({ [enable]: "none" }, hourMs));
-    cluster.ok(set({ [enable]: value }));
-    pass(cluster, hourMs);
-    expect(cluster.state.settings).toEqual({ [enable]: value });
-  });
+  it.each(["none", "primaries"])(
+    "no longer expires if it is set again without an expiry (new setting value: %j)",
+    (value) => {
+      const cluster = upgraded();
+      cluster.ok(set({ [enable]: "none" }, hourMs));
+      cluster.ok(set({ [enable]: value }));
+      pass(cluster, hourMs);
+      expect(cluster.state.settings).toEqual({ [enable]: value });
+    },
+  );
 
   it("blocks a change that would leave the disk watermarks out of order after the expiry", () => {
     const cluster = upgraded();

@@ -172,13 +172,16 @@ describe("the data directory", () => {
     }
   });
 
-  it.each(["/", "//", "/data/.."])("is refused if its path %j resolves to the root directory", (root) => {
-    const error = refusal(() => {
-      prepareDataDirectory(new MemoryDisk(), root);
-    });
-    expect(error.exit).toBe(exitCode.config);
-    expect(error.message).toContain("root");
-  });
+  it.each(["/", "//", "/data/.."])(
+    "is refused if its path %j resolves to the root directory",
+    (root) => {
+      const error = refusal(() => {
+        prepareDataDirectory(new MemoryDisk(), root);
+      });
+      expect(error.exit).toBe(exitCode.config);
+      expect(error.message).toContain("root");
+    },
+  );
 
   it("may be the current working directory", () => {
     const disk = new MemoryDisk();

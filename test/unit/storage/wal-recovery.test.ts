@@ -168,7 +168,12 @@ describe("a cleanly closed write-ahead log", () => {
 
 describe("WAL recovery after a crash in mid-append", () => {
   it.each([
-    { name: "adds entries without overwriting any", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
+    {
+      name: "adds entries without overwriting any",
+      first: 3,
+      commit: 9,
+      expected: [4, 6, 8, 9, 9],
+    },
     {
       name: "overwrites an old leader's entries",
       first: 2,
@@ -182,26 +187,29 @@ describe("WAL recovery after a crash in mid-append", () => {
       expected: [2, 2, 2, 2, 2],
     },
     { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
-  ])("restores a commit index within the written entries if the append $name", ({ first, snapshot, commit, expected }) => {
-    const count = 2 * expected.length;
-    const batch: WalBatch = {
-      seq: 2,
-      hardState: { term: 2, vote: 0, commit },
-      entries: entriesOf(first, count, { term: 2, bytes: 100 }),
-      snapshot: snapshot === undefined ? undefined : { logIndex: snapshot, term: 1 },
-    };
-    const records = encodeAppend(batch, 400);
-    const commits = records.map((_, at) => {
-      const disk = new MemoryDisk();
-      const { writer } = openSmallLog(disk);
-      appendAll(writer, [
-        { seq: 1, hardState: { term: 1, vote: 0, commit: 1 }, entries: entriesOf(1, 2) },
-      ]);
-      for (const record of records.slice(0, at + 1)) writer.append([record]);
-      return openSmallLog(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
-    });
-    expect(commits).toEqual(expected);
-  });
+  ])(
+    "restores a commit index within the written entries if the append $name",
+    ({ first, snapshot, commit, expected }) => {
+      const count = 2 * expected.length;
+      const batch: WalBatch = {
+        seq: 2,
+        hardState: { term: 2, vote: 0, commit },
+        entries: entriesOf(first, count, { term: 2, bytes: 100 }),
+        snapshot: snapshot === undefined ? undefined : { logIndex: snapshot, term: 1 },
+      };
+      const records = encodeAppend(batch, 400);
+      const commits = records.map((_, at) => {
+        const disk = new MemoryDisk();
+        const { writer } = openSmallLog(disk);
+        appendAll(writer, [
+          { seq: 1, hardState: { term: 1, vote: 0, commit: 1 }, entries: entriesOf(1, 2) },
+        ]);
+        for (const record of records.slice(0, at + 1)) writer.append([record]);
+        return openSmallLog(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
+      });
+      expect(commits).toEqual(expected);
+    },
+  );
 });
 
 describe("truncating a prefix of the log", () => {

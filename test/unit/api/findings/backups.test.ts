@@ -33,14 +33,15 @@ describe("the backup health check", () => {
     ["each master used to take a backup every hour", rounds(10, 1, 3), 3],
     ["each master used to take a backup every day", rounds(10, 24, 3), 71.5],
     ["each master has taken only two daily backups so far", rounds(2, 24, 3), 72],
-    ["backups used to run hourly, apart from two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
-  ])(
-    "warns after $2 hours without a backup if %s",
-    (_case, backups, overdueHours) => {
-      expect(findingsAfter(overdueHours, backups)).toEqual([]);
-      expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
-    },
-  );
+    [
+      "backups used to run hourly, apart from two long gaps",
+      [0, 50, ...rounds(25, 1).map((hour) => hour + 99)],
+      3,
+    ],
+  ])("warns after $2 hours without a backup if %s", (_case, backups, overdueHours) => {
+    expect(findingsAfter(overdueHours, backups)).toEqual([]);
+    expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
+  });
 
   it("reports nothing for a cluster that was never backed up", () => {
     expect(findingsAfter(10_000, [])).toEqual([]);

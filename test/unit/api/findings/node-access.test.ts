@@ -146,9 +146,21 @@ describe("the connectivity check of data nodes", () => {
 
 it.each([
   ["names the node's address if its heartbeats still arrive", {}, "no answer at n1.example:9303"],
-  ["does not mention a firewall if the node's heartbeats stopped a minute ago", { heartbeatAgeMs: 60_000 }, ""],
-  ["does not mention a firewall if the node's heartbeats stopped only 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
-  ["does not mention a firewall if the current leader has never received the node's heartbeat", { hasSentHeartbeat: false }, ""],
+  [
+    "does not mention a firewall if the node's heartbeats stopped a minute ago",
+    { heartbeatAgeMs: 60_000 },
+    "",
+  ],
+  [
+    "does not mention a firewall if the node's heartbeats stopped only 5 s ago",
+    { heartbeatAgeMs: 5_000 },
+    "",
+  ],
+  [
+    "does not mention a firewall if the current leader has never received the node's heartbeat",
+    { hasSentHeartbeat: false },
+    "",
+  ],
 ])("the health check's advice for an unreachable node %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
@@ -195,7 +207,10 @@ describe("the warning that two data nodes cannot connect", () => {
   });
 
   it.each([
-    ["a shard recovery between the nodes failed only because a disk was full", { failures: [{ ...failure, detail: "disk full" }] }],
+    [
+      "a shard recovery between the nodes failed only because a disk was full",
+      { failures: [{ ...failure, detail: "disk full" }] },
+    ],
     [
       "a shard recovery between the nodes failed and one of them is offline",
       { nodes: [node("n1", { status: "offline" }), node("n2")], failures: [failure] },

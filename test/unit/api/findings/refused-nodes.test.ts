@@ -61,12 +61,9 @@ it.each([
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
-])(
-  "a master does not mistake %s for a data node that fails to connect",
-  (_name, times, peer) => {
-    expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
-  },
-);
+])("a master does not mistake %s for a data node that fails to connect", (_name, times, peer) => {
+  expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
+});
 
 it("a master no longer reports a rejected data node 31 s after the node's last connection attempt", () => {
   const { refused, clock } = refusedAfter(3, plain);

@@ -9,8 +9,17 @@ import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 it.each([
-  { title: "a new leader records no event for a member that was removed before the election", leads: false, removed: "m2" },
-  { title: "a leader records an event for a member that was removed just before the leader stepped down", leads: true, removed: "m3" },
+  {
+    title: "a new leader records no event for a member that was removed before the election",
+    leads: false,
+    removed: "m2",
+  },
+  {
+    title:
+      "a leader records an event for a member that was removed just before the leader stepped down",
+    leads: true,
+    removed: "m3",
+  },
 ])("$title", ({ leads, removed }) => {
   const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);

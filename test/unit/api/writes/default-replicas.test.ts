@@ -114,7 +114,11 @@ describe("the replica count of an index", () => {
 
     it.each([
       ["the index prefers the cold tier", { [preference]: "cold" }, 0],
-      ["cold is the index's first preferred tier that has nodes", { [preference]: "warm,cold,hot" }, 0],
+      [
+        "cold is the index's first preferred tier that has nodes",
+        { [preference]: "warm,cold,hot" },
+        0,
+      ],
       ["the index prefers the hot tier to the cold tier", { [preference]: "hot,cold" }, 1],
     ])("defaults to $2 if %s", async (_case, settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
@@ -128,7 +132,12 @@ describe("the replica count of an index", () => {
     it.each([
       ["the index's default tier is cold", "cold", {}, 0],
       ["cold is the index's first default tier that has nodes", "warm,cold", {}, 0],
-      ["a preference for the hot tier overrides the index's cold default tier", "cold", { [preference]: "hot" }, 1],
+      [
+        "a preference for the hot tier overrides the index's cold default tier",
+        "cold",
+        { [preference]: "hot" },
+        1,
+      ],
     ])("defaults to $3 if %s", (_case, defaultTier, named, replicas) => {
       const fields = { tiering: { defaultTier, tierRules: {} } };
       const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);

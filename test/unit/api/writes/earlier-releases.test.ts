@@ -40,7 +40,11 @@ describe("an invalid template that an earlier release stored", () => {
       { aliases: { x: { filter: "tenant=1" } } },
       { aliases: { x: "tenant=1" } },
     ],
-    ["an alias with an empty routing value", { aliases: { x: { routing: "" } } }, { aliases: { x: "" } }],
+    [
+      "an alias with an empty routing value",
+      { aliases: { x: { routing: "" } } },
+      { aliases: { x: "" } },
+    ],
     [
       "an invalid value of `dynamic`",
       { mappings: { dynamic: "maybe" } },

@@ -246,19 +246,22 @@ describe("changes to existing indices", () => {
     ["read_only_allow_delete", 429, 200],
     ["read_only", 403, 403],
     ["metadata", 403, 403],
-  ])("a change is rejected with status $1 if index.blocks.%s is true", async (block, status, statusOfDelete) => {
-    await create("logs");
-    const set = (value: boolean | null): Promise<{ readonly status: number }> =>
-      http.sendJson("PUT /logs/_settings", { [`index.blocks.${block}`]: value });
-    expect((await set(true)).status).toBe(200);
-    const refresh = { "index.refresh_interval": "5s" };
-    expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(status);
-    expect((await http.sendJson("POST /logs/_close")).status).toBe(status);
-    expect((await http.sendJson("DELETE /logs")).status).toBe(statusOfDelete);
-    if (statusOfDelete === 200) return;
-    expect((await set(null)).status).toBe(200);
-    expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(200);
-  });
+  ])(
+    "a change is rejected with status $1 if index.blocks.%s is true",
+    async (block, status, statusOfDelete) => {
+      await create("logs");
+      const set = (value: boolean | null): Promise<{ readonly status: number }> =>
+        http.sendJson("PUT /logs/_settings", { [`index.blocks.${block}`]: value });
+      expect((await set(true)).status).toBe(200);
+      const refresh = { "index.refresh_interval": "5s" };
+      expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(status);
+      expect((await http.sendJson("POST /logs/_close")).status).toBe(status);
+      expect((await http.sendJson("DELETE /logs")).status).toBe(statusOfDelete);
+      if (statusOfDelete === 200) return;
+      expect((await set(null)).status).toBe(200);
+      expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(200);
+    },
+  );
 
   it("PUT _settings supports nested and flat keys, null, and preserve_existing", async () => {
     await create("a1", "a2");

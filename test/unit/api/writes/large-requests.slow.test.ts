@@ -110,10 +110,13 @@ it.each([
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])("a body with %s is rejected before its content is validated (request: $1)", async (_case, request, body, message) => {
-  const { status, text } = await http.send(request, JSON.stringify(body));
-  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
-});
+])(
+  "a body with %s is rejected before its content is validated (request: $1)",
+  async (_case, request, body, message) => {
+    const { status, text } = await http.send(request, JSON.stringify(body));
+    expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+  },
+);
 
 it("only the first 10 unknown query parameters of a request get a 'did you mean' suggestion", async () => {
   const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);

@@ -61,18 +61,23 @@ it("a new index gets its template's current mapping plus the fields in the creat
 });
 
 it.each([
-  { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "refers to an identical existing mapping instead of repeating it" },
-  { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "contains the full mapping if the cluster's version is too old for references to existing mappings" },
-])(
-  "the log entry for a new index $verb",
-  async (one) => {
-    await http.start(one.featureVersion);
-    await putTemplate("a");
-    await create("logs-1");
-    expect(await create("logs-2")).toEqual(["a"]);
-    expect(JSON.stringify(proposed.at(-1)).length < 1000).toBe(one.isShort);
+  {
+    featureVersion: featureVersions.mappingReferences,
+    isShort: true,
+    verb: "refers to an identical existing mapping instead of repeating it",
   },
-);
+  {
+    featureVersion: featureVersions.mappingReferences - 1,
+    isShort: false,
+    verb: "contains the full mapping if the cluster's version is too old for references to existing mappings",
+  },
+])("the log entry for a new index $verb", async (one) => {
+  await http.start(one.featureVersion);
+  await putTemplate("a");
+  await create("logs-1");
+  expect(await create("logs-2")).toEqual(["a"]);
+  expect(JSON.stringify(proposed.at(-1)).length < 1000).toBe(one.isShort);
+});
 
 it.each<[string, Command]>([
   ["deleted", { kind: "index.delete", name: "logs-1" }],

@@ -275,7 +275,12 @@ describe("backup restore", () => {
   it.each([
     ["the command", {}, true, ""],
     ["the command and its directory argument", { directory: "/copy" }, true, " /copy"],
-    ["the command and its --new-uuid flag", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
+    [
+      "the command and its --new-uuid flag",
+      { directory: "/copy", isCopy: true },
+      true,
+      " /copy --new-uuid",
+    ],
     ["the command and its --endpoint flags", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
   ])(
     "tells an OS user who does not own the data directory to rerun %s through 'runuser'",

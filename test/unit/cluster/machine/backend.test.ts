@@ -28,7 +28,14 @@ function lived(
 describe("write access to the cluster's log, which is stored in Raft or in Kubernetes", () => {
   it.each([
     // Columns: title; backend of the state, last leader, writer; may write first entry, command
-    ["a master configured for Raft may write if the log is stored in Raft", "raft", "raft", "raft", true, true],
+    [
+      "a master configured for Raft may write if the log is stored in Raft",
+      "raft",
+      "raft",
+      "raft",
+      true,
+      true,
+    ],
     [
       "a master configured for Kubernetes may not write if the log is stored in Raft",
       "raft",

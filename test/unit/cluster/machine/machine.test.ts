@@ -139,22 +139,25 @@ describe("the state machine", () => {
     { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
-  ])("computes the same outcome for the command $kind in several steps as in a single step", (long) => {
-    const next = entry(existing.length + 1, command(long));
-    const other = machineWith(...existing);
-    const expected = other.applyEntry(next);
-    expect(expected.result?.ok).toBe(true);
-    let stepsCount = 0;
-    for (let isComplete = false; !isComplete; stepsCount += 1) {
-      const machine = machineWith(...existing);
-      const before = machine.state;
-      for (let at = 0; at < stepsCount; at += 1) isComplete = machine.compute(next, () => true);
-      expect(machine.state).toBe(before);
-      expect(machine.applyEntry(next)).toEqual(expected);
-      expect(machine.state.hash).toBe(other.state.hash);
-    }
-    expect(stepsCount).toBeGreaterThan(5);
-  });
+  ])(
+    "computes the same outcome for the command $kind in several steps as in a single step",
+    (long) => {
+      const next = entry(existing.length + 1, command(long));
+      const other = machineWith(...existing);
+      const expected = other.applyEntry(next);
+      expect(expected.result?.ok).toBe(true);
+      let stepsCount = 0;
+      for (let isComplete = false; !isComplete; stepsCount += 1) {
+        const machine = machineWith(...existing);
+        const before = machine.state;
+        for (let at = 0; at < stepsCount; at += 1) isComplete = machine.compute(next, () => true);
+        expect(machine.state).toBe(before);
+        expect(machine.applyEntry(next)).toEqual(expected);
+        expect(machine.state.hash).toBe(other.state.hash);
+      }
+      expect(stepsCount).toBeGreaterThan(5);
+    },
+  );
 
   it("discards the partly precomputed outcome of a command when the whole state is replaced", () => {
     const machine = machineWith(indexCreate("a"));
@@ -207,7 +210,10 @@ describe("the state machine", () => {
     ["undecodable data", { ...entry(1, new Uint8Array([1])), kind: "membership" }],
     ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
     ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
-    ["metadata whose requester name is not a string", membershipEntry(1, "update", 1, { origin: 7 })],
+    [
+      "metadata whose requester name is not a string",
+      membershipEntry(1, "update", 1, { origin: 7 }),
+    ],
     [
       "an incomplete member update",
       membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" }),

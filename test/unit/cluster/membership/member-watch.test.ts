@@ -46,17 +46,41 @@ describe("a learner", () => {
     ],
     ["is not ready for promotion if it is too far behind", () => behind, -1],
     ["is not ready for promotion if it does not respond", () => silent, -1],
-    ["must wait longer for promotion if it briefly falls behind", (check) => (check === 3 ? behind : {}), 9],
-    ["must wait longer for promotion if it briefly stops responding", (check) => (check === 4 ? silent : {}), 10],
+    [
+      "must wait longer for promotion if it briefly falls behind",
+      (check) => (check === 3 ? behind : {}),
+      9,
+    ],
+    [
+      "must wait longer for promotion if it briefly stops responding",
+      (check) => (check === 4 ? silent : {}),
+      10,
+    ],
   ])("%s", (_, stateAt, expected) => {
     expect(steadyAt(stateAt)).toBe(expected);
   });
 
   it.each<[string, (check: number) => number, number]>([
-    ["is not ready for promotion with an empty log, even if its lag is within the limit", () => 0, -1],
-    ["must wait longer for promotion if its first log entries arrive late", (check) => (check < 3 ? 0 : 40 + check), 8],
-    ["is not ready for promotion if it stops accepting entries, even while its lag is within the limit", (check) => Math.min(43, 40 + check), -1],
-    ["is ready for promotion if it keeps up with a log that has few entries", (check) => 40 + check, steadyChecksMin],
+    [
+      "is not ready for promotion with an empty log, even if its lag is within the limit",
+      () => 0,
+      -1,
+    ],
+    [
+      "must wait longer for promotion if its first log entries arrive late",
+      (check) => (check < 3 ? 0 : 40 + check),
+      8,
+    ],
+    [
+      "is not ready for promotion if it stops accepting entries, even while its lag is within the limit",
+      (check) => Math.min(43, 40 + check),
+      -1,
+    ],
+    [
+      "is ready for promotion if it keeps up with a log that has few entries",
+      (check) => 40 + check,
+      steadyChecksMin,
+    ],
   ])("%s", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });

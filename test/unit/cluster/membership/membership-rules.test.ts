@@ -602,7 +602,11 @@ describe("a removed member", () => {
     ["stops once the only other voter rejects its connection", founders(2), [2]],
     ["stops once 1 of 2 remaining voters rejects its connection", founders(3), [2]],
     ["stops once 2 of 3 remaining voters reject its connection", founders(4), [2, 3]],
-    ["stops once it is refused a connection by a master that joined after the removal", founders(5), [77]],
+    [
+      "stops once it is refused a connection by a master that joined after the removal",
+      founders(5),
+      [77],
+    ],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(true);
   });

@@ -77,9 +77,24 @@ describe("a master that starts in order to join a cluster", () => {
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    ["joins through a master outside its peer list if that master has a newer Raft term than the listed peers", "theirs", 9, "adopt"],
-    ["does not join through a master outside its peer list if that master has an older Raft term than the listed peers", "theirs", 2, "wait"],
-    ["does not join through a master outside its peer list if that master and the listed peers are in different clusters", "another", 9, "wait"],
+    [
+      "joins through a master outside its peer list if that master has a newer Raft term than the listed peers",
+      "theirs",
+      9,
+      "adopt",
+    ],
+    [
+      "does not join through a master outside its peer list if that master has an older Raft term than the listed peers",
+      "theirs",
+      2,
+      "wait",
+    ],
+    [
+      "does not join through a master outside its peer list if that master and the listed peers are in different clusters",
+      "another",
+      9,
+      "wait",
+    ],
   ])("%s", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { bootstrapRecord, members: [other], lineage });

@@ -40,25 +40,28 @@ function expectCopy(thrown: unknown): void {
 it.each([
   { name: "an up-to-date copy", isOld: false },
   { name: "an outdated copy", isOld: true },
-])("a master exits if it starts on $name of the data directory of another running master", async ({ isOld }) => {
-  cluster = await SimCluster.formed({ size: 3 });
-  const members = cluster;
-  await createIndexAt(members, 0, "first");
-  await members.stop(1);
-  cpSync(members.paths(1).directory, members.paths(3).directory, { recursive: true });
-  await members.restart(1);
-  await members.settle(members.joined(1));
-  if (isOld) {
+])(
+  "a master exits if it starts on $name of the data directory of another running master",
+  async ({ isOld }) => {
+    cluster = await SimCluster.formed({ size: 3 });
+    const members = cluster;
+    await createIndexAt(members, 0, "first");
     await members.stop(1);
+    cpSync(members.paths(1).directory, members.paths(3).directory, { recursive: true });
     await members.restart(1);
     await members.settle(members.joined(1));
-  }
-  expectCopy(await copyOf(members, 3));
-  // The member itself is not affected.
-  await members.waitForAgreement();
-  await createIndexAt(members, 1, "second");
-  expect(members.takeFatal()).toEqual([]);
-});
+    if (isOld) {
+      await members.stop(1);
+      await members.restart(1);
+      await members.settle(members.joined(1));
+    }
+    expectCopy(await copyOf(members, 3));
+    // The member itself is not affected.
+    await members.waitForAgreement();
+    await createIndexAt(members, 1, "second");
+    expect(members.takeFatal()).toEqual([]);
+  },
+);
 
 it("a master that starts on a copy of another running master's data directory exits, even if the copy is marked as outdated", async () => {
   cluster = await SimCluster.formed({ size: 3 });

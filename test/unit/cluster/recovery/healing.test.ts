@@ -69,7 +69,10 @@ describe("a member with possibly damaged data", () => {
     ],
     ["has an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
     ["is really this member itself", [leader, at("m1:1")]],
-    ["turns out to be the leader under a second address", [leader, { ...leader, address: "master-2:1" }]],
+    [
+      "turns out to be the leader under a second address",
+      [leader, { ...leader, address: "master-2:1" }],
+    ],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
   ])("postpones copying the leader's data if the only peer besides the leader %s", (_, probed) => {
     const step = decideHealing(probed, old);

@@ -409,20 +409,23 @@ describe("a member that starts a disaster recovery from its own data", { timeout
   it.each([
     ["present", "that"],
     ["absent", "no"],
-  ])("prevents peers with empty disks from forming a new cluster if the setting cluster_uuid is %s", async (_, named) => {
-    const members = await formed();
-    await initWithoutSpares(members);
-    const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
-    for (const at of members.members) await members.stop(at);
-    for (const at of [1, 2]) members.wipe(at);
-    await revive(members, 0);
-    for (const at of members.members) await members.restart(at, { clusterUuid });
-    const ends = [1, 2].map((at) => members.joined(at).catch((thrown: unknown) => thrown));
-    await members.settle(members.joined(0));
-    expect(namesAt(members, 0)).toEqual(["first"]);
-    const refused = expect.objectContaining({ exit: exitCode.dataRefused }) as unknown;
-    expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
-  });
+  ])(
+    "prevents peers with empty disks from forming a new cluster if the setting cluster_uuid is %s",
+    async (_, named) => {
+      const members = await formed();
+      await initWithoutSpares(members);
+      const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
+      for (const at of members.members) await members.stop(at);
+      for (const at of [1, 2]) members.wipe(at);
+      await revive(members, 0);
+      for (const at of members.members) await members.restart(at, { clusterUuid });
+      const ends = [1, 2].map((at) => members.joined(at).catch((thrown: unknown) => thrown));
+      await members.settle(members.joined(0));
+      expect(namesAt(members, 0)).toEqual(["first"]);
+      const refused = expect.objectContaining({ exit: exitCode.dataRefused }) as unknown;
+      expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
+    },
+  );
 
   it("waits while a second member attempts its own recovery", async () => {
     const members = await formed();

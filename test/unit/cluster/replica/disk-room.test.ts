@@ -60,8 +60,18 @@ describe("a member's disk space level", () => {
     ["stays low if free space rises only to the low threshold", "low", 100, "low"],
     ["stays low just below 1.5 times the low threshold", "low", 149, "low"],
     ["changes from low to normal at 1.5 times the low threshold", "low", 150, "room"],
-    ["changes from critical to low if free space rises above the critical threshold", "critical", 60, "low"],
-    ["changes from critical to low, not to normal, just below 1.5 times the low threshold", "critical", 149, "low"],
+    [
+      "changes from critical to low if free space rises above the critical threshold",
+      "critical",
+      60,
+      "low",
+    ],
+    [
+      "changes from critical to low, not to normal, just below 1.5 times the low threshold",
+      "critical",
+      149,
+      "low",
+    ],
     ["changes from critical to normal at 1.5 times the low threshold", "critical", 150, "room"],
   ] as const)("%s", (_, before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);

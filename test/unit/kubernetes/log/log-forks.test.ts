@@ -193,27 +193,30 @@ describe("after etcd loses the newest log entries", () => {
     ["paused", 4000],
     ["cut off", 1600],
     ["paused", 1600],
-  ])("a master that was %s at the time rejects writes (etcd down for %i ms)", async (fault, downMs) => {
-    const [leader, other] = await start();
-    const { server } = masters.environment;
-    masters.cut(other);
-    if (fault === "paused") masters.pause(other);
-    const backup = server.backup();
-    await write(leader, "precious");
-    server.stop();
-    await masters.environment.pass(downMs);
-    masters.pause(leader);
-    server.restore(backup);
-    server.start();
-    masters.heal();
-    if (fault === "paused") masters.resume(other);
-    masters.environment.clock.after(1000, () => {
-      masters.resume(leader);
-    });
-    expect(await write(other, "fork")).toBe(false);
-    expect(await rewrite(leader)).toBe("done");
-    expect(await storedIndices()).toEqual(["first", "precious"]);
-  });
+  ])(
+    "a master that was %s at the time rejects writes (etcd down for %i ms)",
+    async (fault, downMs) => {
+      const [leader, other] = await start();
+      const { server } = masters.environment;
+      masters.cut(other);
+      if (fault === "paused") masters.pause(other);
+      const backup = server.backup();
+      await write(leader, "precious");
+      server.stop();
+      await masters.environment.pass(downMs);
+      masters.pause(leader);
+      server.restore(backup);
+      server.start();
+      masters.heal();
+      if (fault === "paused") masters.resume(other);
+      masters.environment.clock.after(1000, () => {
+        masters.resume(leader);
+      });
+      expect(await write(other, "fork")).toBe(false);
+      expect(await rewrite(leader)).toBe("done");
+      expect(await storedIndices()).toEqual(["first", "precious"]);
+    },
+  );
 
   it("a restarted leader rejects writes, even if its peer was cut off until the restart", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
@@ -323,20 +326,23 @@ describe.each([
   it.each([
     ["missing", false],
     ["recreated empty", true],
-  ])("a restarted master that finds the entry %s requires --accept-data-loss", async (_, isLate) => {
-    const [leader, other] = await start(featureVersion);
-    const position = await writeAndDelete(leader);
-    for (const at of masters.indexes) masters.kill(at);
-    if (isLate) reserve(position);
-    await masters.restart(other);
-    expect(await write(other, "fork")).toBe(false);
-    expect(masters.member(other).waitsBecause).toContain(
-      `the object after position ${String(position - 1)} of the log was deleted or replaced`,
-    );
-    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
-    expect(await rewrite(other, true)).toBe("done");
-    expect(await storedIndices()).toEqual(["first"]);
-  });
+  ])(
+    "a restarted master that finds the entry %s requires --accept-data-loss",
+    async (_, isLate) => {
+      const [leader, other] = await start(featureVersion);
+      const position = await writeAndDelete(leader);
+      for (const at of masters.indexes) masters.kill(at);
+      if (isLate) reserve(position);
+      await masters.restart(other);
+      expect(await write(other, "fork")).toBe(false);
+      expect(masters.member(other).waitsBecause).toContain(
+        `the object after position ${String(position - 1)} of the log was deleted or replaced`,
+      );
+      expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+      expect(await rewrite(other, true)).toBe("done");
+      expect(await storedIndices()).toEqual(["first"]);
+    },
+  );
 });
 
 describe("rebuilding the cluster state log after its entries were deleted from Kubernetes", () => {
@@ -485,9 +491,12 @@ describe("a new cluster with an empty log entry left over from an earlier cluste
     expect(await write(0, "a")).toBe(true);
   });
 
-  it.each([2, 3])("starts normally if the leftover is not the first entry (log position %i)", async (position) => {
-    await startWithPlaceholder(position);
-    expect(await masters.leader()).toBe(0);
-    for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
-  });
+  it.each([2, 3])(
+    "starts normally if the leftover is not the first entry (log position %i)",
+    async (position) => {
+      await startWithPlaceholder(position);
+      expect(await masters.leader()).toBe(0);
+      for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
+    },
+  );
 });

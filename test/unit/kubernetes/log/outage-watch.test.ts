@@ -45,8 +45,20 @@ it.each([
   [3100, "suspects an etcd outage even while its watch stays open", "nothing", true, true],
   [1400, "assumes no etcd outage yet, even if its watch disconnects", "watch ends", true, false],
   [1600, "suspects an etcd outage if its watch disconnects", "watch ends", true, true],
-  [2900, "assumes no etcd outage if its watch is merely throttled (HTTP 429)", "watch gets 429", true, false],
-  [1600, "suspects an etcd outage after a refused connection (no open watch)", "refused", false, true],
+  [
+    2900,
+    "assumes no etcd outage if its watch is merely throttled (HTTP 429)",
+    "watch gets 429",
+    true,
+    false,
+  ],
+  [
+    1600,
+    "suspects an etcd outage after a refused connection (no open watch)",
+    "refused",
+    false,
+    true,
+  ],
   [2900, "assumes no etcd outage after an HTTP 503 while its watch stays open", "503", true, false],
   [1600, "suspects an etcd outage after an HTTP 503 (no open watch)", "503", false, true],
 ] as const)("a master that has no successful API call for %i ms %s", async (...row) => {

@@ -90,7 +90,11 @@ async function expectBothWrites(): Promise<void> {
 
 describe("rebuilding a damaged cluster state log without --accept-data-loss", () => {
   const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
-    [true, false].map((isListed) => ({ afterMs, isListed, listing: isListed ? "with" : "without" })),
+    [true, false].map((isListed) => ({
+      afterMs,
+      isListed,
+      listing: isListed ? "with" : "without",
+    })),
   );
 
   it.each(cases)(

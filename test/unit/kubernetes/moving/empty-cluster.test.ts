@@ -16,6 +16,9 @@ it("a new cluster state counts as empty until any cluster setting is stored", ()
   expect(kinds).toContain("tombstones");
 });
 
-it.each(kinds)("a cluster state does not count as empty if any of its collections has an entry (collection: %s)", (kind) => {
-  expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
-});
+it.each(kinds)(
+  "a cluster state does not count as empty if any of its collections has an entry (collection: %s)",
+  (kind) => {
+    expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
+  },
+);

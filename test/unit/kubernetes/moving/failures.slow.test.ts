@@ -133,7 +133,10 @@ describe("a Raft master that imports the cluster state from Kubernetes", () => {
   it.each<[string, TakeoverStep]>([
     ["before saving its first snapshot", "the copy has no snapshot"],
     ["before recording itself in Kubernetes as the state's new owner", "the log is not taken over"],
-    ["before the API server confirms the change of ownership", "nobody told it that it has the log"],
+    [
+      "before the API server confirms the change of ownership",
+      "nobody told it that it has the log",
+    ],
     ["before bootstrapping its Raft cluster", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
   ])("completes the import despite a crash just %s", async (_, step) => {

@@ -295,42 +295,45 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
   });
 });
 
-describe.each(["restored", "deleted"])("masters of a retired Raft cluster (etcd data %s)", (fault) => {
-  /** The first Raft masters miss the end of their move, and the move to master 4. */
-  beforeEach(async () => {
-    const { kubernetes, server } = homes;
-    await moveWithoutKubernetesLeader(homes);
-    await homes.pass(4000);
-    const backup = server.backup();
-    await stopRaft([0, 1, 2]);
-    kubernetes.heal();
-    await kubernetes.leader();
-    await takeOver();
-    if (fault === "restored") await restore(backup, 10_000);
-    else deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
-    await homes.pass(5000);
-    await startRaft([0, 1, 2]);
-    await homes.pass(10_000);
-  });
+describe.each(["restored", "deleted"])(
+  "masters of a retired Raft cluster (etcd data %s)",
+  (fault) => {
+    /** The first Raft masters miss the end of their move, and the move to master 4. */
+    beforeEach(async () => {
+      const { kubernetes, server } = homes;
+      await moveWithoutKubernetesLeader(homes);
+      await homes.pass(4000);
+      const backup = server.backup();
+      await stopRaft([0, 1, 2]);
+      kubernetes.heal();
+      await kubernetes.leader();
+      await takeOver();
+      if (fault === "restored") await restore(backup, 10_000);
+      else deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
+      await homes.pass(5000);
+      await startRaft([0, 1, 2]);
+      await homes.pass(10_000);
+    });
 
-  it.each([
-    ["by default", false],
-    ["even if given --accept-data-loss", true],
-  ])("cannot take leadership from the active Raft cluster %s", async (_, loses) => {
-    expect(await cancel(loses)).toContain("first remove their mark");
-    await homes.pass(30_000);
-    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
-  });
+    it.each([
+      ["by default", false],
+      ["even if given --accept-data-loss", true],
+    ])("cannot take leadership from the active Raft cluster %s", async (_, loses) => {
+      expect(await cancel(loses)).toContain("first remove their mark");
+      await homes.pass(30_000);
+      expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
+      expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
+    });
 
-  it("can lead again once an operator removes the active Raft cluster's ownership annotation from the Lease", async () => {
-    await stopRaft([4]);
-    const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
-    homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
-    expect(await cancel(true)).toBe("done");
-    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
-  });
-});
+    it("can lead again once an operator removes the active Raft cluster's ownership annotation from the Lease", async () => {
+      await stopRaft([4]);
+      const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
+      homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
+      expect(await cancel(true)).toBe("done");
+      expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+    });
+  },
+);
 
 describe("a master that still uses Kubernetes storage after the cluster has switched to Raft", () => {
   it("rejects writes even if the Lease that marks it obsolete is deleted", async () => {

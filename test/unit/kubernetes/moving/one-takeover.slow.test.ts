@@ -59,14 +59,17 @@ async function failedStart(at: number): Promise<string> {
 
 describe("a Raft master that competes with another master to import the state from Kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
-  it.each([0, 1, 2, 3, 4])("exits and suggests --join if the other master has finished importing (number of indices in the state: %i)", async (count) => {
-    for (let n = 0; n < count; n += 1)
-      await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
-    await moveTo(first);
-    expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
-    await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
-    expect(homes.raft.probeResponse(second)?.joining).toBe(true);
-  });
+  it.each([0, 1, 2, 3, 4])(
+    "exits and suggests --join if the other master has finished importing (number of indices in the state: %i)",
+    async (count) => {
+      for (let n = 0; n < count; n += 1)
+        await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
+      await moveTo(first);
+      expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
+      await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
+      expect(homes.raft.probeResponse(second)?.joining).toBe(true);
+    },
+  );
 
   it("moves its data aside if it loses the race", async () => {
     await startWaiting(first);

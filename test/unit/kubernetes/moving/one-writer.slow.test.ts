@@ -62,26 +62,29 @@ describe("cancelling a nearly finished move from Raft to Kubernetes storage", ()
     ["at the cancellation's first write to Kubernetes", 1],
     ["at the cancellation's second write to Kubernetes", 2],
     ["at the cancellation's third write to Kubernetes", 3],
-  ])("leaves exactly one storage backend writable if the Raft followers freeze %s", async (_, nth) => {
-    homes = await TwoBackends.start();
-    await moveWithoutKubernetesLeader(homes);
-    const followers = homes.raft.others(homes.raftLeader());
-    const stall = (): void => {
-      for (const at of followers) homes.raft.pause(at);
-    };
-    let writesCount = 0;
-    homes.interfere = (method) => {
-      if (method !== "GET" && (writesCount += 1) === nth) stall();
-      return undefined;
-    };
-    if (nth === 0) stall();
-    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
-    await homes.pass(7000);
-    for (const at of followers) homes.raft.resume(at);
-    await homes.raft.settle(cancelling);
-    // The first stall precedes the entry of the cancellation, which may therefore be lost.
-    expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
-  });
+  ])(
+    "leaves exactly one storage backend writable if the Raft followers freeze %s",
+    async (_, nth) => {
+      homes = await TwoBackends.start();
+      await moveWithoutKubernetesLeader(homes);
+      const followers = homes.raft.others(homes.raftLeader());
+      const stall = (): void => {
+        for (const at of followers) homes.raft.pause(at);
+      };
+      let writesCount = 0;
+      homes.interfere = (method) => {
+        if (method !== "GET" && (writesCount += 1) === nth) stall();
+        return undefined;
+      };
+      if (nth === 0) stall();
+      const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
+      await homes.pass(7000);
+      for (const at of followers) homes.raft.resume(at);
+      await homes.raft.settle(cancelling);
+      // The first stall precedes the entry of the cancellation, which may therefore be lost.
+      expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
+    },
+  );
 
   it("is completed by the next leader after a leader change", async () => {
     homes = await TwoBackends.start();

@@ -70,14 +70,17 @@ it.each([
   ["True", "the leader stops and another master takes over", ["me", "", "m2"], 0],
   ["True", "the shutdown of a leader that was already replaced", ["me", ""], -1],
   ["True", "a follower stops", ["m1", ""], 0],
-])("the QuidditchCluster resource has the condition Ready=%s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
-  await kubectl.changeLeader();
-  await kubectl.pass(3_000);
-  const { epoch } = kubectl.leader.plane.leader();
-  kubectl.leader.plane.setLeading(false);
-  await resultOf(masterWith("me", leaderIds, epoch + laterEpochsCount).noteStop());
-  expect(status()).toMatchObject(ready(expected));
-});
+])(
+  "the QuidditchCluster resource has the condition Ready=%s after %s",
+  async (expected, _when, leaderIds, laterEpochsCount) => {
+    await kubectl.changeLeader();
+    await kubectl.pass(3_000);
+    const { epoch } = kubectl.leader.plane.leader();
+    kubectl.leader.plane.setLeading(false);
+    await resultOf(masterWith("me", leaderIds, epoch + laterEpochsCount).noteStop());
+    expect(status()).toMatchObject(ready(expected));
+  },
+);
 
 it("a stopping leader sets the Ready condition to Unknown, even after an HTTP 409", async () => {
   const { client } = kubectl;

@@ -64,13 +64,16 @@ it.each([
   ["the leader removes", "m1", []],
   ["a master without a known leader removes", "", []],
   ["a follower does not remove", "m2", names],
-])("%s the finalizers of QuidditchIndex resources when the namespace is being deleted", async (_who, leaderId, left) => {
-  masterWith(leaderId);
-  await kubectl.pass(4_100);
-  kubectl.server.terminatingNamespaces.add("search");
-  await kubectl.pass(3_000);
-  expect(protectedNames()).toEqual(left);
-});
+])(
+  "%s the finalizers of QuidditchIndex resources when the namespace is being deleted",
+  async (_who, leaderId, left) => {
+    masterWith(leaderId);
+    await kubectl.pass(4_100);
+    kubectl.server.terminatingNamespaces.add("search");
+    await kubectl.pass(3_000);
+    expect(protectedNames()).toEqual(left);
+  },
+);
 
 it("a master removes finalizers even from objects that are being deleted or changed", async () => {
   kubectl.leader.plane.setLeading(false);

@@ -220,11 +220,14 @@ const own: readonly Row[] = [
 ];
 
 describe("the gRPC client", () => {
-  it.each(shared)("matches grpc-js in reporting the status %s", async (_name, frames, code, details) => {
-    scripted.reply = (id) => Buffer.concat(frames(id));
-    expect(await ours()).toMatchObject({ code, details });
-    expect(await theirs()).toMatchObject({ code });
-  });
+  it.each(shared)(
+    "matches grpc-js in reporting the status %s",
+    async (_name, frames, code, details) => {
+      scripted.reply = (id) => Buffer.concat(frames(id));
+      expect(await ours()).toMatchObject({ code, details });
+      expect(await theirs()).toMatchObject({ code });
+    },
+  );
 
   it.each(own)("reports the status %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));

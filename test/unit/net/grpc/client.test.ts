@@ -219,9 +219,21 @@ describe("the gRPC client", () => {
   });
 
   it.each([
-    { name: "assumes no limit on concurrent streams if the server sets none", settings: [[], []], expected: 300 },
-    { name: "obeys a limit on concurrent streams that the server sets after the handshake", settings: [[], [250]], expected: 250 },
-    { name: "still obeys the server's limit on concurrent streams after an empty SETTINGS frame", settings: [[150], []], expected: 150 },
+    {
+      name: "assumes no limit on concurrent streams if the server sets none",
+      settings: [[], []],
+      expected: 300,
+    },
+    {
+      name: "obeys a limit on concurrent streams that the server sets after the handshake",
+      settings: [[], [250]],
+      expected: 250,
+    },
+    {
+      name: "still obeys the server's limit on concurrent streams after an empty SETTINGS frame",
+      settings: [[150], []],
+      expected: 150,
+    },
   ])("$name", async ({ settings: [first, later], expected }) => {
     const settingsOf = (limits: readonly number[] = []): Buffer =>
       settingsFrame(limits.map((limit) => [settingId.streamsCountMax, limit]));
@@ -320,7 +332,11 @@ describe("after a call times out", () => {
 
   it.each([
     ["a pending connection attempt until the connect timeout expires", connectMsMax, false],
-    ["a new connection to a silent server until the timeout for the server's first response expires", firstResponseMsMax, true],
+    [
+      "a new connection to a silent server until the timeout for the server's first response expires",
+      firstResponseMsMax,
+      true,
+    ],
   ])("the client does not abandon %s", async (_name, patienceMs, isTaken) => {
     server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);

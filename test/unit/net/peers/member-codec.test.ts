@@ -186,7 +186,11 @@ describe("a Raft membership message", () => {
       () => probeBack({ ...answer, members: many.map(() => member) }),
     ],
     ["removed", "contains the invalid member ID 0", () => probeBack({ ...answer, removed: [0] })],
-    ["leader_epoch", "exceeds the largest safe integer", () => probeBack({ ...answer, leaderEpoch: 2 ** 60 })],
+    [
+      "leader_epoch",
+      "exceeds the largest safe integer",
+      () => probeBack({ ...answer, leaderEpoch: 2 ** 60 }),
+    ],
     [
       "member_id",
       "has the invalid ID 0 in a request to remove a member",

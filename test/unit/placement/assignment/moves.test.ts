@@ -207,20 +207,23 @@ describe("shard copies that are planned to move", () => {
   it.each([
     ["off a draining node", "must_leave"],
     ["to balance the cluster", "balance"],
-  ] as const)("are relocated %s even if thousands of other copies are unassigned", (_label, cause) => {
-    if (cause === "must_leave") drain(made, "n2");
-    const custom = { "index.routing.allocation.require.zone": "nowhere" };
-    const tiering = { defaultTier: "", tierRules: {} };
-    for (const name of ["far", "farther"]) {
-      made.apply(indexCreate(name, { numberOfShards: 1_000, custom, tiering }));
-    }
-    made.setDesiredMoves([move(0, { cause })]);
-    for (let plans = 0; plans < 20; plans += 1) {
-      made.view.touchAllUnassigned();
-      made.planAndApply();
-    }
-    expect(shardsOf(made.steps)).toEqual([0]);
-  });
+  ] as const)(
+    "are relocated %s even if thousands of other copies are unassigned",
+    (_label, cause) => {
+      if (cause === "must_leave") drain(made, "n2");
+      const custom = { "index.routing.allocation.require.zone": "nowhere" };
+      const tiering = { defaultTier: "", tierRules: {} };
+      for (const name of ["far", "farther"]) {
+        made.apply(indexCreate(name, { numberOfShards: 1_000, custom, tiering }));
+      }
+      made.setDesiredMoves([move(0, { cause })]);
+      for (let plans = 0; plans < 20; plans += 1) {
+        made.view.touchAllUnassigned();
+        made.planAndApply();
+      }
+      expect(shardsOf(made.steps)).toEqual([0]);
+    },
+  );
 
   it("stay on their node if its drain is cancelled first", () => {
     drain(made, "n2");

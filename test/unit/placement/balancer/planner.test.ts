@@ -67,7 +67,12 @@ describe("copies that must leave their node", () => {
 
   it.each([
     ["are not reported as stuck if moving only the small copies frees enough disk space", 40, 2, 0],
-    ["are reported as stuck if the disk stays too full without moving a copy that is too large for any other node", 1, 3, 1],
+    [
+      "are reported as stuck if the disk stays too full without moving a copy that is too large for any other node",
+      1,
+      3,
+      1,
+    ],
   ])("%s", (_title, bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);

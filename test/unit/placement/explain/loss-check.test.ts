@@ -87,7 +87,10 @@ describe("the simulation of node and zone outages", () => {
     ["one node", { zones: "a", perZone: 1, replicas: 0, percent: 84 }],
     ["no replicas", { replicas: 0, percent: 84 }],
     ["as many copies as nodes", { zones: "a", perZone: 3, replicas: 2, percent: 84 }],
-    ["three single-node zones that each hold every shard", { perZone: 1, replicas: 2, percent: 84 }],
+    [
+      "three single-node zones that each hold every shard",
+      { perZone: 1, replicas: 2, percent: 84 },
+    ],
     ["one zone", { zones: "a", perZone: 4, percent: 50 }],
     [
       "forced zone awareness",
@@ -154,13 +157,16 @@ describe("the simulation of node and zone outages", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("does not warn about losing the shards of a soft-deleted index with replica count %i", (replicas) => {
-    const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
-    cluster.addZones("b", 2);
-    cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    cluster.allocator.apply({ kind: "index.delete", name: "logs" });
-    expect(linesOf(cluster)).toEqual([]);
-  });
+  it.each([0, 1])(
+    "does not warn about losing the shards of a soft-deleted index with replica count %i",
+    (replicas) => {
+      const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
+      cluster.addZones("b", 2);
+      cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      cluster.allocator.apply({ kind: "index.delete", name: "logs" });
+      expect(linesOf(cluster)).toEqual([]);
+    },
+  );
 
   it("counts the free space of a restarting node, but not of one excluded from allocation", () => {
     const cluster = clusterOf({ percent: 50 });
@@ -193,7 +199,11 @@ describe("the disk usage forecast", () => {
     ["assumes zero growth if the history is just three days long", [120, 110, 100], 0],
     ["does not mistake a single bulk load of data for growth", [200, 150, 100, 100], 0],
     ["leaves a single bulk load of data out of the daily growth rate", [230, 220, 110, 100], 10],
-    ["predicts zero growth if a weekly deletion offsets the new data", [130, 120, 110, 100, 160, 150, 140, 130], 0],
+    [
+      "predicts zero growth if a weekly deletion offsets the new data",
+      [130, 120, 110, 100, 160, 150, 140, 130],
+      0,
+    ],
     ["predicts zero growth if usage shrinks", [100, 110, 120], 0],
   ])("%s", (_, peaks, perDayBytes) => {
     const days = peaks.map((peak) => [peak - 5, peak]);

@@ -240,28 +240,35 @@ describe("applying a what-if allocation plan", () => {
   it.each<[string, string, Partial<Hypothetical>]>([
     ["2", "changes no other setting", {}],
     ["2", "also changes a cluster setting", { settings: { other: "1" } }],
-    ["2", "also changes a cluster setting and drains a node", { settings: { seen: "1" }, drain: ["n1"] }],
+    [
+      "2",
+      "also changes a cluster setting and drains a node",
+      { settings: { seen: "1" }, drain: ["n1"] },
+    ],
     ["0", "also drains a node", { drain: ["n1"] }],
     ["1", "also drains a node", { drain: ["n1"] }],
-  ])("sets the planned replica count of %s before placing copies, if the plan %s", (replicas, _changes, more) => {
-    const world = settledWorld();
-    const indexSettings = { logs: { "index.number_of_replicas": replicas } };
-    const plan = ask(world, { indexSettings, ...more });
-    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
-    if (!applied.ok) throw new Error(applied.problem);
-    for (const command of applied.commands) world.ok(command);
-    expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
-    const assignments = applied.batches[0]?.assignments ?? [];
-    expect(assignments).not.toEqual([]);
-    world.ok({
-      kind: "shard.assign",
-      epoch: 0,
-      reason: "r",
-      plan: "",
-      origin: "plan",
-      assignments,
-    });
-  });
+  ])(
+    "sets the planned replica count of %s before placing copies, if the plan %s",
+    (replicas, _changes, more) => {
+      const world = settledWorld();
+      const indexSettings = { logs: { "index.number_of_replicas": replicas } };
+      const plan = ask(world, { indexSettings, ...more });
+      const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
+      if (!applied.ok) throw new Error(applied.problem);
+      for (const command of applied.commands) world.ok(command);
+      expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
+      const assignments = applied.batches[0]?.assignments ?? [];
+      expect(assignments).not.toEqual([]);
+      world.ok({
+        kind: "shard.assign",
+        epoch: 0,
+        reason: "r",
+        plan: "",
+        origin: "plan",
+        assignments,
+      });
+    },
+  );
 
   it("is refused as stale only if a shard that the plan moves has changed", () => {
     const world = settledWorld();

@@ -21,12 +21,30 @@ function primaryOn(nodeId: string | undefined): StateFixture {
 
 describe("the placement rule for node capabilities", () => {
   it.each([
-    ["allows a new primary on a node that does not support peer recovery", undefined, "g1", 0, "yes"],
+    [
+      "allows a new primary on a node that does not support peer recovery",
+      undefined,
+      "g1",
+      0,
+      "yes",
+    ],
     ["rejects a replica on a node that does not support peer recovery", "n1", "g1", 1, target],
     ["allows a replica if source and target support peer recovery", "n1", "n2", 1, "yes"],
     ["rejects a replica if the primary's node lacks peer recovery", "g1", "n1", 1, source],
-    ["rejects moving a primary to a node that does not support peer recovery", "n1", "g1", 0, target],
-    ["rejects moving a primary off a node that does not support peer recovery", "g1", "n1", 0, source],
+    [
+      "rejects moving a primary to a node that does not support peer recovery",
+      "n1",
+      "g1",
+      0,
+      target,
+    ],
+    [
+      "rejects moving a primary off a node that does not support peer recovery",
+      "g1",
+      "n1",
+      0,
+      source,
+    ],
     ["allows moving a primary if both nodes support peer recovery", "n1", "n2", 0, "yes"],
     ["does not block a replica whose primary is unassigned", undefined, "n1", 1, "yes"],
   ])("%s", (...[, primary, nodeId, slot, expected]) => {

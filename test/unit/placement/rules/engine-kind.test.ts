@@ -46,8 +46,16 @@ describe("placement on nodes with and without a search engine", () => {
   });
 
   it.each([
-    ["a new index uses the other nodes if the only node with an engine is offline", nodeOffline("e1"), ["n1", "n2"]],
-    ["a new index uses the other nodes if the only node with an engine is drained", intentSet("e1"), ["n1", "n2"]],
+    [
+      "a new index uses the other nodes if the only node with an engine is offline",
+      nodeOffline("e1"),
+      ["n1", "n2"],
+    ],
+    [
+      "a new index uses the other nodes if the only node with an engine is drained",
+      intentSet("e1"),
+      ["n1", "n2"],
+    ],
     [
       "a new index uses the other nodes if the only node with an engine is cordoned",
       intentSet("e1", { intent: "exclude" }),

@@ -35,9 +35,21 @@ const include: readonly Row[] = [
   ["the filter include._id accepts a matching node", { "include._id": "other,node-a1" }, "yes"],
   ["the filter include._ip accepts a matching node", { "include._ip": "10.0.1.7" }, "yes"],
   ["the filter include._host accepts a matching address", { "include._host": "10.0.1.*" }, "yes"],
-  ["the filter include._tier accepts a node of a listed tier", { "include._tier": "warm, hot" }, "yes"],
-  ["an 'include' filter accepts a node with a listed label value", { "include.zone": "z2,z1" }, "yes"],
-  ["an 'include' filter accepts a node that matches one of two labels", { "include.zone": "z9", "include.rack": "r-*" }, "yes"],
+  [
+    "the filter include._tier accepts a node of a listed tier",
+    { "include._tier": "warm, hot" },
+    "yes",
+  ],
+  [
+    "an 'include' filter accepts a node with a listed label value",
+    { "include.zone": "z2,z1" },
+    "yes",
+  ],
+  [
+    "an 'include' filter accepts a node that matches one of two labels",
+    { "include.zone": "z9", "include.rack": "r-*" },
+    "yes",
+  ],
   [
     "the filter include._name rejects a node with another name",
     { "include._name": "node-b1,node-b2" },
@@ -73,7 +85,11 @@ const require: readonly Row[] = [
     { "require.zone": "z1", "require._tier": "hot" },
     "yes",
   ],
-  ["a 'require' filter accepts a node that matches all listed values", { "require.rack": "r-*,*-12" }, "yes"],
+  [
+    "a 'require' filter accepts a node that matches all listed values",
+    { "require.rack": "r-*,*-12" },
+    "yes",
+  ],
   [
     "a 'require' filter rejects a node that matches only one of two labels",
     { "require.zone": "z1", "require.rack": "r-1" },
@@ -84,7 +100,11 @@ const require: readonly Row[] = [
     { "require.zone": "z1,z2" },
     refused(`does not match [${cluster}.require.zone=z1,z2]`, `${cluster}.require.zone`),
   ],
-  ["the filter require._ip accepts a node that has one of the listed addresses", { "require._ip": "10.0.1.7,10.0.1.8" }, "yes"],
+  [
+    "the filter require._ip accepts a node that has one of the listed addresses",
+    { "require._ip": "10.0.1.7,10.0.1.8" },
+    "yes",
+  ],
   [
     "the filter require._ip rejects a node whose address matches none of the listed patterns",
     { "require._ip": "10.0.2.*,10.0.3.*" },
@@ -126,14 +146,20 @@ function prefixed(prefix: string, settings: Settings): Settings {
 }
 
 describe("allocation filters", () => {
-  it.each([...include, ...require, ...exclude])("in the cluster settings, %s", (_, settings, expected) => {
-    expect(answer(prefixed(cluster, settings))).toBe(expected);
-  });
+  it.each([...include, ...require, ...exclude])(
+    "in the cluster settings, %s",
+    (_, settings, expected) => {
+      expect(answer(prefixed(cluster, settings))).toBe(expected);
+    },
+  );
 
-  it.each([...include, ...require, ...exclude])("in the index settings, %s", (_, settings, expected) => {
-    const said = answer({}, prefixed(index, settings));
-    expect(said).toBe(expected.replaceAll(cluster, index));
-  });
+  it.each([...include, ...require, ...exclude])(
+    "in the index settings, %s",
+    (_, settings, expected) => {
+      const said = answer({}, prefixed(index, settings));
+      expect(said).toBe(expected.replaceAll(cluster, index));
+    },
+  );
 
   it("a node must pass both the cluster's and the index's filters", () => {
     const both = prefixed(cluster, { "include.zone": "z1" });

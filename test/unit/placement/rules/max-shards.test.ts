@@ -36,23 +36,26 @@ describe("a node's shard limit (max_shards)", () => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a primary that an operator has just forced onto the node (request type '%s')", (kind) => {
-    const cluster = StateFixture.withNodes(2);
-    cluster.ok(register("n3", { maxShards: 1 }));
-    createIndexOn(cluster, "lost", "n1");
-    createIndexOn(cluster, "logs", "n2");
-    cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
-    cluster.ok(nodeOffline("n1"));
-    const { view, leaderStats } = copyQuestion(cluster);
-    const target = { shard: 0, nodeId: "n3" };
-    const forced = { ...target, kind, indexName: "lost", replacesActive: false };
-    for (const acceptDataLoss of [false, true]) {
-      const checker = new OperatorRequestChecker(view, leaderStats, () => "new");
-      const primary = checker.check({ ...forced, acceptDataLoss });
-      const replica = checker.check({ ...target, kind: "allocateReplica", indexName: "logs" });
-      expect(primary.assignment !== undefined).toBe(acceptDataLoss);
-      expect(replica.assignment === undefined).toBe(acceptDataLoss);
-      expect(replica.text.includes("max_shards=1")).toBe(acceptDataLoss);
-    }
-  });
+  it.each(["stalePrimary", "emptyPrimary"] as const)(
+    "counts a primary that an operator has just forced onto the node (request type '%s')",
+    (kind) => {
+      const cluster = StateFixture.withNodes(2);
+      cluster.ok(register("n3", { maxShards: 1 }));
+      createIndexOn(cluster, "lost", "n1");
+      createIndexOn(cluster, "logs", "n2");
+      cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
+      cluster.ok(nodeOffline("n1"));
+      const { view, leaderStats } = copyQuestion(cluster);
+      const target = { shard: 0, nodeId: "n3" };
+      const forced = { ...target, kind, indexName: "lost", replacesActive: false };
+      for (const acceptDataLoss of [false, true]) {
+        const checker = new OperatorRequestChecker(view, leaderStats, () => "new");
+        const primary = checker.check({ ...forced, acceptDataLoss });
+        const replica = checker.check({ ...target, kind: "allocateReplica", indexName: "logs" });
+        expect(primary.assignment !== undefined).toBe(acceptDataLoss);
+        expect(replica.assignment === undefined).toBe(acceptDataLoss);
+        expect(replica.text.includes("max_shards=1")).toBe(acceptDataLoss);
+      }
+    },
+  );
 });

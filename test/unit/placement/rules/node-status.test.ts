@@ -53,7 +53,13 @@ describe("the placement rule for node status", () => {
       true,
       "no node_status: n1 is not a data node",
     ],
-    ["rejects a healthy master node, because only data nodes hold shards", "master", "healthy", true, "no node_status: n1 is not a data node"],
+    [
+      "rejects a healthy master node, because only data nodes hold shards",
+      "master",
+      "healthy",
+      true,
+      "no node_status: n1 is not a data node",
+    ],
   ] as const)("%s", (...[, nodeType, status, isReady, expected]) => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });

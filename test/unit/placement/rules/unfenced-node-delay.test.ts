@@ -30,21 +30,24 @@ describe("a node that may still execute a request from the previous leader", () 
     ).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("receives no manually forced primary until that request expires (allocation type '%s')", (kind) => {
-    const cluster = StateFixture.withNodes(2);
-    cluster.startedIndex("logs", 0);
-    cluster.ok(nodeOffline("n1"));
-    const resultAt = (nowMs: number): ReturnType<OperatorRequestChecker["check"]> => {
-      const stats = { nowMs, unfencedUntilMs: (): number => 50 };
-      const { view, leaderStats } = copyQuestion(cluster, { leaderStats: stats });
-      const target = { indexName: "logs", shard: 0, nodeId: "n2" };
-      const order = { ...target, kind, acceptDataLoss: true, replacesActive: false };
-      return new OperatorRequestChecker(view, leaderStats, () => "new").check(order);
-    };
-    expect(resultAt(49).assignment).toBeUndefined();
-    expect(resultAt(49).text).toBe("n2 may still carry out an order of the previous leader");
-    expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
-  });
+  it.each(["stalePrimary", "emptyPrimary"] as const)(
+    "receives no manually forced primary until that request expires (allocation type '%s')",
+    (kind) => {
+      const cluster = StateFixture.withNodes(2);
+      cluster.startedIndex("logs", 0);
+      cluster.ok(nodeOffline("n1"));
+      const resultAt = (nowMs: number): ReturnType<OperatorRequestChecker["check"]> => {
+        const stats = { nowMs, unfencedUntilMs: (): number => 50 };
+        const { view, leaderStats } = copyQuestion(cluster, { leaderStats: stats });
+        const target = { indexName: "logs", shard: 0, nodeId: "n2" };
+        const order = { ...target, kind, acceptDataLoss: true, replacesActive: false };
+        return new OperatorRequestChecker(view, leaderStats, () => "new").check(order);
+      };
+      expect(resultAt(49).assignment).toBeUndefined();
+      expect(resultAt(49).text).toBe("n2 may still carry out an order of the previous leader");
+      expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
+    },
+  );
 
   it("is detected by a lookup of the node ID, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);

@@ -107,15 +107,18 @@ describe("delayed allocation when many nodes are lost", () => {
       lost: [2, 3, 4],
       waiting: 2,
     },
-  ])("the extended delay $effect after the loss of $name", ({ nodes, zone = [], lost, waiting }) => {
-    const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
-    lose(life, ...lost);
-    expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
-    expect(missingAfter(life, 1)).toBe(waiting);
-    expect(life.view.awaitsNodes(life.nowMs)).toBe(waiting > 0);
-    expect(missingAfter(life, delayMs - minuteMs - 1)).toBe(waiting);
-    expect(missingAfter(life, 1)).toBe(0);
-  });
+  ])(
+    "the extended delay $effect after the loss of $name",
+    ({ nodes, zone = [], lost, waiting }) => {
+      const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
+      lose(life, ...lost);
+      expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
+      expect(missingAfter(life, 1)).toBe(waiting);
+      expect(life.view.awaitsNodes(life.nowMs)).toBe(waiting > 0);
+      expect(missingAfter(life, delayMs - minuteMs - 1)).toBe(waiting);
+      expect(missingAfter(life, 1)).toBe(0);
+    },
+  );
 
   it.each([
     ["applies", 59_000, 2],
