@@ -156,9 +156,12 @@ function adoptedShardsProblem({ shards, settings }: IndexAdopt): Rejection | und
 function discardProblem({ name, uuid, shards }: IndexDiscard): Rejection | undefined {
   const problem = indexTargetProblem({ name }) ?? indexUuidProblem(uuid);
   if (problem !== undefined) return problem;
-  const max = limits.batchItemsCountMax;
-  if (shards.length === 0 || shards.length > max) {
-    return invalid("shards", `must have 1 to ${String(max)} items, not ${String(shards.length)}`);
+  const { batchItemsCountMax: countMax } = limits;
+  if (shards.length === 0 || shards.length > countMax) {
+    return invalid(
+      "shards",
+      `must have 1 to ${String(countMax)} items, not ${String(shards.length)}`,
+    );
   }
   return firstProblem(
     shards,
