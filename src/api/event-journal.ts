@@ -31,9 +31,19 @@ export interface JournalPage {
   readonly hasMore: boolean;
 }
 
+/** The versions of the state above `after`, up to and including `until`. */
+export interface VersionRange {
+  readonly after: number;
+  readonly until: number;
+}
+
+export const noVersions: VersionRange = { after: 0, until: 0 };
+
 interface Entry {
   readonly event: JournalEvent;
   readonly key: string;
+  /** The version of the state that the event describes, if this master has applied it. */
+  readonly version: number | undefined;
   /** Position in the order of arrival, from 1. */
   readonly sequence: number;
 }
@@ -55,7 +65,7 @@ export class EventJournal {
     this.#runId = runId;
   }
 
-  add({ atMs: exactMs, kind, subject, text: wholeText }: JournalEvent): void {
+  add({ atMs: exactMs, kind, subject, text: wholeText }: JournalEvent, version?: number): void {
     const atMs = Math.floor(exactMs);
     const text = shortened(wholeText, eventTextLengthMax);
     const key = `${String(atMs)} ${kind} ${subject} ${text}`;
@@ -64,7 +74,12 @@ export class EventJournal {
     // Without this, two full journals would exchange their oldest events forever.
     if (entries.length === eventsPerKindMax && atMs <= (entries[0]?.event.atMs ?? 0)) return;
     this.#lastSequence += 1;
-    const entry = { event: { atMs, kind, subject, text }, key, sequence: this.#lastSequence };
+    const entry = {
+      event: { atMs, kind, subject, text },
+      key,
+      version,
+      sequence: this.#lastSequence,
+    };
     entries.splice(entries.findLastIndex(({ event }) => event.atMs <= atMs) + 1, 0, entry);
     this.#keys.add(key);
     if (entries.length > eventsPerKindMax) this.#keys.delete(entries.shift()?.key ?? "");
@@ -75,12 +90,17 @@ export class EventJournal {
     return journalKinds.flatMap((kind) => this.#entries[kind].map(({ event }) => event));
   }
 
-  /** Returns the events that arrived after `cursor`. An unknown cursor starts at the beginning. */
-  after(cursor: string): JournalPage {
+  /**
+   * Returns the events that arrived after `cursor`. An unknown cursor starts at the beginning.
+   * @param known Versions whose events the caller has recorded, and which are therefore omitted.
+   */
+  after(cursor: string, known: VersionRange = noVersions): JournalPage {
     const prefix = `${this.#runId}/`;
     const seen = cursor.startsWith(prefix) ? Number(cursor.slice(prefix.length)) || 0 : 0;
+    const isNew = ({ sequence, version }: Entry): boolean =>
+      sequence > seen && (version === undefined || version <= known.after || version > known.until);
     const newer = journalKinds
-      .flatMap((kind) => this.#entries[kind].filter(({ sequence }) => sequence > seen))
+      .flatMap((kind) => this.#entries[kind].filter(isNew))
       .sort((a, b) => a.sequence - b.sequence);
     const page = newer.slice(0, eventsPerPageMax);
     return {

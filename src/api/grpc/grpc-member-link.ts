@@ -5,6 +5,7 @@ import type { Clock } from "../../base/clock.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { unreachableReason } from "../../base/status-text.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
+import type { ListEventsRequest__Output } from "../../generated/quidditch/master/ListEventsRequest.js";
 import type { ListEventsResponse__Output } from "../../generated/quidditch/master/ListEventsResponse.js";
 import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
@@ -51,11 +52,11 @@ export class GrpcMemberLink implements MemberLink, JournalLink {
 
   events(
     address: string,
-    cursor: string,
+    request: ListEventsRequest__Output,
     budgetMs: number,
   ): Promise<ListEventsResponse__Output | undefined> {
     const { ListEvents: method } = wire.AdminService.service;
-    return this.#call(address, budgetMs, method, { cursor }).catch(() => undefined);
+    return this.#call(address, budgetMs, method, request).catch(() => undefined);
   }
 
   close(): void {

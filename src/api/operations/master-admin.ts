@@ -131,7 +131,8 @@ export function listEvents(
 ): Promise<HandlerResponse<"ListEvents">> {
   if (journal === undefined)
     throw new MasterError("unimplemented", "this program records no events");
-  const { events, cursor, hasMore } = journal.after(request.cursor);
+  const known = { after: request.known_after_version, until: request.known_until_version };
+  const { events, cursor, hasMore } = journal.after(request.cursor, known);
   return Promise.resolve({
     events: events.map(({ atMs, kind, subject, text }) => ({ at_ms: atMs, kind, subject, text })),
     cursor,

@@ -8,10 +8,11 @@ import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { type LeaderView, type Subscription, unknownLeader } from "../../cluster/control-plane.js";
 import type { MembersView, MemberView } from "../../cluster/member.js";
+import type { ListEventsRequest__Output } from "../../generated/quidditch/master/ListEventsRequest.js";
 import type { ListEventsResponse__Output } from "../../generated/quidditch/master/ListEventsResponse.js";
 import type { StateDelta } from "../../state/changes.js";
 import type { ServerDeps } from "../deps.js";
-import { type EventJournal, journalKinds } from "../event-journal.js";
+import { type EventJournal, journalKinds, noVersions } from "../event-journal.js";
 import { eventsPerKindMax, eventsPerPageMax } from "../limits.js";
 import { MemberEvents } from "./member-events.js";
 import { eventsOfDelta } from "./state-events.js";
@@ -20,7 +21,7 @@ export interface JournalLink {
   /** Returns undefined if the member does not respond, or runs a release without a journal. */
   events(
     address: string,
-    cursor: string,
+    request: ListEventsRequest__Output,
     budgetMs: number,
   ): Promise<ListEventsResponse__Output | undefined>;
 }
@@ -51,6 +52,8 @@ export class EventRecorder {
   #leader: LeaderView = unknownLeader;
   /** The last leader whose election this master has recorded. */
   #recordedEpoch = 0;
+  /** The latest versions that were recorded without a gap. Peers need not send their events. */
+  #recordedVersions = noVersions;
   #watch: Subscription | undefined;
   #leaderChanges: Subscription | undefined;
   #timer: TimerHandle | undefined;
@@ -112,15 +115,20 @@ export class EventRecorder {
 
   #onDelta(delta: StateDelta): void {
     const { controlPlane, journal } = this.#deps;
+    const { after, until } = this.#recordedVersions;
+    const previous = delta.before.version;
+    const { version } = delta.after;
+    this.#recordedVersions = { after: previous === until ? after : previous, until: version };
     let count = 0;
     for (const event of eventsOfDelta(delta, delta.atMs ?? controlPlane.nowMs())) {
       count += 1;
       // One entry can change 10,000 indices, and this runs while the entry is applied.
       if (count === eventsPerKindMax) {
-        journal.add({ ...event, subject: "", text: "had more changes at once than are listed" });
+        const text = "had more changes at once than are listed";
+        journal.add({ ...event, subject: "", text }, version);
         return;
       }
-      journal.add(event);
+      journal.add(event, version);
     }
   }
 
@@ -182,7 +190,13 @@ export class EventRecorder {
 
   async #copy(address: string, peer: Peer, clusterUuid: string): Promise<void> {
     for (let count = 0; count < pagesPerCopyMax && !this.#isClosed; count += 1) {
-      const page = await this.#link.events(address, peer.cursor, copyBudgetMs);
+      const { after, until } = this.#recordedVersions;
+      const request = {
+        cursor: peer.cursor,
+        known_after_version: after,
+        known_until_version: until,
+      };
+      const page = await this.#link.events(address, request, copyBudgetMs);
       // A master of another cluster may have taken over the address.
       if (page?.cluster_uuid !== clusterUuid) return;
       for (const { at_ms: atMs, kind: given, subject, text } of page.events) {

@@ -151,7 +151,7 @@ export class Journals {
     const { controlPlane, admin: memberAdmin } = member;
     const self = { nodeId, version: "sim" };
     const deps = { controlPlane, memberAdmin, clock, journal, self };
-    const link: JournalLink = { events: (address, cursor) => this.#list(place, address, cursor) };
+    const link: JournalLink = { events: (address, request) => this.#list(place, address, request) };
     new EventRecorder({ ...deps, log: { ...silentLogger, error } }, link).start();
     this.#watch(process);
     return process;
@@ -174,7 +174,11 @@ export class Journals {
   }
 
   /** Calls the real handler, if the master runs and the links in both directions are open. */
-  async #list(from: number, address: string, cursor: string): ReturnType<JournalLink["events"]> {
+  async #list(
+    from: number,
+    address: string,
+    request: Parameters<JournalLink["events"]>[1],
+  ): ReturnType<JournalLink["events"]> {
     const { masters, network, coverage } = this.#deps;
     const peer = masters.find(({ options }) => options.grpcAddress === address);
     const isReachable =
@@ -190,7 +194,7 @@ export class Journals {
       journal: process.journal,
       memberAdmin: process.member.admin,
     };
-    const page = await listEvents({ cursor }, undefined as never, deps as ServerDeps);
+    const page = await listEvents(request, undefined as never, deps as ServerDeps);
     if (page.has_more === true) coverage.count("journal: several pages");
     return page as Awaited<ReturnType<JournalLink["events"]>>;
   }

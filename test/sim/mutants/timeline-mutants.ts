@@ -11,6 +11,14 @@ export const timelineMutants: readonly Mutant[] = [
     seedsMax: 10,
   },
   {
+    name: "journal-claims-skipped-versions",
+    file: "api/timeline/recorder.ts",
+    find: "previous === until ? after : previous",
+    replace: "after",
+    foundBy: "complete journals",
+    seedsMax: 40,
+  },
+  {
     name: "journal-uses-the-local-time",
     file: "api/timeline/recorder.ts",
     find: "delta.atMs ?? controlPlane.nowMs()",

@@ -90,6 +90,10 @@ describe("a master's event journal", () => {
 describe("ListEvents", () => {
   const context = {} as CallContext;
 
+  function requestOf(cursor: string): Parameters<typeof listEvents>[0] {
+    return { cursor, known_after_version: 0, known_until_version: 0 };
+  }
+
   function depsOf(): ReturnType<typeof testDeps> {
     const clock = new VirtualClock();
     return testDeps(new FakeControlPlane(clock), clock);
@@ -99,9 +103,9 @@ describe("ListEvents", () => {
     const journal = new EventJournal("run");
     for (let atMs = 0; atMs <= eventsPerPageMax; atMs += 1) journal.add(eventAt(atMs));
     const deps = { ...depsOf(), journal, memberAdmin: new FakeMemberAdmin() };
-    const { cursor = "", has_more: hasMore } = await listEvents({ cursor: "" }, context, deps);
+    const { cursor = "", has_more: hasMore } = await listEvents(requestOf(""), context, deps);
     expect(hasMore).toBe(true);
-    expect(await listEvents({ cursor }, context, deps)).toMatchObject({
+    expect(await listEvents(requestOf(cursor), context, deps)).toMatchObject({
       events: [{ at_ms: eventsPerPageMax, kind: "index", subject: "logs", text: "was created" }],
       has_more: false,
       cluster_uuid: "cluster-uuid",
@@ -111,6 +115,6 @@ describe("ListEvents", () => {
   it("returns no UUID on a master without a cluster", async () => {
     const memberAdmin = Object.assign(new FakeMemberAdmin(), { isInCluster: false });
     const deps = { ...depsOf(), journal: new EventJournal("run"), memberAdmin };
-    expect((await listEvents({ cursor: "" }, context, deps)).cluster_uuid).toBe("");
+    expect((await listEvents(requestOf(""), context, deps)).cluster_uuid).toBe("");
   });
 });

@@ -18,5 +18,6 @@ it("fetching timeline events causes no error if the other master is too old to s
       else reject(error);
     });
   });
-  await expect(link.events(`127.0.0.1:${String(port)}`, "", 10_000)).resolves.toBeUndefined();
+  const request = { cursor: "", known_after_version: 0, known_until_version: 0 };
+  await expect(link.events(`127.0.0.1:${String(port)}`, request, 10_000)).resolves.toBeUndefined();
 });

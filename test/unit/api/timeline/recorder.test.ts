@@ -24,13 +24,15 @@ let setup: AllocationSetup;
 let journal: EventJournal;
 let recorder: EventRecorder;
 /** The master m2. The master m3 never responds, like one of a release without a journal. */
-let peer: { journal: EventJournal; clusterUuid: string; callsCount: number };
+let peer: { journal: EventJournal; clusterUuid: string; callsCount: number; sentCount: number };
 
 const link: JournalLink = {
-  events: (address, given) => {
+  events: (address, request) => {
     if (address !== "m2:9301") return Promise.resolve(undefined);
     peer.callsCount += 1;
-    const { events, cursor, hasMore } = peer.journal.after(given);
+    const known = { after: request.known_after_version, until: request.known_until_version };
+    const { events, cursor, hasMore } = peer.journal.after(request.cursor, known);
+    peer.sentCount += events.length;
     return Promise.resolve({
       events: events.map(({ atMs, ...others }) => ({ at_ms: atMs, ...others })),
       cursor,
@@ -46,7 +48,12 @@ beforeEach(() => {
   setup = new AllocationSetup(controlPlane);
   setup.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   journal = new EventJournal("own");
-  peer = { journal: new EventJournal("peer"), clusterUuid: "cluster-uuid", callsCount: 0 };
+  peer = {
+    journal: new EventJournal("peer"),
+    clusterUuid: "cluster-uuid",
+    callsCount: 0,
+    sentCount: 0,
+  };
   const self = { nodeId: "m1", version: "1.2.3" };
   const memberAdmin = new FakeMemberAdmin();
   memberAdmin.edit(103, { lastContactMs: 0 });
@@ -156,6 +163,19 @@ describe("event replication between masters", () => {
     for (let atMs = 0; atMs < count; atMs += 1) peer.journal.add({ ...event, atMs });
     await clock.advance(7_000);
     expect(journal.all().filter(({ kind }) => kind === "index")).toHaveLength(count);
+  });
+
+  it("a master fetches only the events of state versions that it has not applied", async () => {
+    const before = controlPlane.state.version;
+    setup.registerNodes("n1", "n2");
+    const last = controlPlane.state.version;
+    for (const version of [before, before + 1, last, last + 1])
+      peer.journal.add({ ...event, subject: `v${String(version)}` }, version);
+    await clock.advance(7_000);
+    expect(peer.sentCount).toBe(2);
+    expect(linesOf("index")).toEqual(
+      [before, last + 1].map((one) => `v${String(one)} was deleted`),
+    );
   });
 
   it("a master fetches the new events of a peer that has restarted", async () => {
