@@ -117,7 +117,7 @@ it.each([
     "long run --testTimeout=30000 forecast",
   ],
   [
-    "--all runs all test suites with the given vitest option",
+    "--all passes further options on to vitest",
     ["--all", "--reporter=dot"],
     "all run --testTimeout=30000 --reporter=dot",
   ],

@@ -30,14 +30,14 @@ const rows = [
 ];
 
 function situationOf({ unplanned, moving }: (typeof rows)[number]): string {
-  if (unplanned === 0) return "the shard allocator has not processed the latest cluster state";
+  if (unplanned === 0) return "a reroute is pending";
   return moving.length === 0
     ? "no relocation is pending"
-    : "the only pending work is a relocation in the index `logs`";
+    : "a shard of the index `logs` is waiting to relocate";
 }
 
 it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as const))(
-  "/_cluster/health%s returns %i if %s",
+  "/_cluster/health%s returns %i while %s",
   async (_request, _status, _situation, { request, unplanned, moving, status }) => {
     const unplannedVersion = http.controlPlane.state.version + unplanned;
     http.deps.leaderQueries.plannedMoves = { unplannedVersion, indexNames: new Set(moving) };

@@ -129,7 +129,7 @@ describe("a master's health probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("a failing /ready mentions an expired certificate, but no addresses of other nodes", async () => {
+  it("a failing /ready does not reveal the addresses of other nodes", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -271,7 +271,7 @@ describe("/metrics", () => {
     expect((await seriesOf()).sort()).toEqual([...before, rest].sort());
   });
 
-  it("sums all shards after the first 2000 in one series with the label _other", async () => {
+  it("combines the metrics of all shards beyond the first 2000 under the label _other", async () => {
     deps.nodeReports.reportedShards = Array.from({ length: 2003 }, (_, shard) => ({
       ...{ indexName: "logs", shard, docsCount: 10, sizeBytes: 100 },
     }));
@@ -415,7 +415,7 @@ describe("/_cluster/health", () => {
     ["wait_for_no_relocating_shards=true&wait_for_no_initializing_shards=true", 200],
     ["wait_for_events=languid", 200],
     ["wait_for_status=yellow&wait_for_nodes=2", 408],
-  ])("returns $1 on a yellow one-node cluster for ?%s", async (wish, status) => {
+  ])("answers the wait condition ?%s with status %i on a yellow one-node cluster", async (wish, status) => {
     for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
       const answer = await get(`${path}?timeout=0&${wish}`);
       expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
@@ -471,7 +471,7 @@ describe("/_cluster/health", () => {
     },
   );
 
-  it("keeps waiting for a deleted index only if the request names it explicitly", async () => {
+  it("a waiting request ignores the deletion of an index that it matched only by wildcard", async () => {
     controlPlane.accept(indexCreate("logs-2"));
     const wish = "wait_for_active_shards=2&timeout=5s";
     const named = get(`/_cluster/health/logs,logs-2?${wish}`);
@@ -745,7 +745,7 @@ describe("OpenSearch APIs that masters do not serve", () => {
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
     ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
-  ])("the error for %s %s includes the hint %j", async (method, path, text) => {
+  ])("the error for %s %s helps the user with the text %j", async (method, path, text) => {
     const response = await fetch(`http://127.0.0.1:${String(port)}${path}`, { method });
     const said = await response.text();
     expect([400, 405, 501]).toContain(response.status);
@@ -795,7 +795,7 @@ describe("large HTTP responses", () => {
 
 describe("the query parameter ?pretty", () => {
   it.each(["/_cluster/health?pretty", "/_cat/nodes?format=json&pretty=true", "/nothing?pretty"])(
-    "indents the JSON of %s and adds a final newline",
+    "indents the JSON response to GET %s",
     async (path) => {
       controlPlane.accept(nodeRegister("n1"));
       const { text, json } = await get(path);

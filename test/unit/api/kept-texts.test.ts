@@ -21,7 +21,7 @@ function ask(name: string, records: readonly unknown[], text = name): Uint8Array
   });
 }
 
-it("the cache of response texts reuses a text until the records that it was built from change", () => {
+it("the response cache reuses an entry while its source data is unchanged", () => {
   const [one, other] = [{}, {}];
   expect(ask("a", [one], "first")).toEqual(bytesOf("first"));
   expect(ask("a", [one], "second")).toEqual(bytesOf("first"));
@@ -30,7 +30,7 @@ it("the cache of response texts reuses a text until the records that it was buil
   expect(madeCount).toBe(3);
 });
 
-it("the cache of response texts evicts only entries that were not read recently", () => {
+it("the response cache evicts only entries that were not read recently", () => {
   const record = {};
   ask("used", [record]);
   ask("unused", [record]);
@@ -43,7 +43,7 @@ it("the cache of response texts evicts only entries that were not read recently"
   expect(madeCount).toBe(3);
 });
 
-it("the cache of response texts does not store a text that would exceed its total size limit", () => {
+it("the response cache stores no new entry while it is full", () => {
   const half = "x".repeat(keptTextsLengthMax / 2);
   for (let round = 0; round < 2; round += 1) {
     for (const name of ["a", "b", "c"]) ask(name, [], half);

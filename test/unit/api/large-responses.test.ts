@@ -44,7 +44,7 @@ async function turn(): Promise<void> {
 }
 
 describe("the throttle for large gRPC responses", () => {
-  it("does not delay a response that is small, not yet serialized, or cancelled", () => {
+  it("does not delay small, unserialized or cancelled responses", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeResponseBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
@@ -62,7 +62,7 @@ describe("the throttle for large gRPC responses", () => {
     expect(gone).toEqual(["a", "a", "b", "c"]);
   });
 
-  it("sends several responses per event loop iteration if their total size is small", async () => {
+  it("sends several moderately large responses in one event loop iteration", async () => {
     for (let n = 0; n < 10; n += 1) answer("a", Buffer.alloc(largeResponseBytes));
     await Promise.resolve();
     expect(gone).toHaveLength(10);

@@ -44,7 +44,7 @@ afterEach(async () => {
   await app.close();
 });
 
-it("large HTTP responses that clients do not read time out, so that a queued request can run", async () => {
+it("a master aborts unread large HTTP responses after a timeout", async () => {
   const slow = await Promise.all(Array.from({ length: longResponsesMax }, () => fetch(url)));
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);

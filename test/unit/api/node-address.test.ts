@@ -7,14 +7,14 @@ describe("the address that a master stores for a registering node", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };
   it.each([
     ["the IP address that the node sends", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],
-    ["the name that the node sends", { claimed: "data-1.example", ...remote }, "data-1.example"],
+    ["the host name that the node sends", { claimed: "data-1.example", ...remote }, "data-1.example"],
     ["127.0.0.1 if the node sends that address", { claimed: "127.0.0.1", ...remote }, "127.0.0.1"],
     ["the source IP if the node sends no address", { claimed: "", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends 0.0.0.0", { claimed: "0.0.0.0", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends ::", { claimed: "::", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends [::]", { claimed: "[::]", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends the wildcard address 0.0.0.0", { claimed: "0.0.0.0", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends the wildcard address ::", { claimed: "::", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends the wildcard address [::]", { claimed: "[::]", ...remote }, "10.1.2.3"],
     [
-      "the source IP if the node sends 0:0:0:0:0:0:0:0",
+      "the source IP if the node sends the wildcard address 0:0:0:0:0:0:0:0",
       { claimed: "0:0:0:0:0:0:0:0", ...remote },
       "10.1.2.3",
     ],
@@ -24,17 +24,17 @@ describe("the address that a master stores for a registering node", () => {
       "10.1.2.3",
     ],
     [
-      "the source IP if the node sends :: over IPv6",
+      "the IPv6 source address if the node sends a wildcard address",
       { claimed: "::", peerHost: "fd00::7", advertiseHost: "10.1.2.1" },
       "fd00::7",
     ],
     [
-      "the master's own advertised host if the node runs on the same machine and connects from 127.0.0.1",
+      "the master's own host if the node connects over IPv4 loopback",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
     [
-      "the master's own advertised host if the node runs on the same machine and connects from ::1",
+      "the master's own host if the node connects over IPv6 loopback",
       { claimed: "", peerHost: "::1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
@@ -65,7 +65,7 @@ describe("parsing of a caller's address", () => {
     ["::1:5000", "::1"],
     ["[fd00::1]:5000", "fd00::1"],
     ["unknown", "unknown"],
-  ])("returns the host '$1' for the address string '%s'", (peer, host) => {
+  ])("removes the port, if any, from '%s' and returns '%s'", (peer, host) => {
     expect(hostOf(peer)).toBe(host);
   });
 });

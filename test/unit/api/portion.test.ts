@@ -30,7 +30,7 @@ describe("the buffer that groups an HTTP response into chunks", () => {
     ["a string longer than a chunk", ["a", long.repeat(10), "b"]],
     ["a buffer longer than a chunk", ["a", Buffer.from(long.repeat(10)), "b"]],
     ["many long strings", Array.from({ length: 50 }, (_, at) => `${String(at)}${long}`)],
-  ])("outputs exactly the bytes that it was given, for %s", (_, pieces) => {
+  ])("passes %s through unchanged", (_, pieces) => {
     const expected = Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
     expect(sent(pieces).text).toBe(expected);
   });

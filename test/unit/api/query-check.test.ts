@@ -4,7 +4,7 @@ import { requireFilter } from "../../../src/api/opensearch/requests/query-check.
 import { runToEnd } from "../../../src/base/steps.js";
 
 it.each(["must", "filter", "should", "must_not", "mustNot"])(
-  "an alias filter is rejected if bool.%s has a nested query on an unmapped path",
+  "alias filter validation finds an invalid query inside a bool.%s clause",
   (key) => {
     const nested = { nested: { path: "comments", query: { match_all: {} } } };
     const filter = JSON.stringify({ bool: { [key]: [nested] } });
@@ -24,7 +24,7 @@ it.each([
   ["terms", { terms: { "book.title.keyword": ["a"] } }],
   ["exists", { exists: { field: "title.keyword" } }],
 ])(
-  "the validation of an alias filter skips nested paths if a required '%s' query on an unmapped field can never match",
+  "alias filter validation ignores an invalid clause after a required '%s' query that can never match",
   (_case, query) => {
     const title = { type: "text", fields: { keyword: { type: "keyword" } } };
     const nested = { nested: { path: "comments", query: { match_all: {} } } };

@@ -40,7 +40,7 @@ describe("query parameter parsing", () => {
     ["5S", 5_000],
     ["-1", Infinity],
     ["-1ms", Infinity],
-  ])("reads the duration %j as %s ms", (text, ms) => {
+  ])("converts the timeout %j to %s milliseconds", (text, ms) => {
     expect(durationMsOf({ timeout: text }, "timeout")).toBe(ms);
   });
 
@@ -79,7 +79,7 @@ describe("resolving an index expression", () => {
     ["treats a dot as a literal character", "a.*", ["a.b"]],
     ["matches a pattern that starts with a wildcard", "*g*-*1", ["logs-1"]],
     [
-      "does not select a name in which the pattern's prefix and suffix would overlap",
+      "does not match the name 'metrics' by using its last letter twice",
       "metrics*s",
       [],
     ],

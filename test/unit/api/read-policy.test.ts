@@ -13,7 +13,7 @@ class HastyClock extends VirtualClock {
 }
 
 describe("a cluster state read with the default consistency", () => {
-  it("returns stale state if no leader appears, even if the wait timer fires early", async () => {
+  it("returns stale state even if the timeout for finding a leader fires slightly early", async () => {
     const clock = new HastyClock();
     const controlPlane = new FakeControlPlane(clock);
     controlPlane.hasLeader = false;

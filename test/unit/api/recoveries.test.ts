@@ -61,7 +61,7 @@ it.each([
   expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
 });
 
-it("the recovery source of a relocated copy is the node that held the primary before the move", () => {
+it("a relocated primary or replica reports the primary's original node as its recovery source", () => {
   expect(recoveriesIn("primary moving", completeMove)).toEqual([
     "replica n3>n2 PEER done",
     "primary n1>n3 PEER done",
@@ -80,10 +80,10 @@ it("the shard recovery list still shows a replica's original peer recovery after
 });
 
 it.each([
-  ["one role swap", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
-  ["two role swaps", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
+  ["swap roles", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
+  ["swap roles and swap back", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
 ])(
-  "the shard recovery list keeps each copy's recovery source after %s between the primary and the replica",
+  "a primary and its replica keep their recovery sources after they %s",
   (_case, slots, texts) => {
     const swap = (cluster: StateFixture): void => {
       for (const slot of slots)

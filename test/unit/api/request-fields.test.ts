@@ -6,7 +6,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { limits } from "../../../src/state/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("truncation to N fields does not change a protobuf message that is malformed or has at most N fields", () => {
+it("limiting a protobuf message to its first N fields leaves a short or malformed message unchanged", () => {
   for (const bytes of [
     messages.ClusterStateResponse.serialize({ version: 2 ** 40, cluster_name: "a".repeat(300) }),
     Buffer.from([0x09, 1, 2, 3, 4, 5, 6, 7, 8, 0x0d, 1, 2, 3, 4]),
@@ -33,7 +33,7 @@ it("truncating a protobuf message to N fields keeps exactly the first N, of any 
   }
 });
 
-it("the largest valid mapping fits within the limit of 24000 collection items per gRPC request", async () => {
+it("a mapping with the maximum number of fields fits in one gRPC request", async () => {
   const harness = new GrpcHarness();
   await harness.start();
   const fields = (count: number): Record<string, { type: string }> =>

@@ -179,7 +179,7 @@ describe("/_cluster/health/{pattern}", () => {
     },
   );
 
-  it("a request that waits for active shards also counts an index that gets a matching alias during the wait", async () => {
+  it("a waiting request includes an index whose new alias matches the pattern", async () => {
     controlPlane.state = { ...controlPlane.state, featureVersion: 6 };
     const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
     await untilWaiting();
@@ -194,7 +194,7 @@ describe("/_cluster/health/{pattern}", () => {
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
   ])(
-    "allow_no_indices=false makes the health of an unmatched pattern red, so ?%s returns status %i",
+    "?allow_no_indices=false&%s returns status %i if no index matches",
     async (condition, status) => {
       const got = await ask(
         `/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`,

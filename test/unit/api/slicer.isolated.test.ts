@@ -48,7 +48,7 @@ it("time slicing of the event loop prefers short tasks without starving long tas
   expect(shortBefore).toBeLessThan(120);
 });
 
-it("time slicing starts only a few tasks per event loop iteration if 100 tasks arrive at once", async () => {
+it("a burst of 100 tasks is spread over many event loop iterations", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   const countsByTurn = new Map<number, number>();
@@ -70,7 +70,7 @@ it("time slicing starts only a few tasks per event loop iteration if 100 tasks a
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("a long task waits several event loop iterations between its time slices while a write request is in progress", async () => {
+it("a long task pauses for longer while a write request is in progress", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   let turnsCount = 0;

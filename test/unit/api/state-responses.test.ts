@@ -89,7 +89,7 @@ describe("the serialized routing table of an index", () => {
     ],
   ];
 
-  it.each(states)("is valid protobuf if a shard copy is %s", (_what, copy, nodeId, state) => {
+  it.each(states)("correctly describes a shard copy that is %s", (_what, copy, nodeId, state) => {
     const original = largeState({ indices: 1, shardsPerIndex: 300, nodes: 3 });
     const record = original.indices.get(indexNameOf(0));
     if (record === undefined) throw new Error("the index was made");

@@ -51,7 +51,7 @@ it("every watcher of the cluster state receives each index with its complete map
 }, 30_000);
 
 it.each([1, 1000])(
-  "cached watch events about an index with a %i-field mapping do not keep old cluster states in memory",
+  "cached watch events do not keep old cluster states in memory (mapped fields: %i)",
   async (fieldsCount) => {
     const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
       const { state: before } = new FakeControlPlane(new VirtualClock());

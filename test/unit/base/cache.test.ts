@@ -46,7 +46,7 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("spends at most the configured percentage of the time on reloading a value", async () => {
+  it("limits reloading to the configured percentage of elapsed time", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 }, 100);
     for (let n = 0; n < 1_000; n += 1) {
       await source.get();

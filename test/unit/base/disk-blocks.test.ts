@@ -5,8 +5,8 @@ import { countedBlockBytes } from "../../../src/base/files.js";
 it.each([
   ["ext4", { bsize: 4096, frsize: 4096 }, 4096],
   ["virtiofs, whose preferred I/O size is 1 MiB", { bsize: 1_048_576, frsize: 4096 }, 4096],
-  ["a system whose statfs reports a fragment size of 0", { bsize: 4096, frsize: 0 }, 4096],
-  ["a runtime whose statfs omits the fragment size", { bsize: 4096 }, 4096],
-])("free disk space is counted with the correct block size on %s", (_name, sizes, bytes) => {
+  ["a system whose statfs returns 0 in the field frsize", { bsize: 4096, frsize: 0 }, 4096],
+  ["a runtime whose statfs omits the field frsize", { bsize: 4096 }, 4096],
+])("free disk space is counted in 4 KiB blocks on %s", (_name, sizes, bytes) => {
   expect(countedBlockBytes(sizes)).toBe(bytes);
 });

@@ -44,7 +44,7 @@ describe("parseJson", () => {
   });
 });
 
-it("asInteger converts only whole numbers with a decimal point, such as 1.0, to integers", () => {
+it("asInteger converts 1.0 to 1, but leaves 1.5 unchanged", () => {
   const texts = ["1.0", "-20.00", "9007199254740993.0", "1.5", "1e2", '"1.0"'];
   expect(JSON.stringify(texts.map((text) => asInteger(parseJson(text))))).toBe(
     '[1,-20,9007199254740993,1.5,1e2,"1.0"]',
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("the lossless JSON parser returns the same result as JSON.parse for random values in an array that starts with 1.0", () => {
+it("the lossless JSON parser agrees with JSON.parse on random values", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

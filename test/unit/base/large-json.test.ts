@@ -96,7 +96,7 @@ describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
   it.each([
     ["a duplicate key", '{"a":1,"a":1}'],
     ["an integer key after a non-integer key", '{"a":1,"0":1}'],
-    ["integer keys that are not in numeric order", '{"10":1,"9":1}'],
+    ["the key '10' before the key '9'", '{"10":1,"9":1}'],
     ["a number with a leading zero", '{"a":01}'],
     ["text after the closing brace", '{"a":1}x'],
     ["an array at the top level", "[]"],
@@ -150,7 +150,7 @@ describe("processing of large JSON values", () => {
     expect(readsCount).toBeLessThan(30);
   });
 
-  it("gives previews and length checks that are consistent with JSON.stringify", () => {
+  it("returns a prefix of a value's JSON text that matches JSON.stringify", () => {
     const property = fc.property(objects, fc.nat(60), (value, length) => {
       const text = JSON.stringify(value);
       expect(isLongerThan(value, text.length)).toBe(false);

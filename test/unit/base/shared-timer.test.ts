@@ -35,7 +35,7 @@ describe("a timer that is shared by many callbacks", () => {
     expect(fired).toEqual(["first"]);
   });
 
-  it("runs a callback that was scheduled inside another, or while the timer was idle", () => {
+  it("runs a callback that another callback scheduled", () => {
     const { clock, timer, fired } = harness();
     timer.after(10, () => {
       timer.after(5, () => fired.push("from within"));

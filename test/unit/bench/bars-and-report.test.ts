@@ -59,7 +59,7 @@ describe("the benchmark's performance targets", () => {
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
-  it("are missed if they are relative to etcd and etcd was not measured", () => {
+  it("fail every comparison with etcd if etcd was not measured", () => {
     const met = [
       ...judgeWrites(standing(1, 1000), undefined),
       ...judgeReads(standing(1, 1000), undefined),

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { budgetsFor, judgeWork } from "../../bench/work/budgets.js";
 
-describe("the benchmark's check of messages, bytes and timers per call", () => {
+describe("the benchmark's regression check", () => {
   const counts = { "write: messages": 6, "write: allocated bytes": 50_000, "read: timers": 1.1 };
   const budgets = budgetsFor(counts);
 
@@ -20,7 +20,7 @@ describe("the benchmark's check of messages, bytes and timers per call", () => {
       over: [0],
     },
     {
-      name: "passes if the allocated bytes exceed the baseline by 4 percent",
+      name: "tolerates 4 percent more allocated bytes than the baseline",
       now: { ...counts, "write: allocated bytes": 52_000 },
       over: [],
     },

@@ -55,7 +55,7 @@ describe("the cleanup after a benchmark", () => {
     expect(closed).toEqual(["second", "first"]);
   });
 
-  it("kills each resource that has a kill function if an immediate stop is requested", () => {
+  it("kills everything that can be killed on a forced stop", () => {
     let killed = 0;
     const lifetime = new Lifetime();
     lifetime.add({ close: () => undefined });

@@ -15,7 +15,7 @@ describe("the chaos test's check of master logs", () => {
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
   ])(
-    "reports a log line with level '%s' and event name '%s' as an unexpected problem",
+    "reports the unexpected %s-level event named '%s'",
     (level, event) => {
       const bad = line(level, event);
       expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
@@ -30,7 +30,7 @@ describe("the chaos test's check of master logs", () => {
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
   ])(
-    "accepts a log line with level '%s' and event name '%s' as a normal result of injected faults",
+    "ignores the expected %s-level event named '%s'",
     (level, event) => {
       expect(logFindings(line(level, event))).toEqual([]);
     },

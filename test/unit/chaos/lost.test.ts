@@ -39,7 +39,7 @@ describe("the check for lost acknowledged writes", () => {
     ],
     ["an index is missing after an unacknowledged deletion", [created, lostDelete], {}],
     [
-      "a later, unacknowledged write explains why a deleted index exists",
+      "an unacknowledged write may have recreated a deleted index",
       [created, deleted, lostUpdate],
       index(10, "x"),
     ],
@@ -53,12 +53,12 @@ describe("the check for lost acknowledged writes", () => {
     ["an index update", [created, updated], index(5, "c")],
     ["an index deletion", [created, deleted], index(5, "c")],
     [
-      "an update if the index has an older version from an unacknowledged update",
+      "an update if the index is left at an older version",
       [created, updated, lostUpdate],
       index(6, "x"),
     ],
-    ["an index creation even if an unacknowledged update followed it", [created, lostUpdate], {}],
-    ["a write if the index has a value that no client wrote", [created, lostUpdate], index(8, "y")],
+    ["an index creation despite a later unacknowledged update", [created, lostUpdate], {}],
+    ["an index creation if the index has metadata that no client wrote", [created, lostUpdate], index(8, "y")],
   ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);

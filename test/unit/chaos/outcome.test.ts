@@ -68,7 +68,7 @@ describe("the chaos test's classification of errors", () => {
   it.each([
     ...[status.INVALID_ARGUMENT, status.UNIMPLEMENTED, status.DATA_LOSS, status.OUT_OF_RANGE],
     ...[status.INTERNAL, status.UNKNOWN, status.PERMISSION_DENIED],
-  ])("reports an unexpected gRPC status as a problem (status code %i)", (code) => {
+  ])("reports the unexpected gRPC status code %i as a problem", (code) => {
     const outcome = outcomeOfError(failure(code, "why"), false);
     expect(outcome).toMatchObject({ kind: "unknown", isFinding: true });
     expect(outcome).toHaveProperty("status", `${status[code]}: why`);

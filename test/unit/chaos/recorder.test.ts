@@ -5,16 +5,16 @@ import { longestGap, Recorder } from "../../chaos/recorder.js";
 
 const ms = (value: number): number => value * 1_000_000;
 
-describe("the chaos test's search for the longest write outage", () => {
+describe("the longest write outage in a chaos test", () => {
   it.each([
-    ["the gap between two acknowledged writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
+    ["the largest gap between consecutive acknowledged writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
     [
-      "the time before the first write if that is the longest gap",
+      "the interval before the first write if that is the longest gap",
       [60, 70, 80, 90],
       { startMs: 0, lengthMs: 60 },
     ],
     [
-      "the time after the last write if that is the longest gap",
+      "the interval after the last write if that is the longest gap",
       [10, 20, 30],
       { startMs: 30, lengthMs: 70 },
     ],
@@ -25,11 +25,11 @@ describe("the chaos test's search for the longest write outage", () => {
     ],
     ["the whole test duration if no write was acknowledged", [], { startMs: 0, lengthMs: 100 }],
     [
-      "the whole test duration if all writes precede or follow the test",
+      "the whole measured period if no write falls within it",
       [-50, 150],
       { startMs: 0, lengthMs: 100 },
     ],
-  ])("returns %s", (_, moments, gap) => {
+  ])("is %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });
 });

@@ -157,7 +157,7 @@ describe("commands for data nodes", () => {
     });
   });
 
-  it("the commands 'drain', 'exclude', 'restart' and 'replace' record a cancellable request with the operator's name", async () => {
+  it("an operator can request and cancel a node's drain, exclusion, restart or replacement", async () => {
     scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -180,7 +180,7 @@ describe("commands for data nodes", () => {
   });
 
   it.each(["drain n99", "restart n99", "replace n99 n2"])(
-    "'node %s' requires the flag --future because no node named n99 has joined the cluster",
+    "'node %s' rejects the unknown node n99 by default",
     async (call) => {
       scene.registerNodes("n1", "n2", "data-3");
       const { exit, message } = await failure(`node ${call}`);
@@ -571,8 +571,8 @@ describe("index create", () => {
   });
 });
 
-describe("index list and index show", () => {
-  it("show the health of the indices and the nodes of their copies", async () => {
+describe("the commands 'index list' and 'index show'", () => {
+  it("print index health and shard locations", async () => {
     expect(await run("index list")).toContain("no indices.");
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
@@ -616,7 +616,7 @@ describe("commands for indices", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("the 'index settings' command that 'shard explain' suggests makes an unassigned replica allocatable", async () => {
+  it("'shard explain' suggests a command that unblocks an unassigned replica", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
@@ -684,7 +684,7 @@ describe("command-line validation", () => {
     ["settings set a=", "to reset it, run 'settings unset'"],
     ["settings set", "KEY=VALUE... is missing"],
     ["index close", "INDEX is missing"],
-  ])("rejects '%s' with an error that contains %j", (line, text) => {
+  ])("explains the syntax error in the command '%s'", (line, text) => {
     const parse = (): unknown => parseAdminArguments(line.split(" "));
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(text);

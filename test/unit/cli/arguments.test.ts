@@ -342,7 +342,7 @@ describe("the help text of the CLI", () => {
   });
 });
 
-it("only the help of the rolling restart command 'node rollout' lists exit status 3", () => {
+it("'node rollout' is the only command whose help lists exit status 3", () => {
   const withStatus = commands.filter((one) => /^exit status: .*\n {2}3 /m.test(helpText(one)));
   expect(withStatus.map(({ name }) => name)).toEqual(["rollout"]);
 });

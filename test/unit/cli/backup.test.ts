@@ -57,8 +57,8 @@ async function create({ port }: GrpcHarness): Promise<RecordedTerminal> {
   return terminal;
 }
 
-describe("backup create", () => {
-  it("reports to the cluster which version of the cluster state was backed up", async () => {
+describe("the command 'backup create'", () => {
+  it("records the backup's state version in the cluster", async () => {
     const master = await startMaster();
     const { controlPlane } = master;
     controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -70,14 +70,14 @@ describe("backup create", () => {
   });
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
-    ["if an upgrade is unfinished", /needs feature version 7, .*upgrade finish/, undefined],
+    ["during a rolling upgrade", /needs feature version 7, .*upgrade finish/, undefined],
     [
       "if there is no leader",
       /no leader now$/,
       new MasterError("no_leader", "there is no leader now"),
     ],
   ])(
-    "warns that the cluster did not record the completed backup %s",
+    "warns that it cannot add the backup to the cluster's backup history %s",
     async (_case, reason, failure) => {
       const master = await startMaster();
       if (failure !== undefined) master.controlPlane.failures.push(failure);

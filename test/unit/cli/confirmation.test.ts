@@ -111,7 +111,7 @@ describe("irreversible commands", () => {
     },
   );
 
-  it("this file tests every command that has a confirmation prompt, except 'cluster revive'", () => {
+  it("the list of tested commands includes every command that prompts, except 'cluster revive'", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
     // revival.slow.test.ts has the data directories that this command needs.
@@ -157,7 +157,7 @@ describe("the prompt before allocating an empty or stale primary", () => {
     },
   };
   it.each(Object.entries(ways))(
-    "warns if a complete copy is on a node that %s",
+    "warns that the shard's data still exists on a node that %s",
     async (_, leave) => {
       scene.registerNodes("n1", "n2");
       scene.createStartedIndex("logs", ["n1"]);

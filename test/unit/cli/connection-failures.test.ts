@@ -109,7 +109,7 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
     const rows = cases.map((row) => [row[1] ? "with" : "without", ...row] as const);
 
     it.each(rows)(
-      "suggests the correct port or TLS flags if it mistakenly connects %s TLS to a %s port",
+      "explains how to fix a failed connection %s TLS to a %s port",
       async (_, port, withTls, says) => {
         const lines = await said(call, port, withTls);
         expect(lines).toEqual([expect.stringMatching(says)]);

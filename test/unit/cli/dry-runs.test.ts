@@ -43,7 +43,7 @@ it.each([
   "index adopt logs --shards 1",
   "index discard logs --accept-data-loss",
 ])(
-  "a dry run of the command '%s' that fails on leader loss reports that nothing was changed",
+  "a dry run of '%s' reports that nothing was changed if the leader is lost",
   async (line) => {
     const args = [...line.split(" "), "--endpoint", endpoint];
     const real = await runAdminInProcess(...args);

@@ -136,7 +136,7 @@ describe("importing a data node from the legacy master (written in Go)", () => {
     return { nodeId, shards: new Map(shards.map((shard) => [shard, 1])) };
   };
 
-  it("registers a new node at its listed or manually given address", async () => {
+  it("registers the node if the new cluster does not know it yet", async () => {
     expect(await planned(go("x"), [])).toMatchObject({ action: "register", at: at("x") });
     expect(await planned(go("x"), [known("x", "NODE_STATUS_HEALTHY")])).toMatchObject({
       action: "here",
@@ -145,7 +145,7 @@ describe("importing a data node from the legacy master (written in Go)", () => {
     expect(await planned(go(undefined), [], {}, named)).toMatchObject({ at: at("y") });
   });
 
-  it("compares shards to recognize a node that the new cluster already knows under a different address", async () => {
+  it("recognizes an already registered node by its shards if the addresses differ", async () => {
     const here = [known("10.0.0.1", "NODE_STATUS_HEALTHY")];
     const shown = { x: node("a", "logs/0"), "10.0.0.1": node("a", "logs/0") };
     expect(await planned(go("x"), here, shown)).toMatchObject({ action: "here" });

@@ -133,7 +133,7 @@ it("'import' suggests another --from address if the legacy Go master refuses the
   await expect(read).rejects.toThrow(/connection refused; .* --from for another one\n/);
 });
 
-it("the JSON report of an import does not convert shard names to snake_case", () => {
+it("the JSON output of 'import' keeps index names unchanged", () => {
   const shown = {
     nodeId: "data-1",
     shards: new Map([

@@ -53,7 +53,7 @@ describe("if masters use the Kubernetes API instead of Raft", () => {
     ["member remove m9", "kubectl scale deployment quidditch-master"],
     ["member replace m2 m4:9300", "start the new master and stop the old one"],
     ["member update m2 m4:9300", "correct advertise_addr in the configuration"],
-  ])("'%s' is rejected with advice", async (line, instead) => {
+  ])("the CLI rejects the membership command '%s' and says what to do instead", async (line, instead) => {
     const text = await refusalOf(line);
     expect(text).toContain("is not available in Kubernetes mode");
     expect(text).toContain(instead);
@@ -99,7 +99,7 @@ describe("'cluster rewrite', which rebuilds the log stored in Kubernetes", () =>
   });
 });
 
-describe("moving a cluster between Raft and Kubernetes storage", () => {
+describe("'cluster move', which migrates between Raft and Kubernetes storage", () => {
   /** Records each call, and finishes at the third one. */
   function recording(calls: unknown[]): MoveAdmin {
     const respond = (call: unknown): Promise<MoveView> =>
@@ -111,7 +111,7 @@ describe("moving a cluster between Raft and Kubernetes storage", () => {
     };
   }
 
-  it("polls with the move's ID, so that no second move starts", async () => {
+  it("starts one move and then polls it by ID", async () => {
     const calls: unknown[] = [];
     await run("cluster move --to kubernetes", undefined, recording(calls));
     expect(calls).toEqual([undefined, 7, 7]);
@@ -120,7 +120,7 @@ describe("moving a cluster between Raft and Kubernetes storage", () => {
   it.each([
     ["--cancel", false],
     ["--cancel --accept-data-loss", true],
-  ])("with %s, waits until the move is cancelled", async (flags, acceptsDataLoss) => {
+  ])("waits for the cancellation to finish if run with %s", async (flags, acceptsDataLoss) => {
     const calls: unknown[] = [];
     await run(`cluster move ${flags}`, undefined, recording(calls));
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
@@ -145,7 +145,7 @@ describe("moving a cluster between Raft and Kubernetes storage", () => {
     expect(terminal.stdout).toEqual(["waiting"]);
   });
 
-  it("fails with the valid values if --to is misspelled", async () => {
+  it("lists the valid values if the value of --to is misspelled", async () => {
     await expect(run("cluster move --to kubernets")).rejects.toThrow(
       '--to must be raft or kubernetes, not "kubernets"',
     );

@@ -50,7 +50,7 @@ it.each([
   ["member add m3", [removed, ...times(70, silent), noLeader, silent]],
   ["member replace m3 m3", [...times(5, member), ...times(70, silent)]],
 ])(
-  "the command '%s' keeps retrying if the new master needs more than a minute to start",
+  "the command '%s' waits more than a minute for the master m3 to start",
   async (line, errors) => {
     const { failure, callsCount, stderr } = await run(line, errors);
     expect(failure).toBeUndefined();

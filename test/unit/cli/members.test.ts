@@ -319,7 +319,7 @@ describe("a membership command", () => {
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
   ] as const)(
-    "that receives the error '%s' exits with status %i, without a retry",
+    "is not retried if the master returns the error code '%s'",
     async (code, exit, text) => {
       admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
       const failed = await failure("member remove m3");
@@ -381,7 +381,7 @@ describe("a membership command", () => {
   });
 });
 
-describe("if the leader is lost during a membership change", () => {
+describe("after a leader failure during a membership change", () => {
   /** Performs or skips the operation, and then reports an unknown outcome. */
   function lose(how: { readonly isDone: boolean }): void {
     const administer = admin.administer.bind(admin);
@@ -403,7 +403,7 @@ describe("if the leader is lost during a membership change", () => {
       "member replace m3 m4 --no-wait",
       "added m4 (id 201) as a learner; it replaces m3 after it has caught up",
     ],
-  ])("'%s' succeeds if the member list shows the change", async (line, sentence) => {
+  ])("'%s' succeeds if it took effect anyway", async (line, sentence) => {
     if (line.includes("promote")) admin.edit(103, { suffrage: "learner" });
     lose({ isDone: true });
     await run(line);
@@ -419,7 +419,7 @@ describe("if the leader is lost during a membership change", () => {
     "member add m3",
     "member add m4",
     "member replace m3 m4",
-  ])("'%s' reports an unknown outcome if the member list is unchanged", async (line) => {
+  ])("'%s' reports an unknown outcome if it has no visible effect", async (line) => {
     admin.edit(103, { suffrage: "learner" });
     lose({ isDone: false });
     const { exit, message } = await failure(line);
@@ -429,7 +429,7 @@ describe("if the leader is lost during a membership change", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("the CLI queries a second master to confirm that the master it first contacted was removed", async () => {
+  it("'member remove' confirms the removal through another master", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -519,7 +519,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
     expect(count).toBeLessThanOrEqual(5);
   });
 
-  it("lasts until the replaced member is removed", async () => {
+  it("lasts until 'member replace' has removed the old member", async () => {
     atLook({
       2: () => {
         admin.edit(201, { suffrage: "voter", promotes: false, replaces: 0 });
@@ -540,7 +540,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
     ]);
   });
 
-  it("is skipped if the promoted member is already a voter", async () => {
+  it("is skipped if the member is already a voter", async () => {
     admin.administer = (operation) => {
       admin.operations.push(operation);
       return Promise.resolve({ memberId: 103, after: admin.view });

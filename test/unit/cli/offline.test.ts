@@ -157,7 +157,7 @@ describe("wal verify", () => {
     expect(text).toMatch(/expected .+, found .+; log index(es)? \d+.* (is|are) unreadable/);
   });
 
-  it("reports a damaged log's file, offset, and expected and actual values in JSON", async () => {
+  it("reports the location of log damage in JSON", async () => {
     writeLog();
     const file = join("/data/wal", segments()[1] ?? "");
     damage(file, 3 * 512 + 40);
@@ -293,7 +293,7 @@ describe("wal verify on a data directory", () => {
   });
 });
 
-describe("wal commands on a path without a log", () => {
+describe("the 'wal' commands, if they find no log", () => {
   it("use different exit statuses for a deleted log and one that never existed", async () => {
     disk.makeDirectory("/data/wal");
     const none = await failure(run("wal", "verify", "/data"));
@@ -313,7 +313,7 @@ describe("wal commands on a path without a log", () => {
     expect((await failure(run("wal", "verify", "/data/wal"))).exit).toBe(exitCode.dataRefused);
   });
 
-  it("name the path in the error if it does not exist or is a file", async () => {
+  it("report a path that is missing or is not a directory", async () => {
     expect((await failure(run("wal", "verify", "/nowhere"))).message).toContain("/nowhere");
     disk.makeDirectory("/data");
     disk.close(disk.open("/data/file", "create"));

@@ -40,14 +40,14 @@ function expectFinished(scene: RolloutFixture, rollout: SimulatedRollout, exit =
 }
 
 describe("a rolling restart of data nodes", () => {
-  it("restarts a whole zone at a time, even if recoveries end at different times", async () => {
+  it("restarts a whole zone at a time", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
     const rollout = await scene.run(command, scene.restartAfter(3_000));
     expectFinished(scene, rollout);
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
 
-  it("assigns no primary to a restarted node until the legacy coordinating nodes can reach it", async () => {
+  it("keeps primaries off a restarted node until coordinating nodes can reach that node", async () => {
     const scene = await sceneOf();
     const changes = { "cluster.routing.allocation.coordination_delays": "on" };
     await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -113,7 +113,7 @@ describe("a rolling restart of data nodes", () => {
 });
 
 describe("an interrupted rolling restart", () => {
-  it("resumes with the node whose restart was announced but did not happen", async () => {
+  it("resumes with the node that it was about to restart", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, (nodeId, signal) =>
       nodeId === "n2" ? new Promise(() => undefined) : scene.restartAfter(3_000)(nodeId, signal),
@@ -175,7 +175,7 @@ describe("concurrent rolling restarts", () => {
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
   });
 
-  it("a run waits if an operator announces another node's restart at the same moment", async () => {
+  it("a rolling restart waits for a restart that an operator has just scheduled", async () => {
     const scene = await sceneOf();
     const rollout = scene.start(command, scene.restartAfter(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
@@ -243,7 +243,7 @@ describe("for safety, a rolling restart", () => {
     );
   });
 
-  it("requires --accept-health to continue if a restarted node stays down", async () => {
+  it("stops by default if a restarted node stays down", async () => {
     const scene = await sceneOf();
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
@@ -338,7 +338,7 @@ describe("a rolling restart that an external script drives", () => {
     expect(nodesOf(call)).toEqual([]);
   });
 
-  it("requires --take-over to give the script an unfinished batch of nodes a second time", async () => {
+  it("returns an unfinished batch of nodes again only with the flag --take-over", async () => {
     const scene = await sceneOf();
     expect(nodesOf(await scene.run("--json"))).toEqual(["n1"]);
     const again = await scene.run("--json --timeout 40s");
@@ -365,7 +365,7 @@ it.each([
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
 ])(
-  "the CLI rejects the invalid rolling restart command 'node rollout %s' and names the mistake",
+  "the CLI explains the usage error in the command 'node rollout %s'",
   (line, text) => {
     expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
   },

@@ -126,7 +126,7 @@ describe("the cluster settings command", () => {
     expect(await refusal(`settings unset ${key}`)).toContain("nearest known name");
   });
 
-  it("warns about the nodes on which a new setting forbids all shards", async () => {
+  it("warns if a new setting prevents some nodes from holding any shard", async () => {
     const text = await run("settings set cluster.routing.allocation.awareness.attributes=rack");
     expect(text).toContain("warning: no copies are allowed on n1, n2: n1 has no label");
     const again = await run("settings set cluster.routing.allocation.enable=all");
@@ -134,17 +134,17 @@ describe("the cluster settings command", () => {
   });
 });
 
-describe("an allocation filter by address", () => {
+describe("an address-based allocation filter", () => {
   const key = "index.routing.allocation.exclude._host_ip";
 
-  it("is rejected until the cluster has finished upgrading to a version that supports it", async () => {
+  it("is rejected until the rolling upgrade is finished", async () => {
     const text = await refusal(`index settings logs ${key}=10.0.0.1`);
     expect(text).toContain(`setting [${key}] needs feature version 6, and the cluster has 1`);
     expect(text).toContain("quidditch-admin upgrade finish");
   });
 
   it.each(["_ip", "_host_ip", "_publish_ip", "_host"])(
-    "matches nodes by the attribute %s",
+    "compares its %s value with each node's address",
     async (attribute) => {
       scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
       const prefix = "index.routing.allocation.require";
@@ -191,9 +191,9 @@ it("settings history shortens a long value in the table, but not in JSON", async
 it.each([
   ["cluster.routing.allocation.enable", "its default", undefined, "all"],
   ["cluster.routing.allocation.enable", "its previous value", "primaries", "primaries"],
-  ["cluster.metadata.note", "no value", undefined, "unset"],
+  ["cluster.metadata.note", "being unset", undefined, "unset"],
 ])(
-  "'settings get' shows that %s, if set with --expires, will revert to %s",
+  "'settings get' shows that the expiring setting %s will revert to %s",
   async (key, _outcome, before, shown) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (before !== undefined) await run(`settings set ${key}=${before}`);

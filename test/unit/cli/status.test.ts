@@ -80,7 +80,7 @@ describe("the status command", () => {
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
   });
 
-  it("omits a stopped data node from the node total unless the cluster still waits for that node's shards", async () => {
+  it("counts a stopped data node only if that node held shards", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -99,7 +99,7 @@ describe("the status command", () => {
       false,
     ],
     [
-      "that a master with an empty disk has no scheduled time to rejoin",
+      "when a master with an empty disk must be replaced manually",
       undefined,
       /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m,
       true,
@@ -225,7 +225,7 @@ describe("the status command", () => {
     expect(text).toContain("settings unset cluster.routing.allocation.enable");
   });
 
-  it("fails with the number of reachable masters if there is no leader", async () => {
+  it("reports how many masters are reachable if there is no leader", async () => {
     for (const memberId of [101, 102, 103]) admin.edit(memberId, { isLeader: false });
     loseLeader();
     const { text, exit } = await status();

@@ -55,12 +55,12 @@ describe("the list of masters that must be restarted for an upgrade", () => {
       "m3",
     ],
     [
-      "only the master with the older feature set if all masters report the same software version",
+      "a master that has the same release number but supports fewer features",
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
     [
-      "all masters if none is known to run an older release",
+      "all masters before the first one is upgraded",
       sight([{}, { release: undefined }]),
       "m2 m3 m1",
     ],
@@ -75,7 +75,7 @@ describe("the list of masters that must be restarted for an upgrade", () => {
 });
 
 describe("stopping a master for an upgrade", () => {
-  it("is allowed for every master of a healthy cluster", () => {
+  it("is allowed for any single master of a healthy cluster", () => {
     for (const { nodeId } of sight().masters) expect(obstaclesTo(nodeId, sight())).toEqual([]);
   });
 
@@ -97,7 +97,7 @@ describe("stopping a master for an upgrade", () => {
     ],
     ["that master's own disk is full", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
     [
-      "the CLI cannot reach another master",
+      "the CLI cannot reach one of the other masters",
       sight([], { unchecked: "m3 says nothing" }),
       "m3 says nothing",
     ],
@@ -106,7 +106,7 @@ describe("stopping a master for an upgrade", () => {
       sight([], { changes: ["m4 is about to vote"] }),
       "m4 is about to vote",
     ],
-  ] as const)("must wait while %s", (_, seen, text) => {
+  ] as const)("is refused while %s", (_, seen, text) => {
     const [first, ...others] = obstaclesTo("m2", seen);
     expect(first?.text).toContain(text);
     expect(first?.passes).toBe(true);
@@ -125,7 +125,7 @@ describe("stopping a master for an upgrade", () => {
     expect(order(facts)).toBe("m2 m3 m1");
   });
 
-  it("is blocked permanently if the remaining voters are not a quorum", () => {
+  it("is refused without a retry if the remaining voters are not a quorum", () => {
     const two = sight([{}, {}, { isVoter: false }]);
     const [first] = obstaclesTo("m2", two);
     expect(first).toMatchObject({ passes: false });

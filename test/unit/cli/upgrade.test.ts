@@ -157,7 +157,7 @@ describe("the check before stopping a master for an upgrade", () => {
     expect(members.listedCount).toBeGreaterThanOrEqual(40);
   });
 
-  it("reports why the master cannot be stopped, even if the wait (--wait) outlasts the request timeout (--timeout)", async () => {
+  it("reports the reason for its refusal even if --wait is longer than --timeout", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     const text = await refusal(run("upgrade check m2 --wait 12s --timeout 2s"));

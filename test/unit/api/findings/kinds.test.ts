@@ -115,7 +115,7 @@ it.each([
     ["data_disk_nearly_full n1"],
   ],
   [
-    "the health check reports a 96 percent used disk as nearly full instead of full if the data node has no shards",
+    "the health check reports a data node without shards at 96 percent disk usage as only nearly full",
     96,
     0,
     ["data_disk_nearly_full n1"],
@@ -145,7 +145,7 @@ it("the health check reports a shard copy that has used up its allocation retrie
   expect(found()).toEqual(["copy_failed logs"]);
 });
 
-it("the health check adds a generic report of red shards only if it finds no other critical problem", () => {
+it("the health check reports red shards only if it finds no other critical problem", () => {
   scene.createStartedIndex("logs", ["n1"]);
   scene.loseNode("n1");
   expect(found()).toEqual(["node_lost n1"]);

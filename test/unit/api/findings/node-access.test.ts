@@ -97,7 +97,7 @@ describe("the connectivity check of data nodes", () => {
       ],
     ],
     [
-      "sends no heartbeats for an unknown reason",
+      "stops sending heartbeats without reporting an error",
       { access: { n1: { heartbeatAgeMs: 60_000 } } },
       "node_cannot_report",
       ["has sent no heartbeat for 60 s", "log of n1"],
@@ -138,30 +138,30 @@ describe("the connectivity check of data nodes", () => {
       { connectionProblems: [problem({ lastsMs: 5_000 })] },
       false,
     ],
-    ["cannot reach a master that is down", { connectionProblems: [problem({})] }, true],
+    ["fails to connect only because the master is down", { connectionProblems: [problem({})] }, true],
   ])("reports nothing if a node %s", (_name, access, isMasterLost) => {
     expect(findings({ access: { n1: access }, isMasterLost })).toEqual([]);
   });
 });
 
 it.each([
-  ["names the node's address if its heartbeats still arrive", {}, "no answer at n1.example:9303"],
+  ["is given if the node's heartbeats still arrive", {}, "no answer at n1.example:9303"],
   [
-    "does not mention a firewall if the node's heartbeats stopped a minute ago",
+    "is omitted if the node's last heartbeat is a minute old",
     { heartbeatAgeMs: 60_000 },
     "",
   ],
   [
-    "does not mention a firewall if the node's heartbeats stopped only 5 s ago",
+    "is omitted even if the node's last heartbeat is only 5 s old",
     { heartbeatAgeMs: 5_000 },
     "",
   ],
   [
-    "does not mention a firewall if the current leader has never received the node's heartbeat",
+    "is omitted until the leader receives the node's first heartbeat",
     { hasSentHeartbeat: false },
     "",
   ],
-])("the health check's advice for an unreachable node %s", (_name, changes, advice) => {
+])("the advice to check a node's firewall %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
   const found = unreachableAdvice({ dataNodes }, [node("n1")]);
@@ -169,7 +169,7 @@ it.each([
   else expect(found).toContain(advice);
 });
 
-it("the health check's advice for an unreachable node mentions a firewall only if a heartbeat arrived after the node's shards were lost", () => {
+it("the advice to check a node's firewall ignores heartbeats from before the node lost its shards", () => {
   const dataNodes = new Map([
     ["n1", { access: { ...healthy, isReachable: false, heartbeatAgeMs: 2_500 } }],
   ]);

@@ -29,7 +29,7 @@ it.each([
   ],
   [
     "old_master",
-    "a peer is about to rejoin with data that predates a cluster restore",
+    "a peer with data from before a cluster restore will rejoin automatically",
     oldMasters(true),
     { severity: "warning" },
   ],
@@ -39,7 +39,7 @@ it.each([
   expect(found).toMatchObject([{ kind, ...rest }]);
 });
 
-it("a master reports a peer's unknown CA only once, as a trust problem", () => {
+it("a master does not report a peer's unknown CA twice", () => {
   const deps = {
     memberStatus: () => ({}),
     warnings: () => ["m2 has an unknown CA", "the clock is wrong"],

@@ -17,12 +17,12 @@ it("a shell reads each value in a suggested command as one unchanged word", () =
   expect(words.slice(0, -1)).toEqual(names);
 });
 
-it("a shell command that the health check suggests leaves ordinary names and empty values unquoted", () => {
+it("ordinary names are not quoted in a suggested shell command", () => {
   const line = commandLine`index settings ${"bücher-1.a"} ${"index.blocks.write"}=${""} ${3}`;
   expect(line).toBe("index settings bücher-1.a index.blocks.write= 3");
 });
 
-it("a suggested command separates a name with a leading hyphen from the flags", () => {
+it("a suggested command has '--' before a node name that starts with a hyphen", () => {
   expect(commandFor("node drain", "-x;")).toBe("node drain -- '-x;'");
 });
 

@@ -61,11 +61,11 @@ it.each([
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
-])("a master does not mistake %s for a data node that fails to connect", (_name, times, peer) => {
+])("a master does not report %s as a rejected data node", (_name, times, peer) => {
   expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("a master no longer reports a rejected data node 31 s after the node's last connection attempt", () => {
+it("a master's warning about a rejected data node expires after the node stops trying to connect", () => {
   const { refused, clock } = refusedAfter(3, plain);
   clock.nowMs = 31_000;
   expect(refused.findings([node as NodeRecord])).toEqual([]);

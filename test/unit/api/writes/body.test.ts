@@ -126,7 +126,7 @@ describe("comments in JSON", () => {
       '{"a":1, /*\n*/ }',
       "line 2, column 4: unexpected `}`; remove the comma before it",
     ],
-  ])("cause a syntax error with the exact position if the text has %s", (_case, text, reason) => {
+  ])("a syntax error gives the exact position for %s", (_case, text, reason) => {
     expect(refusal(text, json)).toContain(reason);
   });
 });
@@ -244,7 +244,7 @@ describe("parsing of a large request body", () => {
   const map = Object.fromEntries(list.v.map((one, at) => [at.toString(36), one]));
 
   it.each(["json", "cbor", "smile", "yaml"] as const)(
-    "yields to the event loop many times while it reads %s",
+    "yields to the event loop many times while it reads the format '%s'",
     (format) => {
       for (const value of [list, map]) {
         const bytes =
@@ -257,7 +257,7 @@ describe("parsing of a large request body", () => {
   );
 
   it.each(["json", "cbor", "smile"] as const)(
-    "accepts %s with a string of 150000 newlines and emoji",
+    "accepts a very long string in the format '%s'",
     (format) => {
       const value = { v: "\n😀".repeat(150_000) };
       expect(parse(encodedWhole(value, format, false), `application/${format}`)).toEqual(value);
@@ -265,7 +265,7 @@ describe("parsing of a large request body", () => {
   );
 
   it.each(["cbor", "smile"] as const)(
-    "rejects %s that would exceed the body size limit when converted to JSON",
+    "rejects a body in the format '%s' that is too large after conversion to JSON",
     (format) => {
       const text = "\u0001".repeat(1_000_000);
       for (const value of [{ v: text }, { [text]: 1 }]) {

@@ -105,7 +105,7 @@ describe("the replica count of an index", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("in a cluster whose cold-tier nodes lack peer recovery", () => {
+  describe("with a cold tier that cannot host replicas", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -115,11 +115,11 @@ describe("the replica count of an index", () => {
     it.each([
       ["the index prefers the cold tier", { [preference]: "cold" }, 0],
       [
-        "cold is the index's first preferred tier that has nodes",
+        "the index falls back from its preferred tier to the cold tier",
         { [preference]: "warm,cold,hot" },
         0,
       ],
-      ["the index prefers the hot tier to the cold tier", { [preference]: "hot,cold" }, 1],
+      ["the index prefers the hot tier", { [preference]: "hot,cold" }, 1],
     ])("defaults to $2 if %s", async (_case, settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
       await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
@@ -131,9 +131,9 @@ describe("the replica count of an index", () => {
 
     it.each([
       ["the index's default tier is cold", "cold", {}, 0],
-      ["cold is the index's first default tier that has nodes", "warm,cold", {}, 0],
+      ["the index falls back from its default tier to the cold tier", "warm,cold", {}, 0],
       [
-        "a preference for the hot tier overrides the index's cold default tier",
+        "_tier_preference selects the hot tier instead",
         "cold",
         { [preference]: "hot" },
         1,
@@ -144,7 +144,7 @@ describe("the replica count of an index", () => {
       expect(settings.numberOfReplicas).toBe(replicas);
     });
 
-    it("becomes 1 if one request resets both the count and the preference for the cold tier", async () => {
+    it("returns to 1 if it is reset together with _tier_preference", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);

@@ -64,7 +64,7 @@ describe("an invalid template that an earlier release stored", () => {
     ],
   ];
 
-  it.each(parts)("still applies to new indices if it contains %s", async (_case, part, stored) => {
+  it.each(parts)("still applies to new indices despite %s", async (_case, part, stored) => {
     await http.start();
     store("index", "composed", { index_patterns: ["a*"], template: part });
     store("legacy", "legacy", { index_patterns: ["b*"], order: 0, ...part });
@@ -78,7 +78,7 @@ describe("an invalid template that an earlier release stored", () => {
     await accepted("GET /_template/legacy");
   });
 
-  it("still allows index creation if the template sorts the index by a text field", async () => {
+  it("still allows index creation despite an index sort on a text field", async () => {
     await http.start();
     const mappings = { properties: { a: { type: "text" } } };
     store("legacy", "sorted", {
@@ -133,7 +133,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({});
   });
 
-  it("can be removed with a null value in the `transient` section during a rolling upgrade", async () => {
+  it("can be reset as a transient setting during a rolling upgrade", async () => {
     await http.start(featureVersions.transientSettings - 1);
     set({ [enable]: "none" });
     await accepted("PUT /_cluster/settings", { transient: { [enable]: null } });
@@ -142,7 +142,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("causes a warning if a request sets it to null in the `transient` section after the upgrade", async () => {
+  it("is reported as persistent if a request tries to reset it as transient", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

@@ -56,7 +56,7 @@ describe("the check that an HTTP request comes from localhost", () => {
   });
 });
 
-describe("the check that a web page came from this master", () => {
+describe("the same-origin check of an HTTP request", () => {
   it.each([
     ["Origin and Host are both localhost", "http://localhost:9400", "localhost:9400", true],
     ["Origin and Host are the same IPv4 address", "http://10.1.2.3:9400", "10.1.2.3:9400", true],
@@ -68,13 +68,13 @@ describe("the check that a web page came from this master", () => {
       true,
     ],
     [
-      "Origin and Host are its advertised host, ignoring case",
+      "Origin and Host name the master's advertised host, ignoring case",
       "https://M1.Example.org",
       "m1.example.org",
       true,
     ],
     [
-      "Origin and Host both name a third-party domain",
+      "Origin and Host name a domain other than the master's",
       "http://evil.example:9400",
       "evil.example:9400",
       false,

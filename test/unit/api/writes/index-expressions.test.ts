@@ -50,7 +50,7 @@ describe("aliases in index expressions", () => {
     ["a list can mix aliases and indices", "both,c", ["a", "b", "c"]],
     ["a wildcard matches alias names", "bo*", ["a", "b"]],
     ["excluding an alias by wildcard excludes all indices of that alias", "*,-bo*", ["c"]],
-    ["excluding a single-index alias by wildcard excludes that index", "*,-on*", ["a", "b"]],
+    ["excluding an alias by wildcard excludes the alias's only index", "*,-on*", ["a", "b"]],
     ["an alias selects its only index", "one", ["c"]],
   ])("%s", async (_case, expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });

@@ -188,7 +188,7 @@ describe("DELETE /{index}", () => {
     ["all indices except an excluded one", "*,-b", ["b"]],
     ["all indices", "_all", []],
     [
-      "the existing index of a list that includes a missing index",
+      "an existing index and ignores a missing one",
       "none,b?ignore_unavailable=true",
       ["a1", "a2", "c"],
     ],

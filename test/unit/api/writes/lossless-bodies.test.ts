@@ -232,7 +232,7 @@ describe("a request body", () => {
 });
 
 it.each([",", "a, b,", " ", '[","]'])(
-  "the string %j in an index.analysis setting stays a string instead of becoming a list",
+  "an index.analysis setting keeps the string value %j unchanged",
   async (text) => {
     const analysis = {
       tokenizer: { t: { type: "pattern", pattern: text } },

@@ -84,7 +84,7 @@ it("a master at its memory limit rejects requests that add metadata, but not ind
 });
 
 it.each([1, 100, 400])(
-  "a master that is low on memory does not purge a restorable deleted index whose mapping a new %i-shard index needs",
+  "a master does not purge a deleted index if that frees no memory for a new index (new shards: %i)",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
@@ -243,7 +243,7 @@ it.each([
   { heap: 280, cgroup: 256, capacity: 16, container: "a 256 MiB cgroup" },
   { heap: 4120, cgroup: 0, capacity: 2844, container: "no cgroup limit" },
 ])(
-  "the cluster state may use $capacity MiB on a master with a $heap MiB heap and $container",
+  "a master with a $heap MiB heap and $container limits the cluster state to $capacity MiB",
   (one) => {
     const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
     expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
@@ -266,7 +266,7 @@ it("a master lowers its size limit for the cluster state while its heap stays ne
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("a master ignores heap usage peaks under a minute when it computes how much cluster state it can hold in the long term", () => {
+it("a brief spike in heap usage does not lower a master's long-term size limit for the cluster state", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

@@ -67,7 +67,7 @@ it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
 ])(
-  "an index creation error names both sources of a field type conflict: legacy template [low] and $source",
+  "the error for a field type conflict between a template and $source names both sources",
   async ({ name, source }) => {
     const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(

@@ -76,7 +76,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "the spelling suggestion for an unknown setting is not an allocation filter (setting 'routing.allocation.%s')",
+  "the error for the unknown setting 'routing.allocation.%s' does not suggest an allocation filter",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -125,7 +125,7 @@ it.each([
   ["index", "index.blocks.read", "true"],
   ["index", "index.default_pipeline", "p"],
 ] as const)(
-  "a change of $1 returns a warning that explains how data nodes handle this setting",
+  "a request that sets $1 gets a warning about the setting's limited support",
   async (scope, key, value) => {
     const { headers } = await change(scope, { [key]: value });
     expect(headers.get("warning")).toContain("quidditch-node");

@@ -95,12 +95,12 @@ it.each([
 });
 
 it.each([
-  { fault: "no .values suffix", name: "zone", value: "a", kept: ["a,b"] },
-  { fault: "a misspelled suffix", name: "zone.value", value: "a", kept: ["a,b"] },
-  { fault: "an empty string", name: "zone.values", value: "", kept: [] },
+  { fault: "a key that lacks '.values'", name: "zone", value: "a", kept: ["a,b"] },
+  { fault: "a misspelled key", name: "zone.value", value: "a", kept: ["a,b"] },
+  { fault: "an empty value", name: "zone.values", value: "", kept: [] },
   { fault: "an empty list", name: "zone.values", value: [], kept: [] },
 ])(
-  "a forced-awareness setting with $fault returns a warning instead of being stored",
+  "a master warns that it does not store a forced-awareness setting with $fault",
   async ({ name, value, kept }) => {
     const put = (key: string, given: unknown): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson("PUT /_cluster/settings", {

@@ -87,7 +87,7 @@ it.each([
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
 ])(
-  "a value of %s that was set during a rolling upgrade must be set again afterwards to take effect",
+  "setting %s during a rolling upgrade has no effect until it is set again afterwards",
   async (key, value) => {
     await start(featureVersions.protections - 1);
     const { headers } = await http.sendJson("PUT /_cluster/settings", {
@@ -106,7 +106,7 @@ it.each([
   },
 );
 
-it("a very long setting value or a very long alias filter is rejected until the rolling upgrade is finished", async () => {
+it("very long setting values and alias filters are rejected during a rolling upgrade", async () => {
   await start(featureVersions.longValues - 1);
   const words = Array.from({ length: 2000 }, (_, at) => `event.field_number_${String(at)}`);
   const requests = (): Promise<string[]> =>
@@ -186,7 +186,7 @@ it.each([
   ["read_only", "6"],
   ["create_index", "10"],
   ["read_only_allow_delete", "13"],
-])("/_cluster/state lists the global block %s under the ID %s", async (name, id) => {
+])("/_cluster/state reports the setting cluster.blocks.%s as block ID %s", async (name, id) => {
   await start();
   await set({ [`cluster.blocks.${name}`]: true });
   const { json } = await http.sendJson("GET /_cluster/state/blocks");

@@ -104,7 +104,7 @@ describe("setting names", () => {
 });
 
 describe("settings in responses", () => {
-  it("are nested by their dots, unless the prefix of a name is itself a setting", () => {
+  it("are nested objects, but 'a.b.c' keeps its last dot if 'a.b' is also set", () => {
     const flat = { "a.b": "1", "a.b.c": "2", "a.d.e": "3", f: "4" };
     expect(nestedSettings(flat)).toEqual({ a: { b: "1", "b.c": "2", d: { e: "3" } }, f: "4" });
   });

@@ -69,7 +69,7 @@ it.each([
   {
     featureVersion: featureVersions.mappingReferences - 1,
     isShort: false,
-    verb: "contains the full mapping if the cluster's version is too old for references to existing mappings",
+    verb: "contains the full mapping if the cluster is too old to deduplicate mappings",
   },
 ])("the log entry for a new index $verb", async (one) => {
   await http.start(one.featureVersion);
@@ -98,7 +98,7 @@ it.each<[string, Command]>([
   },
 );
 
-it("random changes to indices with equal mappings corrupt neither a mapping nor the cluster state's size estimate", async () => {
+it("deduplicated mappings stay correct under random index changes", async () => {
   await http.start();
   const { controlPlane } = http;
   const random = createRandom(5);
@@ -128,7 +128,7 @@ it("random changes to indices with equal mappings corrupt neither a mapping nor 
 });
 
 it.each(["text", "fields"])(
-  "identical index mappings share memory after a master restarts (storage format '%s')",
+  "identical index mappings share memory after a master restarts (mappings stored as %s)",
   async (form) => {
     await http.start();
     const random = createRandom(3);

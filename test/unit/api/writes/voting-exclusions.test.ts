@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "a voting exclusion is rejected if one of the three masters is already excluded (URL suffix '%s')",
+  "a request to exclude a second of three masters from voting is rejected (second master given as '%s')",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);

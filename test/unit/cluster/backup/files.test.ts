@@ -192,7 +192,7 @@ describe("backup files", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("pruning keeps backups taken after a restore, although older backups have higher cluster state versions", async () => {
+  it("pruning keeps new backups after a restore has lowered the cluster state version", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     const keptAfter = async (version: number): Promise<number[]> => {
@@ -273,17 +273,17 @@ describe("backup restore", () => {
   }
 
   it.each([
-    ["the command", {}, true, ""],
-    ["the command and its directory argument", { directory: "/copy" }, true, " /copy"],
+    ["a 'runuser' command", {}, true, ""],
+    ["a 'runuser' command with the same directory argument", { directory: "/copy" }, true, " /copy"],
     [
-      "the command and its --new-uuid flag",
+      "a 'runuser' command with the same --new-uuid flag",
       { directory: "/copy", isCopy: true },
       true,
       " /copy --new-uuid",
     ],
-    ["the command and its --endpoint flags", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
+    ["a 'runuser' command with the same --endpoint flags", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
   ])(
-    "tells an OS user who does not own the data directory to rerun %s through 'runuser'",
+    "suggests %s if another OS user owns the data directory",
     async (_, options, isLocal, rest) => {
       const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
       await expect(done).rejects.toThrow(
@@ -293,7 +293,7 @@ describe("backup restore", () => {
   );
 
   it.each([false, true])(
-    "can be repeated after any failed disk write (option --new-uuid=%s)",
+    "succeeds on a retry after a failed disk write (with a new cluster UUID: %s)",
     async (isCopy) => {
       const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
       const whole = saved.restart();
