@@ -136,14 +136,14 @@ describe("YAML merge keys and aliases", () => {
   const base = "x-base: &base\n  peers: [a:1, b:2, c:3]\n  log_level: warn\n";
   const hosts = (text: string): readonly string[] => load(text).config.peers.map((p) => p.host);
 
-  it("<< adds the keys of an anchored map, but explicit keys take precedence", () => {
+  it("a merge adds the keys of an anchored map, but explicit keys take precedence", () => {
     const { config, warnings } = load(`${base}log_level: error\n<<: *base\nbind_addr: 10.0.0.1\n`);
     expect(config).toMatchObject({ logLevel: "error", bindAddr: "10.0.0.1" });
     expect(config.peers).toHaveLength(3);
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining("without TLS")]);
   });
 
-  it("<< with a list of maps takes each key's whole value from the first map that has it", () => {
+  it("the first map wins if several merged maps have the same key", () => {
     const more = "x-more: &more\n  Peers: [d:4]\n  raft: {snapshot_size: 1GB}\n";
     expect(hosts(`${base}${more}<<: [*more, *base]`)).toEqual(["d"]);
     expect(hosts(`${base}${more}<<: [*base, *more]`)).toEqual(["a", "b", "c"]);
@@ -151,12 +151,12 @@ describe("YAML merge keys and aliases", () => {
     expect(raft).toMatchObject({ snapshotEntriesCount: 500, snapshotSizeBytes: 64 * 1024 ** 2 });
   });
 
-  it("<< follows a chain of merges without looping on a map that merges itself", () => {
+  it("a map that merges itself does not cause an endless loop", () => {
     expect(hosts(`${base}x-more: &more {<<: *base}\n<<: *more`)).toEqual(["a", "b", "c"]);
     expect(hosts("x-self: &self\n  peers: [a:1]\n  <<: *self\n<<: *self")).toEqual(["a"]);
   });
 
-  it("<< with a value that is not a map is rejected with the line number", () => {
+  it("merging a value that is not a map is rejected with the line number", () => {
     expect(refusal("x: &x 1\n<<: *x")).toMatch(/^m\.yml:2: << merges a map or a list of maps/);
   });
 
@@ -175,7 +175,7 @@ describe("the setting data_dir", () => {
     ["${HOME}/data", "/home/q/data"],
     ["./~", "./~"],
     ["/srv/a~b", "/srv/a~b"],
-  ])("reads the path %s as %s", (written, path) => {
+  ])("expands only a leading ~ or $HOME to the home directory (path %s)", (written, path) => {
     expect(load(`data_dir: ${written}`, env).config.dataDir).toBe(path);
   });
 

@@ -148,7 +148,7 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(`cluster_uuid: ${"u".repeat(65)}`))[0]).toContain("1 to 64 letters");
   });
 
-  it("accepts the alternative spellings of control_plane_mode and its values", () => {
+  it("accepts 'k8s' and 'Kubernetes' as names of the Kubernetes storage backend", () => {
     for (const text of ["controlPlane:\n  mode: k8s", "control_plane: {mode: Kubernetes}"]) {
       expect(yaml(text).config.controlPlaneMode).toBe("kubernetes");
     }
@@ -174,7 +174,7 @@ describe("configuration keys", () => {
     ]);
   });
 
-  it("a dynamic cluster setting in the file causes a warning to use quidditch-admin", () => {
+  it("a dynamic cluster setting in the file is ignored with a warning", () => {
     const { warnings } = yaml("cluster:\n  routing:\n    allocation: {enable: none}");
     expect(warnings.map(({ text }) => text)).toEqual([
       "cluster.routing is not a known key and is ignored; " +
@@ -259,7 +259,7 @@ describe("environment variable expansion", () => {
     ],
     ["reads an empty default as an empty list", "peers: ${NONE:-}", { peers: [] }],
     ["keeps a dollar sign without braces", "data_dir: /a$b", { dataDir: "/a$b" }],
-  ])("%s: `%s`", (_label, text, loaded) => {
+  ])("%s", (_label, text, loaded) => {
     expect(yaml(text, env).config).toMatchObject(loaded);
   });
 
@@ -300,7 +300,7 @@ describe("the error report for an invalid configuration", () => {
   });
 });
 
-describe("// and /* */ comments", () => {
+describe("C-style comments", () => {
   it.each([
     [
       "with a comment between two keys",
@@ -322,10 +322,10 @@ describe("// and /* */ comments", () => {
   });
 
   it.each([
-    ["// inside braces", '{\n  // the name\n  "node_id": "m1",\n}'],
-    ["/* */ inside braces", "{\n  /* the name */ node_id: m1 }"],
-    ["/* */ between top-level keys", "data_dir: /a\n/* the name */ node_id: m1"],
-    ["// between top-level keys", "data_dir: /a\n// the name\nnode_id: m1"],
+    ["line comment inside braces", '{\n  // the name\n  "node_id": "m1",\n}'],
+    ["block comment inside braces", "{\n  /* the name */ node_id: m1 }"],
+    ["block comment between top-level keys", "data_dir: /a\n/* the name */ node_id: m1"],
+    ["line comment between top-level keys", "data_dir: /a\n// the name\nnode_id: m1"],
   ])("are rejected in a YAML file (%s)", (_label, text) => {
     expect(refusal(() => yaml(text)).join("\n")).toMatch(/m\.yml:2.*start comments with `#`/);
   });

@@ -303,7 +303,7 @@ describe("the command line", () => {
     expect(failed.message).toMatch(/^.*; see 'quidditch-master --help'$/);
   });
 
-  it("--join is rejected without peers, with an invalid value, or as 'spare' without TLS", () => {
+  it("--join requires a valid value and at least one peer", () => {
     const peers = ["--peers", "10.0.0.1:1"];
     expect(serve({ argv: ["--join", ...peers] }).join).toBe(true);
     expect(serve({ argv: [...peers, "--join"] }).join).toBe(true);
@@ -408,7 +408,7 @@ describe("address validation", () => {
     ["[::1]:1,[fe80::2]", ["::1:1", "fe80::2:9300"]],
     ["fe80::2", ["fe80::2:9300"]],
     ["", []],
-  ])("parses --peers=%j as the host:port list %j", (text, shown) => {
+  ])("accepts the peer list %j", (text, shown) => {
     const peers = serve({ argv: [`--peers=${text}`] }).peers;
     expect(peers.map(({ host, port }) => `${host}:${port}`)).toEqual(shown);
   });
@@ -443,7 +443,7 @@ describe("address validation", () => {
     expect(serve({ yaml: 'peers: [" a:1 ", "b:1"]' }).peers[0]?.host).toBe("a");
   });
 
-  it("expects an odd number of peers, at most 9", () => {
+  it("rejects more than 9 peers, and warns about an even number", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
     expect(refusal({ argv: ["--peers", many] })[0]).toContain(
       "10 peers are listed, but the maximum is 9",
@@ -484,7 +484,7 @@ function secured(mode: string): string {
   return `tls: {mode: ${mode}, ca_file: /a, cert_file: /b, key_file: /c}\n`;
 }
 
-describe("security.plain_text_roles (the roles of callers without TLS)", () => {
+describe("the list of roles for plaintext clients", () => {
   it.each([
     ["defaults to 'coordination' and 'node'", "optional", "", ["coordination", "node"]],
     ["defaults to 'reader'", "required", "", ["reader"]],
@@ -497,7 +497,7 @@ describe("security.plain_text_roles (the roles of callers without TLS)", () => {
       "security: {plain_text_roles: 'node, reader'}",
       ["node", "reader"],
     ],
-  ])("%s if TLS is %s", (_label, mode, text, roles) => {
+  ])("%s (TLS mode: %s)", (_label, mode, text, roles) => {
     expect(serve({ yaml: `${secured(mode)}${text}` }).plainTextRoles).toEqual(roles);
   });
 

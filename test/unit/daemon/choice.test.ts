@@ -149,7 +149,7 @@ const rows: readonly Row[] = [
   ],
   // Something missing in Kubernetes never causes a fallback to Raft.
   [
-    "mode 'auto' fails outside a pod if kubernetes_namespace is set without a server",
+    "mode 'auto' fails outside a pod if kubernetes_namespace is set without kubernetes_server",
     { kubernetesKeys: ["kubernetes_namespace"] },
     "refused",
     `the mode is kubernetes, because kubernetes_namespace is set, but ${nameServer}${elseRaft}`,
@@ -188,7 +188,7 @@ describe("the choice of storage backend", () => {
     expect(choice).toMatchObject({ mode: "kubernetes", warning });
   });
 
-  it("never falls back to Raft for a new member in a pod if Kubernetes is unusable", () => {
+  it("fails instead of falling back to Raft if Kubernetes is unusable", () => {
     for (const asked of ["auto", "kubernetes"] as const) {
       for (const logProblem of [undefined, install]) {
         for (const missingFile of [undefined, "/s/token"]) {

@@ -53,7 +53,7 @@ describe("storage backend detection", () => {
     "suspect",
     "raft/raft-log.db",
   ])(
-    "chooses Raft if the data directory holds any Raft data, such as the path '%s'",
+    "chooses Raft if the data directory contains Raft's file or folder '%s'",
     async (name) => {
       const dataDir = scratchDirectory();
       const auto = configured(
@@ -73,7 +73,7 @@ describe("storage backend detection", () => {
     ["fails", 404, "refused", "kubectl apply -f config/kubernetes/crds"],
     ["fails", 403, "refused", "kubectl apply -n search"],
     ["fails", 401, "refused", "kubectl create token -n search"],
-    ["chooses Kubernetes even", 503, "kubernetes", "kubernetes_server is set"],
+    ["does not fall back to Raft", 503, "kubernetes", "kubernetes_server is set"],
   ])("%s if listing the custom resources returns HTTP %i", async (_, status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
@@ -88,7 +88,7 @@ describe("storage backend detection", () => {
     expect(asked[0]).toBe("GET /apis/quidditch.io/v1/namespaces/search/quidditchlogs?limit=1");
   });
 
-  it("does not call the Kubernetes API if the default backend, Raft, is used", async () => {
+  it("chooses Raft by default, without calling the Kubernetes API", async () => {
     const asked: string[] = [];
     const address = await answering(200, asked);
     const choice = await detectMode(configured(`kubernetes_server: ${address}`), noPod);
@@ -152,7 +152,7 @@ describe("the startup check that the configuration says how to form a cluster", 
     }
   };
 
-  it("fails with example values if peers is not set", () => {
+  it("fails and suggests values if the setting 'peers' is missing", () => {
     const why = refusal(`data_dir: ${scratchDirectory()}`);
     expect(why).toContain("m.yml: peers is not set");
     expect(why).toContain("peers: [master-1:9300, ");

@@ -56,21 +56,21 @@ describe.each<[string, Command]>([
   ["of a removed replica", replicas(0)],
   ["of a deleted index", { kind: "index.delete", name: "logs" }],
 ])("the data %s", (_, ending) => {
-  it("is deleted if a delayed create request puts it on a node afterwards", async () => {
+  it("is cleaned up if a delayed request recreates a shard copy", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
-  it("is kept as dangling if a previously started copy reappears on its node", async () => {
+  it("is kept as dangling if a formerly active copy reappears", async () => {
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 
-  it("is kept as dangling if it appears on a node under an unknown allocation ID", async () => {
+  it("is kept as dangling if the copy has an unknown allocation ID", async () => {
     const scene = await afterEnd(ending, { starts: false });
     expect(await isKept({ ...scene, order: { ...scene.order, allocationId: "other" } })).toBe(true);
   });
 });
 
-it("the leader deletes a late-created copy of a deleted index after its node rejoins", async () => {
+it("the leader deletes a shard copy that a node creates after the index was deleted", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   const node = harness.node("n1");
   await harness.clock.advance(5_000);

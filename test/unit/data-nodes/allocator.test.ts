@@ -91,7 +91,7 @@ describe("the shard allocator", () => {
     );
   });
 
-  it("assigns the first new index at once, then batches those created during its recovery", async () => {
+  it("batches new indices while an earlier index is still starting", async () => {
     const { harness } = await leading(2);
     await harness.clock.advance(1_000);
     const placed = (): string[] =>
@@ -136,7 +136,7 @@ describe("the shard allocator", () => {
     expect(said()).toEqual([3]);
   });
 
-  it("sends changes of the cluster state and of node readiness to the rebalancer", async () => {
+  it("keeps the rebalancer up to date with the cluster state", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(2_000);
@@ -178,7 +178,7 @@ describe("the shard allocator", () => {
     expect(planner.asked.length).toBe(after);
   });
 
-  it("rate-limits rebalancing plans after the first of many node drain requests", async () => {
+  it("limits how often it replans during a burst of node drain requests", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -214,7 +214,7 @@ describe("the shard allocator", () => {
     expect(planner.asked.length - before).toBeLessThanOrEqual(1 + 10_000 / limits.planGapMs);
   });
 
-  it("replans with growing delays while a move off a draining node is rejected", async () => {
+  it("replans with backoff while a node drain is stuck", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -254,7 +254,7 @@ describe("the shard allocator", () => {
 });
 
 describe("shard rebalancing", () => {
-  it("responds to a short node restart by evening out primaries, without relocating copies", async () => {
+  it("relocates no shard copies after a short node restart", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -304,7 +304,7 @@ describe("shard rebalancing", () => {
     expect(harness.perNode("docs")).toEqual([0, 0, 1]);
   });
 
-  it("resumes a stuck node drain once the target node has just enough disk space", async () => {
+  it("resumes draining a node once another node has enough disk space", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);

@@ -31,7 +31,7 @@ it("garbage collection on the leader delays data node probes only for a limited 
   );
 });
 
-it("the leader marks only dead nodes offline while garbage collection delays its probes", async () => {
+it("garbage collection on the leader does not get healthy nodes marked offline", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";

@@ -45,7 +45,7 @@ function leaderOf({ controller }: LeaderFixture): LeaderContext {
   };
 }
 
-describe("the rule that a new data node gets no primaries for 35 s", () => {
+describe("the 35 s ban on primaries for a new data node", () => {
   it("still lets the node receive replicas", async () => {
     const harness = await withCoordinationNodes(2);
     await create(harness, 12, 1);
@@ -62,7 +62,7 @@ describe("the rule that a new data node gets no primaries for 35 s", () => {
     expect(calls).toHaveLength(1);
   });
 
-  it("delays moving a primary off a draining node, even after a leader change", async () => {
+  it("stays in force after a leader change", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 0);
     await join(harness, "e2");
@@ -98,7 +98,7 @@ describe("the rule that a new data node gets no primaries for 35 s", () => {
     expect(harness.primariesPerNode("logs")).toEqual([1, 1]);
   });
 
-  it("is waived for a new index only if no other node may hold the index", async () => {
+  it("is waived if no other node may hold a new index", async () => {
     const harness = await withCoordinationNodes(1);
     await join(harness, "e2");
     await harness.clock.advance(500);
@@ -110,7 +110,7 @@ describe("the rule that a new data node gets no primaries for 35 s", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("delays a planned restart that would promote the new node's replica, but not a failover", async () => {
+  it("does not delay a failover to that node", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");

@@ -26,7 +26,7 @@ describe("a new index", () => {
     expect(creates).toHaveLength(20);
   });
 
-  it("has the same allocation history whether it is assigned at creation or later", async () => {
+  it("records the same allocation history for immediate and deferred shard assignment", async () => {
     const reasons = async (isUpgraded: boolean): Promise<ReadonlySet<string>> => {
       const harness = await LeaderFixture.start({ capable: 3, isUpgraded });
       await harness.createIndex("logs", { numberOfShards: 2 });
@@ -40,7 +40,7 @@ describe("a new index", () => {
     expect(await reasons(true)).toEqual(await reasons(false));
   });
 
-  it("has its shards assigned in a separate step during a rolling upgrade", async () => {
+  it("is created first and allocated afterwards during a rolling upgrade", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);
@@ -71,7 +71,7 @@ describe("replicas of a new index", () => {
     return new Set(assigned.map((one) => (one.action === "assign" ? one.source : one.action)));
   }
 
-  it("need no peer recovery, even if node_initial_primaries_recoveries is 1", async () => {
+  it("need no peer recovery, even if the primaries start one at a time", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     const name = "cluster.routing.allocation.node_initial_primaries_recoveries";
     await harness.propose({ kind: "cluster.settings", changes: { [name]: "1" } });
@@ -81,7 +81,7 @@ describe("replicas of a new index", () => {
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 
-  it("need no peer recovery, even if their assignment takes several log entries", async () => {
+  it("need no peer recovery, even if the index has 150 shards", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);
@@ -90,8 +90,8 @@ describe("replicas of a new index", () => {
   });
 });
 
-describe("a new index's replica on a slow node", () => {
-  it("does not keep its primary from starting first", async () => {
+describe("the primary of a new index", () => {
+  it("starts before a replica on a slow node is ready", async () => {
     const harness = await LeaderFixture.start({ capable: 2, isUpgraded: true });
     harness.node("n2").responseDelayMs = 700;
     await harness.createIndex("logs", { numberOfReplicas: 1 });

@@ -77,40 +77,40 @@ const loaded = { phase: { ok: true, value: "started" } } as const;
 const exists = failure("failed to create shard: shard logs:0 already exists");
 const inTheWay = failure("failed to create Diagon shard: shard at path /d already exists");
 
-describe("the leader's requests to data nodes", () => {
+describe("shard requests from the leader", () => {
   it.each([
     [
-      "creating a shard copy succeeds as soon as a legacy Go node confirms the request",
+      "a create request succeeds as soon as a legacy Go data node confirms it",
       run(create, done),
       "done",
     ],
     [
-      "creating an empty shard copy finishes without a recovery",
+      "a request to create an empty copy finishes without a recovery",
       run(create, done, { peerRecovery: true }),
       "done",
     ],
     [
-      "creating a shard copy from a peer is still in progress after the node accepts the request",
+      "an accepted peer recovery request counts as in progress, not as done",
       run(fromPeer, done, { peerRecovery: true }),
       "recovering",
     ],
     [
-      "creating a shard copy succeeds if that copy is already started",
+      "a create request succeeds if the copy is already started",
       run(create, exists, loaded),
       "done",
     ],
     [
-      "creating a shard copy fails if its directory holds old files",
+      "a create request fails if the shard directory holds old files",
       run(create, inTheWay),
       "refused",
     ],
     [
-      "creating a shard copy is retried if the copy exists but its state cannot be read",
+      "a create request is retried if the node holds a copy in an unknown state",
       run(create, exists, { phase: failure("?") }),
       "retry",
     ],
     [
-      "creating a shard copy fails without a retry if the node is at its shard limit",
+      "a create request fails without a retry if the node is at its shard limit",
       run(create, failure("max shards limit reached")),
       "refused",
     ],
@@ -140,24 +140,24 @@ describe("the leader's requests to data nodes", () => {
       "dropped",
     ],
     [
-      "a request counts as fenced off if the node knows a newer leader",
+      "a request fails with a fencing error if the node knows a newer leader",
       run(create, failure("", grpcStatus.failedPrecondition)),
       "fenced",
     ],
-    ["deleting a shard copy succeeds if the node confirms the request", run(remove, done), "done"],
+    ["a delete request succeeds if the node confirms it", run(remove, done), "done"],
     [
-      "deleting a shard copy succeeds if the copy is not found",
+      "a delete request succeeds if the copy is not found",
       run(remove, failure("shard logs:0 not found")),
       "done",
     ],
-    ["deleting a shard copy is retried after an error", run(remove, failure("busy")), "retry"],
+    ["a delete request is retried after an error", run(remove, failure("busy")), "retry"],
     [
-      "updating a shard copy counts as done if the node does not implement the call",
+      "an update request counts as done after the gRPC status UNIMPLEMENTED",
       run(update, failure("", 12, "unimplemented")),
       "done",
     ],
     [
-      "updating a shard copy is retried after the gRPC status NOT_FOUND",
+      "an update request is retried after the gRPC status NOT_FOUND",
       run(update, failure("", grpcStatus.notFound)),
       "retry",
     ],
@@ -165,7 +165,7 @@ describe("the leader's requests to data nodes", () => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("old shard files make a create request fail permanently, but a shard limit only temporarily", async () => {
+  it("leftover files on a node are a permanent error, unlike a reached shard limit", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

@@ -5,7 +5,7 @@ import { deletedCopiesOn } from "../../../src/data-nodes/restore/deleted-copies.
 import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 
-it("the leader reads a node's shard list only once for 100 deleted indices of the same name", () => {
+it("the leader finds a node's copies of 100 deleted indices in a single lookup", () => {
   const uuids = Array.from({ length: 100 }, (_, at) => `deleted-${String(at)}`);
   const shards = [...uuids, "live"].map(
     (indexUuid) =>

@@ -108,7 +108,7 @@ describe("a soft-deleted index", () => {
     expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 
-  it("is purged from a nearly full disk, oldest index first, until enough space is free", async () => {
+  it("is purged before newer ones if a disk is nearly full", async () => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 100_000 };
     const cluster = await clusterOf(1, { equipment });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name);
@@ -121,7 +121,7 @@ describe("a soft-deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it.each(["a replica", "a move"])("is purged if %s needs its disk space", async (what) => {
+  it.each(["a replica", "a move"])("is purged to free disk space for %s of another index's shard", async (what) => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
     const cluster = await clusterOf(1, { equipment });
     await createAndDelete(cluster, "old");
@@ -137,7 +137,7 @@ describe("a soft-deleted index", () => {
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
   });
 
-  it("is kept if another index's replica is unassigned for a reason other than disk space", async () => {
+  it("is kept if purging it would not help an unassigned replica", async () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
     await cluster.createIndex("live", 1, 1);
     await createAndDelete(cluster, "old");
@@ -165,7 +165,7 @@ describe("a soft-deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it("that was undeleted keeps its files if an older master backup is restored", async () => {
+  it("keeps its files if a backup from before its undeletion is restored", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
     const uuid = await createAndDelete(cluster, "logs");
@@ -232,7 +232,7 @@ describe("soft-deleted indices", () => {
     expect(harness.shardRequests().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
-  it("let a new index reuse their name after their legacy Go data node is wiped", async () => {
+  it("do not block the reuse of an index name after a legacy Go data node is wiped", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     const node = harness.node("g1");
     for (let round = 0; round < 2; round += 1) {
@@ -247,7 +247,7 @@ describe("soft-deleted indices", () => {
     }
   });
 
-  it("are purged when their name is reused if nodes do not support index UUIDs", async () => {
+  it("are purged on name reuse if the data nodes identify indices only by name", async () => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });

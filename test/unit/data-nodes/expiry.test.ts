@@ -40,7 +40,7 @@ describe("a cluster setting with a ten-minute lifetime", () => {
 });
 
 describe("a leader's wall clock that is days ahead", () => {
-  it("does not make a temporary setting last days longer under the next leader", async () => {
+  it("does not delay a setting's expiry under the next leader", async () => {
     const harness = await LeaderFixture.start({ isUpgraded: true });
     harness.plane.useClock(harness.clock);
     harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;

@@ -56,8 +56,8 @@ beforeEach(() => {
   });
 });
 
-describe("the shard-started report of a new primary", () => {
-  it("is submitted in one batch with its replicas' reports, primary first", () => {
+describe("while a new index starts, the leader", () => {
+  it("marks a primary and its replicas as started in one batch", () => {
     for (const slot of [2, 0]) starts.started(key, item(slot));
     expect(ready).toEqual([]);
     starts.started(key, item(1));
@@ -65,7 +65,7 @@ describe("the shard-started report of a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("waits at most 300 ms for the reports of its replicas", async () => {
+  it("waits at most 300 ms for replicas before marking the primary as started", async () => {
     starts.started(key, item(1));
     await clock.advance(10 * limits.emptyReplicaWaitMs);
     starts.started(key, item(0));
@@ -77,7 +77,7 @@ describe("the shard-started report of a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("is submitted at once when the last replica that is still starting fails", () => {
+  it("stops waiting for a replica that has failed", () => {
     for (const slot of [0, 1]) starts.started(key, item(slot));
     const lost = { ...cluster.ref("logs"), allocationId: "id2", detail: "" };
     apply({
@@ -88,15 +88,15 @@ describe("the shard-started report of a new primary", () => {
     expect(ready).toEqual([["id0", "id1"]]);
   });
 
-  it("is discarded when the index is deleted", () => {
+  it("drops pending shard-started reports if the index is deleted", () => {
     for (const slot of [0, 1]) starts.started(key, item(slot));
     apply({ kind: "index.delete", name: "logs" });
     expect(starts.size).toBe(0);
   });
 });
 
-describe("the shard-started report of a new replica", () => {
-  it("is submitted at once if the primary has already started", () => {
+describe("a new replica", () => {
+  it("is marked as started without delay if the primary has already started", () => {
     starts.started(key, item(1));
     const late = item(2);
     apply({ kind: "shard.started", items: [item(0), item(1)] });

@@ -77,7 +77,7 @@ describe("a force-allocated primary", () => {
     });
   });
 
-  it("is created empty by a request that accepts data loss, unlike a new index's primary", () => {
+  it("is created with the flag that accepts data loss", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).shardRequest).toMatchObject({
       source: "empty",
@@ -90,7 +90,7 @@ describe("a force-allocated primary", () => {
     expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
-  it("must start before the old primary's files are deleted", () => {
+  it("causes the old primary's files to be deleted only once it has started", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
@@ -106,7 +106,7 @@ describe("a force-allocated primary", () => {
     expect(look(forced, "n1", []).cleaned).toEqual([lost.allocationId]);
   });
 
-  it("can be cancelled in favor of the old primary's copy", () => {
+  it("leaves the old primary's copy usable if the allocation is cancelled", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 0 }));
@@ -133,7 +133,7 @@ describe("write blocks", () => {
   );
 
   it.each(blocks)(
-    "the setting %s makes the leader block writes on the primary, but not on the replica",
+    "the setting %s is enforced on the primary, but not on the replica",
     (name) => {
       const cluster = StateFixture.withNodes(2);
       cluster.startedIndex("logs", 1);
@@ -173,7 +173,7 @@ describe("write blocks", () => {
   };
 
   it.each(Object.entries(blockers))(
-    "the leader blocks writes on a primary that was offline if %s",
+    "a primary that comes back online is made read-only if %s",
     (_, blocker) => {
       const cluster = StateFixture.withNodes(1);
       cluster.startedIndex("logs", 0);
@@ -191,7 +191,7 @@ describe("write blocks", () => {
   );
 
   it.each(Object.entries(blockers))(
-    "the leader also blocks writes on a replaced primary if %s",
+    "a former primary is made read-only if %s",
     (_, blocker) => {
       const forced = force("emptyPrimary", "n3");
       forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));

@@ -50,7 +50,7 @@ describe("a new leader's first scan of the cluster state", () => {
     }
   });
 
-  it("assumes that create requests may already be in flight for initializing shards", () => {
+  it("lists initializing shard copies as possibly requested by the previous leader", () => {
     const cluster = clusterOf(100);
     cluster.addIndex("new", 3);
     cluster.initializePrimaries();

@@ -39,13 +39,13 @@ it.each(["initializing", "started"] as const)(
   },
 );
 
-it("the data of a cancelled shard copy stays on disk while no in-sync copy is active", () => {
+it("the files of a cancelled allocation are kept while the shard has no active copy", () => {
   const { cluster, late } = afterCancellation();
   cluster.ok(nodeOffline("n1"));
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("a node's unexpected shard copy counts as dangling unless it stems from a cancelled allocation to that node", () => {
+it("a shard copy counts as dangling if it was never allocated to the node that holds it", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
@@ -80,7 +80,7 @@ describe("cancelling allocate-stale-primary", () => {
   }
 
   it.each(["cancelled", "stale"] as const)(
-    "does not delete shard data that the node reports under the %s copy's allocation ID",
+    "keeps shard data that carries the %s allocation ID",
     (id) => {
       const after = afterSecondForce();
       expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");

@@ -25,7 +25,7 @@ const cpuLoad = (
   indexingPerSec = 0,
 ): Parameters<typeof isCpuLoadChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
-describe("the rebalancing trigger", () => {
+describe("the check for load changes that trigger rebalancing", () => {
   it.each([
     ["ignores a node whose disk usage stays unknown", undefined, undefined, false],
     ["fires when a node's disk usage first becomes known", undefined, disk(1), true],
@@ -39,13 +39,13 @@ describe("the rebalancing trigger", () => {
 
   it.each([
     ["ignores a node whose CPU load stays unknown", undefined, undefined, false],
-    ["fires when a node's CPU load first becomes known", undefined, cpuLoad(1), true],
-    ["ignores a CPU rise from 50 to 59 percent", cpuLoad(50), cpuLoad(59), false],
-    ["fires on a CPU rise from 50 to 60 percent", cpuLoad(50), cpuLoad(60), true],
-    ["ignores a rise from 1 to 9 searches/s", cpuLoad(50, 1), cpuLoad(50, 9), false],
-    ["ignores a rise from 100 to 180 searches/s", cpuLoad(50, 100), cpuLoad(50, 180), false],
-    ["fires on a rise from 100 to 201 searches/s", cpuLoad(50, 100), cpuLoad(50, 201), true],
-    ["fires on a drop from 100 to 10 writes/s", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
+    ["fires on a node's first report of CPU usage", undefined, cpuLoad(1), true],
+    ["ignores a rise of 9 percentage points in a node's CPU usage", cpuLoad(50), cpuLoad(59), false],
+    ["fires on a rise of 10 percentage points in a node's CPU usage", cpuLoad(50), cpuLoad(60), true],
+    ["ignores changes in a very low search rate", cpuLoad(50, 1), cpuLoad(50, 9), false],
+    ["ignores a node's search rate that less than doubles", cpuLoad(50, 100), cpuLoad(50, 180), false],
+    ["fires if a node's search rate more than doubles", cpuLoad(50, 100), cpuLoad(50, 201), true],
+    ["fires if a node's write rate drops to a tenth", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
   ])("%s", (_, told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
@@ -91,10 +91,10 @@ describe("disk watermarks", () => {
     [949, "reaches the default high watermark, but not the flood stage", {}, "high"],
     [950, "reaches the default flood-stage watermark", {}, "flood"],
     [1_000, "is past the default flood-stage watermark", {}, "flood"],
-    [699, "does not reach a low watermark of 300 free bytes", absolute, "roomy"],
-    [700, "reaches a low watermark of 300 free bytes", absolute, "low"],
-    [800, "reaches a high watermark of 200 free bytes", absolute, "high"],
-    [900, "reaches a flood-stage watermark of 100 free bytes", absolute, "flood"],
+    [699, "is below a low watermark given in free bytes", absolute, "roomy"],
+    [700, "reaches a low watermark given in free bytes", absolute, "low"],
+    [800, "reaches a high watermark given in free bytes", absolute, "high"],
+    [900, "reaches a flood-stage watermark given in free bytes", absolute, "flood"],
   ] as const)("a disk with %i of 1000 bytes in use %s", (usedBytes, _, settings, stage) => {
     expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
   });

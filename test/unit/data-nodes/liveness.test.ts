@@ -77,7 +77,7 @@ describe("the health status of a data node", () => {
       "unhealthy",
     ],
     [
-      "is offline after 10 s in which only another node answered at its address",
+      "is offline if the wrong node answers the probes for 10 s",
       after([0, "answered"], [9000, "stranger"]),
       10_000,
       "offline",
@@ -101,7 +101,7 @@ describe("the health status of a data node", () => {
     expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs).status).toBe("offline");
   });
 
-  it("stays healthy or offline, as it was, when a new leader takes over", () => {
+  it("does not change when a new leader takes over", () => {
     expect(verdictOf(initialLiveness(7, "healthy"), capable, 7).status).toBe("healthy");
     expect(verdictOf(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
   });
@@ -115,7 +115,7 @@ describe("the health status of a data node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("is rewritten if only its reason text changes, unless the node is offline", () => {
+  it("is not updated if an offline node fails for a different reason", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

@@ -17,7 +17,7 @@ const blocks: Record<string, Command> = {
 };
 
 it.each(Object.entries(blocks))(
-  "the leader resends a lost request to block writes to %s within 13 s",
+  "a write block on %s reaches a data node even if the first request is lost",
   async (_, command) => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });

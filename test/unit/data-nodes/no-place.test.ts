@@ -56,7 +56,7 @@ describe("the health of a new index", () => {
     );
   });
 
-  it("turns red for lack of data nodes only after a rolling upgrade is finalized", async () => {
+  it("turns red at the end of a rolling upgrade if there is no data node", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -66,7 +66,7 @@ describe("the health of a new index", () => {
     expect(health(harness)).toBe("RED 2");
   });
 
-  it("turns red for lack of data nodes, even if the leader must retry its Raft proposal", async () => {
+  it("still turns red if the first attempt to record the failed allocation times out", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -82,7 +82,7 @@ describe("the health of a new index", () => {
     expect([failuresCount, health(harness)]).toEqual([1, "RED 1"]);
   });
 
-  it("is red until the only data node comes back online", async () => {
+  it("is red while the only data node is offline", async () => {
     const harness = await upgraded(1);
     const node = harness.node("n1");
     node.condition = "dead";
@@ -95,7 +95,7 @@ describe("the health of a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("stays yellow while nodes delete an earlier index of the same name", async () => {
+  it("does not turn red while nodes delete an earlier index of the same name", async () => {
     const harness = await upgraded(2);
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
@@ -127,7 +127,7 @@ describe("the health of a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("stays yellow during a rolling upgrade, even if allocation rules reject every node", async () => {
+  it("does not turn red for unassignable shards during a rolling upgrade", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

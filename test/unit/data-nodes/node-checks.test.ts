@@ -76,7 +76,7 @@ describe("the leader's statistics", () => {
     expect(leaderStats?.shardBytes("logs/0")).toBe(0);
   });
 
-  it("count the data nodes per software version until the leadership ends", async () => {
+  it("drop the node counts per software version when leadership is lost", async () => {
     const harness = await withNodes(2);
     expect([...harness.controller.leader().versionCounts()]).toEqual([["1.0.0", 2]]);
     harness.plane.setLeading(false);
@@ -105,7 +105,7 @@ describe("the flood-stage disk watermark", () => {
     expect(settingsProposed(harness)).toBe(2);
   });
 
-  it("unblocks an index once the full disk has space, even if a second node reports no disk usage", async () => {
+  it("lifts its write block even if another node's disk usage is unknown", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     fill(harness, "n1", 100);
     const custom = { "index.routing.allocation.total_shards_per_node": "1" };
@@ -119,7 +119,7 @@ describe("the flood-stage disk watermark", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("restores its write block at a limited rate if an operator keeps removing it", async () => {
+  it("blocks writes again, after a delay, if an operator removes the block", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);
@@ -190,7 +190,7 @@ describe("a request to drain a node", () => {
     expect(noted).toHaveLength(1);
   });
 
-  it("records zero shard copies and bytes to move if the node is unknown", async () => {
+  it("has nothing to move if the node is unknown", async () => {
     const harness = await withNodes(1);
     await harness.propose(intentSet("n7"));
     await harness.clock.advance(2_000);

@@ -25,7 +25,7 @@ it.each([
   ["temporary", 60_000],
   ["permanent", Infinity],
 ])(
-  "a node's %s ban on hosting a shard stays unchanged if the shard fails there again",
+  "a later failure report does not shorten a node's %s ban on hosting a shard",
   (_label, untilMs) => {
     const tracker = newTracker();
     tracker.refuseUntil("logs/0", 10);

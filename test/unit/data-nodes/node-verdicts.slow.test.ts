@@ -43,7 +43,7 @@ function verdicts(harness: LeaderFixture): string[] {
 
 describe("a failing data node", () => {
   it.each([0, 300, 700, 1_000])(
-    "is marked offline within 2 s of a crash (crash at 5 s + %i ms after startup)",
+    "is marked offline within 2 s of a crash (timing offset: %i ms)",
     async (ms) => {
       const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
@@ -181,7 +181,7 @@ describe("a leader that was paused", () => {
     expect(verdicts(harness)).toEqual([]);
   });
 
-  it("marks no data node offline for late probe responses during a series of short pauses", async () => {
+  it("keeps slow data nodes online, even if it is paused repeatedly", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
@@ -205,7 +205,7 @@ describe("a leader that was paused", () => {
 });
 
 describe("a data node process", () => {
-  it("gets no requests while its predecessor still answers at the node's address", async () => {
+  it("gets no requests while the node's old process still answers", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);
@@ -237,7 +237,7 @@ describe("a data node process", () => {
     expect(node.received.at(-1)?.processUuid).toBe("process-2");
   });
 
-  it("is named in the Raft log entry that marks its shards as started", async () => {
+  it("is identified by its UUID in each shard-started log entry", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);

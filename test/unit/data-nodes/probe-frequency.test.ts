@@ -73,7 +73,7 @@ describe("a healthy data node", () => {
     expect(harness.node("n1").probesCount - before).toBeGreaterThanOrEqual(28);
   });
 
-  it("is probed every two seconds if it does not support peer recovery", async () => {
+  it("is probed every two seconds if it runs the legacy Go implementation", async () => {
     const harness = await LeaderFixture.start({ go: 1, capable: 1 });
     const count = await probesIn(harness, "g1", 60_000);
     expect(count).toBeGreaterThanOrEqual(26);
@@ -85,7 +85,7 @@ describe("marking a data node offline", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
   it.each(phases)(
-    "takes at most 4 s if the node freezes %i ms into a heartbeat interval",
+    "takes at most 4 s after the node freezes (timing offset: %i ms)",
     async (ms) => {
       const harness = await started({ capable: 1 });
       await pass(harness, 90_000 + ms);
@@ -97,7 +97,7 @@ describe("marking a data node offline", () => {
   );
 
   it.each(phases)(
-    "takes at most 1.2 s if the node crashes %i ms into a heartbeat interval",
+    "takes at most 1.2 s after the node crashes (timing offset: %i ms)",
     async (ms) => {
       const harness = await started({ capable: 1, go: 1 });
       await pass(harness, 10_000 + ms);

@@ -37,7 +37,7 @@ describe("a shard recovery", () => {
       false,
     ],
     ["does not count as stalled if it has just restarted", [{ allocationId: "a0" }, {}], false],
-    ["does not count as stalled once the node stops reporting it", [{}, undefined], false],
+    ["does not count as stalled once it is no longer running", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {
     expect(idleAfter(...reports)).toBe(expected);
   });

@@ -28,26 +28,26 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("a shard that had not yet started when the masters were backed up", () => {
+describe("after a restore, a shard that the backup lists as never started", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
 
-  it("is treated as new after a restore if no data node holds a copy", () => {
+  it("may start empty if no data node holds a copy", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
   });
 
-  it("gets a primary term on restore that exceeds any term used since the backup", () => {
+  it("gets a much higher primary term", () => {
     const { cluster } = settled(created(), new Map());
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
   it.each(["a node reports a non-primary copy", "a node is silent"])(
-    "is not recreated empty if %s when the restore queries the data nodes",
+    "is not recreated empty if %s",
     (why) => {
       const before = created();
       const isHeld = why !== "a node is silent";
@@ -60,7 +60,7 @@ describe("a shard that had not yet started when the masters were backed up", () 
     },
   );
 
-  it("gives its index the storage engine of the node that holds the shard at restore time", () => {
+  it("uses the storage engine of the node that holds it", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
@@ -70,7 +70,7 @@ describe("a shard that had not yet started when the masters were backed up", () 
     expect(["e1", "n1"].map(kindWith)).toEqual(["sqlite-1", undefined]);
   });
 
-  it("keeps a primary that was assigned between the backup and the restore", () => {
+  it("keeps the primary that a data node reports", () => {
     const before = created();
     const copy = held(before, { allocationId: "later", primaryTerm: 1, isPrimary: true });
     const { cluster, undecidedCount } = settled(before, new Map([["n1", [copy]]]));
@@ -79,7 +79,7 @@ describe("a shard that had not yet started when the masters were backed up", () 
   });
 });
 
-it("restoring a master backup returns to the previous primary if no node holds the force-allocated one", () => {
+it("a restore undoes a forced primary allocation if no node holds the new primary", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

@@ -75,7 +75,7 @@ describe("the leader", () => {
     expect(harness.shardRequests()).toHaveLength(orders);
   });
 
-  it("gives a lost node its copies back if it returns within delayed_timeout", async () => {
+  it("reuses the shard copies of a node that returns within delayed_timeout", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
@@ -197,7 +197,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.node(holder).shardRequests.slice(2)).toEqual(["delete logs/0"]);
   });
 
-  it("starts a recreated index only after its node restarts without the deleted index's files", async () => {
+  it("starts a recreated index only after the deleted index's files are gone", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     const restart = async (): Promise<void> => {
@@ -225,7 +225,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
-  it("starts a shard from existing files if its node crashed while creating it", async () => {
+  it("reuses a new shard's files after a crash during shard creation", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";
@@ -242,7 +242,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(node.shards).toEqual(["logs/0"]);
   });
 
-  it("starts new shards despite a lost connection or a node at its shard limit", async () => {
+  it("starts new shards even if the first create requests fail", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
@@ -321,7 +321,7 @@ describe("leader fencing", () => {
     expect(harness.states("logs")).toBe("STARTED 2");
   });
 
-  it("a new leader delays reassigning a shard that a legacy node may be creating", async () => {
+  it("a new leader delays reassigning a shard while the old leader's request may still run", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     for (const id of ["g1", "g2"]) harness.node(id).condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -341,7 +341,7 @@ describe("leader fencing", () => {
 });
 
 describe("the leader's data node controller", () => {
-  it("sends no requests to a node if another node answers at its address", async () => {
+  it("sends no requests to an address at which the wrong node answers", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").reportedNodeId = "n9";
     await harness.clock.advance(3_000);

@@ -249,7 +249,7 @@ function pick<T>(random: Random, list: readonly T[]): T {
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
 it.each(seeds)(
-  "data nodes hold the shards that the cluster state lists after random faults (seed %i)",
+  "after random faults, the shards on the data nodes match the cluster state (seed %i)",
   async (seed) => {
     const history = new RandomHistory(seed);
     await history.begin();
@@ -262,8 +262,8 @@ it.each(seeds)(
 
 it.each([
   ["records the deletion of a relocated shard's old copy", true],
-  ["does not record a copy as deleted until the copy's node has fenced off earlier leaders", false],
-])("a leader that checks many shards in batches %s", async (_, isFenced) => {
+  ["does not record a shard copy as deleted while its node still accepts older leaders", false],
+])("a busy leader %s", async (_, isFenced) => {
   const plane = FakeControlPlane.withInvariantChecks();
   const { fixture } = plane;
   fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });

@@ -152,7 +152,7 @@ describe("the shard reconciler", () => {
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
-  it("fails a replica's recovery, but not a new primary, after 30 min without progress", () => {
+  it("applies the 30 min timeout for stalled recoveries only to replicas", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {
@@ -171,7 +171,7 @@ describe("the shard reconciler", () => {
   });
 });
 
-describe("an update of a shard copy's role, term and peers", () => {
+describe("a request to update a shard copy's configuration", () => {
   it("is sent only if the node reports an outdated shard version", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
@@ -200,7 +200,7 @@ describe("an update of a shard copy's role, term and peers", () => {
     expect(found).toEqual({ recovering: true });
   });
 
-  it("is not sent to a legacy Go node", () => {
+  it("is not sent to a data node that runs the legacy Go implementation", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     const picture = nodeContextOf(cluster, "g1", [shardReport("logs", 0)]);
@@ -229,7 +229,7 @@ describe("the cleanup of shard copies", () => {
     expect(shardDispositionOf(goPicture, shardReport("other", 0))).toEqual({ kind: "dangling" });
   });
 
-  it("deletes a replaced copy only while an in-sync copy is started on another node", () => {
+  it("deletes an obsolete copy only if another node has an active in-sync copy", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const old = reportedCopy(cluster, "logs", 1);
@@ -276,7 +276,7 @@ describe("the cleanup of shard copies", () => {
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
 
-  it("keeps a dangling shard on a legacy Go node after an allocation there failed", () => {
+  it("does not mistake a dangling shard for the remains of a failed allocation", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -325,7 +325,7 @@ describe("the leader", () => {
     }
   });
 
-  it("records an obsolete shard copy as deleted only if an up-to-date shard list from its node omits it", () => {
+  it("needs an up-to-date node report to record a shard copy as deleted", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);

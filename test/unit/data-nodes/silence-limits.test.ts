@@ -48,10 +48,10 @@ describe("the adaptive failure timeouts for a data node", () => {
     ],
     ["grow after the node pauses once for 2.5 s", heard(1000, 60, 2500), 3750, 7500],
     ["grow if a newly joined node pauses for 5 s", heard(1000, 5, 5000), 7500, 15_000],
-    ["are capped at 20 s after long node pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["do not exceed 6 s if the node was down once for 60 s", heard(1000, 60, 60_000), 3300, 6000],
+    ["never grow beyond 20 s", heard(1000, 60, 3000, 8000), 10_000, 20_000],
+    ["do not grow because of one long outage", heard(1000, 60, 60_000), 3300, 6000],
     [
-      "do not exceed 6 s if the node was down twice for 60 s",
+      "do not grow because of two long outages",
       heard(1000, 60, 60_000, 60_000),
       3300,
       6000,
@@ -78,7 +78,7 @@ describe("the adaptive failure timeouts for a data node", () => {
     }
   });
 
-  it("cannot expire earlier than the default unless two health checks go unanswered", () => {
+  it("expire early only after two unanswered health checks", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -92,7 +92,7 @@ describe("the adaptive failure timeouts for a data node", () => {
   });
 
   it.each([100, 1500, 30_000])(
-    "still treat a silent node as silent if the leader pauses for %i ms",
+    "do not count a leader pause of %i ms as a response from the node",
     (ms) => {
       const paused = discountPause(steady(120), ms, 120_100 + ms);
       expect(isSilentSince(paused, 120_000)).toBe(false);
@@ -212,7 +212,7 @@ describe("the failure detector", () => {
     ["frequent", 3, 0.6, 10],
     ["very frequent", 4, 2.5, 2],
     ["hourly", 9, 0.1, 3600],
-  ] as const)("keeps a node online if its short pauses are %s", (_name, seed, shape, every) => {
+  ] as const)("tolerates a node with %s short pauses", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;

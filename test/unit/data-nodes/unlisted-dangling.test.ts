@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that does not fit into the cluster state's list", () => {
+describe("a dangling shard that the cluster state does not track", () => {
   it("is not mistaken for a newly allocated shard copy", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -40,7 +40,7 @@ describe("a dangling shard that does not fit into the cluster state's list", () 
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("survives the deletion of a new index that reuses its index name", () => {
+  it("survives the deletion of another index of the same name", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -52,7 +52,7 @@ describe("a dangling shard that does not fit into the cluster state's list", () 
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 
-  it("is not deleted by the cleanup of a failed shard copy", () => {
+  it("is not mistaken for the remains of a failed allocation", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -67,7 +67,7 @@ describe("a dangling shard that does not fit into the cluster state's list", () 
     expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 
-  it("does not cause a started shard copy to be treated as dangling", () => {
+  it("does not affect a started shard copy on the same node", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);
@@ -77,7 +77,7 @@ describe("a dangling shard that does not fit into the cluster state's list", () 
   });
 });
 
-it("a new copy fails rather than overwrite a dangling shard that the cluster state omits", async () => {
+it("a new index does not overwrite an untracked dangling shard", async () => {
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();

@@ -59,7 +59,7 @@ function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-describe("a data node whose leader epoch is ahead of the current leader's", () => {
+describe("a data node that rejects the current leader as outdated", () => {
   it("is excluded from shard allocation", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;
@@ -76,7 +76,7 @@ describe("a data node whose leader epoch is ahead of the current leader's", () =
 });
 
 describe("a legacy Go data node that restarts with an empty disk", () => {
-  it("can host a recreated index, even if it never appeared down", async () => {
+  it("can host a recreated index, even if the leader never noticed the outage", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     await harness.createIndex("logs", { numberOfShards: 1 });

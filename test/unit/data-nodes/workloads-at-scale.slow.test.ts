@@ -50,7 +50,7 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
   }
 
   it(
-    "evens out a recent imbalance in 10 minutes, to at most 1.3 times the mean load",
+    "evens out a recent imbalance within 10 minutes",
     async () => {
       await expectBalance(await skewedCluster(3, 20_000), 15);
     },

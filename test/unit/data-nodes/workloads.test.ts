@@ -61,7 +61,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toHaveLength(4);
   });
 
-  it("has its shard moves attributed to load by 'shard explain'", async () => {
+  it("causes shard moves for which 'shard explain' gives load as the reason", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.setSettings({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
     await cluster.advance(2 * minuteMs);
@@ -91,7 +91,7 @@ describe("a node with a high load", () => {
     expect(answer).toMatchObject({ ok: true, plan: { stepsCount: 4, isComplete: true } });
   });
 
-  it("has none of its busy shards moved to a node that sends no load metrics", async () => {
+  it("hands over busy shards only to nodes that report their load", async () => {
     const cluster = await BusyCluster.withNodes(2);
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
@@ -108,7 +108,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toEqual([]);
   });
 
-  it("has its busy copies spread evenly over the other nodes when it is drained", async () => {
+  it("spreads its busy shards evenly over the other nodes when it is drained", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 5, busyCount: 4 });
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.advance(minuteMs);
@@ -196,7 +196,7 @@ describe("a node that has just joined", () => {
     return cluster.copiesPerNode("new")[4] ?? 0;
   }
 
-  it("gets only 4 to 7 of 20 new shards in a busy cluster of five nodes", async () => {
+  it("gets roughly its fair share of new shards in a busy cluster", async () => {
     const count = await todaysCopies(800);
     expect(count).toBeGreaterThanOrEqual(4);
     expect(count).toBeLessThanOrEqual(7);
@@ -208,7 +208,7 @@ describe("a node that has just joined", () => {
 });
 
 describe("the average load measured for a shard copy", () => {
-  it("is not distorted by a relocation while traffic rises", async () => {
+  it("keeps up with rising traffic after the copy is relocated", async () => {
     const { cluster, busy } = await withBusyNode(3_000);
     cluster.noiseRatio = 0;
     await cluster.advance(2 * minuteMs);
@@ -221,8 +221,8 @@ describe("the average load measured for a shard copy", () => {
   });
 });
 
-describe("the load of a deleted index", () => {
-  it("does not count for a new index of the same name", async () => {
+describe("the measured workload of a deleted index", () => {
+  it("is not carried over to a new index of the same name", async () => {
     const { cluster } = await withBusyNode(1_000);
     await cluster.advance(30_000);
     const workloadOf = (): number | undefined =>

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { syncDirectory } from "../../../src/node-library/files.js";
 
-it("concurrent syncs of one directory share an fsync only if that fsync has not started", async () => {
+it("requests to sync a directory are merged until the fsync starts", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });
@@ -22,7 +22,7 @@ it("concurrent syncs of one directory share an fsync only if that fsync has not 
   expect(syncDirectory(directory)).not.toBe(second);
 });
 
-it("a failed sync of a missing directory does not affect the sync of its parent", async () => {
+it("a directory can still be synced after an fsync of a missing subdirectory fails", async () => {
   const directory = join(mkdtempSync(join(tmpdir(), "directory-syncs-")), "gone");
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });

@@ -59,7 +59,7 @@ describe("a shard's document log file", () => {
     }
   });
 
-  it("treats a flipped bit as a torn write only in the last write batch", () => {
+  it("counts as corrupt if a bit flips before the last write batch", () => {
     const flipped = (offset: number): Buffer => {
       const bytes = Buffer.from(whole);
       bytes.writeUInt8(bytes.readUInt8(offset) ^ 0x40, offset);
@@ -116,7 +116,7 @@ describe("a log record that only partly reached the disk", () => {
     },
   );
 
-  it("counts as corruption in the middle of the file", () => {
+  it("counts as corruption if more records follow it", () => {
     const { bytes, secondAt } = file(100);
     bytes.fill(0, secondAt, sectorBytes);
     const more = Buffer.concat([bytes, encodeBatch([documentOf("c", 3)])]);
@@ -139,13 +139,13 @@ describe("a write to a document", () => {
       newer: false,
     },
     {
-      name: "supersedes a version from an earlier term, whatever the sequence numbers",
+      name: "supersedes any write from an earlier primary term",
       a: [2, 1],
       b: [1, 9],
       newer: true,
     },
     {
-      name: "does not supersede a version from a later term, whatever the sequence numbers",
+      name: "never supersedes a write from a later primary term",
       a: [1, 9],
       b: [2, 1],
       newer: false,

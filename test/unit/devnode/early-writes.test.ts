@@ -67,7 +67,7 @@ it("writes to a new primary wait until the leader has sent the list of replicas"
   expect(calls).toEqual(["ReplicateDocument", "ReplicateDocument"]);
 });
 
-it("a write to a new primary is rejected if the list of replicas does not arrive in time", async () => {
+it("a new primary rejects a write if the leader does not send the replica list in time", async () => {
   const early = write("a");
   await clock.advance(earlyWriteMs - 1);
   expect(early.outcome).toBeUndefined();

@@ -75,7 +75,7 @@ describe("crash injection", () => {
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("a data node remembers the leader's epoch after crashing at the start of CreateShard", async () => {
+  it("a data node remembers the leader's fencing token after crashing at the start of CreateShard", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);

@@ -40,7 +40,7 @@ describe("the fencing of stale leaders on a data node", () => {
   });
 
   it.each(["{", "[]", '{"clusterUuid":"one"}'])(
-    "refuses to load a leader epoch file with the invalid content '%s'",
+    "fails to start if its state file has the invalid content '%s'",
     async (text) => {
       writeFileSync(join(directory, "fence.json"), text);
       await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({

@@ -53,7 +53,7 @@ async function withNewCopies(): Promise<Fixture> {
   return { node, clock, foldersCount };
 }
 
-it("the folder of an empty shard copy is created after a delay (folderDelayMs)", async () => {
+it("a node defers creating the folder of an empty shard copy", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   expect(foldersCount()).toBe(0);
   await clock.advance(folderDelayMs + 1);
@@ -78,7 +78,7 @@ it("after a crash, a node creates the missing folders of its empty shard copies"
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("writes before and after the creation of a copy's folder survive a power failure", async () => {
+it("documents written around the creation of a shard's folder survive a power failure", async () => {
   const { node, clock } = await withNewCopies();
   await node.handle("UpdateShard", updateRequest("a1", 1, []));
   const write = (id: string): Promise<object> =>

@@ -96,8 +96,8 @@ async function propose(command: Command): Promise<void> {
   expect(result).toMatchObject({ ok: true });
 }
 
-describe("a former primary that was unreachable while the masters restored a backup", () => {
-  it("never shares a term with the new primary", async () => {
+describe("a former primary that missed a cluster restore", () => {
+  it("never has the same primary term as its successor", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.duplicatePrimaries()).toEqual([]);

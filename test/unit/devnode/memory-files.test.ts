@@ -94,7 +94,7 @@ describe("files on the simulated disk", () => {
     expect(seen).toContain("-".repeat(512) + "b".repeat(512));
   });
 
-  it("never complete the pending calls of a crashed process", async () => {
+  it("return no result for a pending read after the process crashes", async () => {
     let answered = false;
     const done = (): void => {
       answered = true;

@@ -20,7 +20,7 @@ async function reopened(): Promise<Record<string, unknown>> {
   return Object.fromEntries((await NewCopies.open(files, path)).all());
 }
 
-it("a flipped bit in a node's log of new shard copies loses only the affected lines", async () => {
+it("a flipped bit damages at most two records in the metadata file for new shards", async () => {
   const list = await NewCopies.open(files, path);
   const records = { a: { term: 1 }, b: { term: 2 }, c: { term: 3 } };
   for (const [name, record] of Object.entries(records)) await list.put(name, record);
@@ -38,7 +38,7 @@ it("a flipped bit in a node's log of new shard copies loses only the affected li
   }
 });
 
-it("a node's log of new shard copies stays usable after a failed write", async () => {
+it("the metadata file for new shards stays usable after a disk-full error", async () => {
   let isFull = false;
   const list = await NewCopies.open(
     {
@@ -66,7 +66,7 @@ it("a node's log of new shard copies stays usable after a failed write", async (
   expect(await reopened()).toEqual({ a: 1, d: 4, e: 5 });
 });
 
-it("a node's log of new shard copies stays small when many copies are added and dropped", async () => {
+it("the metadata file for new shards stays small when many shards are added and dropped", async () => {
   const list = await NewCopies.open(files, path);
   await list.put("first", 1);
   let linesMax = 0;

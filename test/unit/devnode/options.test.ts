@@ -101,19 +101,19 @@ describe("the command line of a data node", () => {
     ["a missing --node-id", ["--data-dir", "/d", "--master", "a:1"], exitCode.usage, "--node-id"],
     ["a missing --data-dir", ["--node-id", "n1", "--master", "a:1"], exitCode.usage, "--data-dir"],
     [
-      "--label together with --mode go",
+      "--label in the legacy Go mode",
       [...minimal, "--mode", "go", "--label", "a=b"],
       exitCode.usage,
       "--label",
     ],
     [
-      "--disk-bytes together with --mode go",
+      "--disk-bytes in the legacy Go mode",
       [...minimal, "--mode", "go", "--disk-bytes", "1gb"],
       exitCode.usage,
       "--disk-bytes",
     ],
     [
-      "--zone together with --mode go",
+      "--zone in the legacy Go mode",
       [...minimal, "--mode", "go", "--zone", "a"],
       exitCode.usage,
       "--zone",
@@ -184,7 +184,7 @@ describe("the command line of a data node", () => {
       exitCode.config,
       "--node-id '../n'",
     ],
-  ])("rejects %s, and names the flag", (_, args, exit, text) => {
+  ])("rejects %s", (_, args, exit, text) => {
     const refused = exitOf(args);
     expect(refused.exit).toBe(exit);
     expect(refused.text).toContain(text);

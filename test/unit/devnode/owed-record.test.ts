@@ -22,7 +22,7 @@ const record = {
   source: null,
 } as const;
 
-it("a shard's 'started' flag becomes durable with the next document write, even during shard creation", async () => {
+it("a pending change of shard metadata becomes durable with the next document write", async () => {
   const lost: number[] = [];
   // Each microtask continues the creation by one step at most.
   for (let steps = 0; steps < 100; steps += 1) {

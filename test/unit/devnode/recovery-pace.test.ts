@@ -23,7 +23,7 @@ async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number 
   return done ?? "never";
 }
 
-describe("the simulated throttle for shard recoveries", () => {
+describe("the simulation of slow shard recoveries", () => {
   it("adds no delay by default", async () => {
     const { clock, pace } = paceOf({});
     expect(await doneAt(clock, pace.advance(5, 10, signal))).toBe(0);
@@ -31,7 +31,7 @@ describe("the simulated throttle for shard recoveries", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("applies its byte rate to the documents plus the shard's configured extra size", async () => {
+  it("derives the duration from the simulated shard size and the byte rate", async () => {
     const { clock, pace } = paceOf({ bytesPerSec: 100, extraBytes: 900 });
     expect(pace.share).toBe(0);
     // 1000 bytes at 100 per second: a quarter of the stream is due after a quarter of 10 s.
@@ -46,13 +46,13 @@ describe("the simulated throttle for shard recoveries", () => {
     expect(await doneAt(clock, pace.finish(signal))).toBe(700);
   });
 
-  it("does not delay a recovery that has already run for the configured minimum time", async () => {
+  it("adds no delay to a recovery that is already slow enough", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
     await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
   });
 
-  it("fails the recovery exactly at the configured percentage", async () => {
+  it("injects a failure at the configured percentage of progress", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000, failPercent: 40 });
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toBe(300);
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toContain("at 40 %");

@@ -50,29 +50,29 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("a member's disk space level", () => {
+describe("the low-disk-space warning", () => {
   it.each([
-    ["stays normal if free space is far above the low threshold", "room", 1000, "room"],
-    ["stays normal if free space equals the low threshold", "room", 100, "room"],
-    ["changes from normal to low just below the low threshold", "room", 99, "low"],
-    ["becomes low, not critical, exactly at the critical threshold", "room", 50, "low"],
-    ["changes from normal to critical just below the critical threshold", "room", 49, "critical"],
-    ["stays low if free space rises only to the low threshold", "low", 100, "low"],
-    ["stays low just below 1.5 times the low threshold", "low", 149, "low"],
-    ["changes from low to normal at 1.5 times the low threshold", "low", 150, "room"],
+    ["stays off if free space is far above the threshold", "room", 1000, "room"],
+    ["stays off if free space equals the threshold", "room", 100, "room"],
+    ["turns on if free space falls just below the threshold", "room", 99, "low"],
+    ["is not yet critical if free space is half the threshold", "room", 50, "low"],
+    ["becomes critical if free space falls below half the threshold", "room", 49, "critical"],
+    ["stays on if free space recovers only to the threshold", "low", 100, "low"],
+    ["stays on while free space is less than 50% above the threshold", "low", 149, "low"],
+    ["turns off once free space is 50% above the threshold", "low", 150, "room"],
     [
-      "changes from critical to low if free space rises above the critical threshold",
+      "stops being critical once free space exceeds half the threshold",
       "critical",
       60,
       "low",
     ],
     [
-      "changes from critical to low, not to normal, just below 1.5 times the low threshold",
+      "stays on if a critical shortage is only partly resolved",
       "critical",
       149,
       "low",
     ],
-    ["changes from critical to normal at 1.5 times the low threshold", "critical", 150, "room"],
+    ["turns off if a critical shortage is fully resolved", "critical", 150, "room"],
   ] as const)("%s", (_, before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);
   });
@@ -83,7 +83,7 @@ describe("a member that receives new log entries", () => {
     ["accepts them if its own disk has free space", view("room", [2, 3]), false],
     ["discards them if only its own disk is nearly full", view("low", []), true],
     [
-      "accepts them despite a nearly full disk if too few peers have space to form a quorum",
+      "accepts them despite a nearly full disk if the quorum needs this member",
       view("low", [2]),
       false,
     ],
@@ -147,7 +147,7 @@ describe("a leader", () => {
       { kind: "handOver", to: 3 },
     ],
     [
-      "rejects writes if its own disk and one of two followers' disks are nearly full",
+      "rejects writes if it and one of its two followers are low on disk space",
       view("low", [3]),
       [peer(2, 8), peer(3, 9)],
       { kind: "refuse" },
@@ -309,7 +309,7 @@ describe("a member whose disk is nearly full", () => {
     ]);
   });
 
-  it("accepts log entries while a peer is unresponsive or also short of space", () => {
+  it("accepts log entries only while the quorum needs this member", () => {
     const one = watched();
     one.freeBytes = 60;
     const dropsAfter = (...reports: readonly (readonly [number, typeof low])[]): boolean => {
@@ -324,7 +324,7 @@ describe("a member whose disk is nearly full", () => {
     expect(dropsAfter([3, roomy])).toBe(true);
   });
 
-  it("accepts log entries again to preserve the quorum as soon as a peer disconnects", () => {
+  it("stops discarding incoming entries as soon as a peer disconnects", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -334,7 +334,7 @@ describe("a member whose disk is nearly full", () => {
     expect(one.watch.drops(append)).toBe(false);
   });
 
-  it("transfers leadership, or rejects writes if no quorum has free space", () => {
+  it("gives up leadership only if a quorum has free space", () => {
     const one = watched();
     one.role = "leader";
     one.watch.check();
@@ -364,7 +364,7 @@ describe("a member whose disk is nearly full", () => {
     ]);
   });
 
-  it("stops discarding log entries as soon as it becomes the leader", () => {
+  it("stops discarding incoming entries as soon as it becomes the leader", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -376,7 +376,7 @@ describe("a member whose disk is nearly full", () => {
     expect(one.handed).toEqual([]);
   });
 
-  it("stops rejecting writes at its first disk check after losing leadership", () => {
+  it("lifts its write block after it loses leadership", () => {
     const one = watched();
     one.role = "leader";
     one.freeBytes = 10;

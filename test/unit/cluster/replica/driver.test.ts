@@ -231,7 +231,7 @@ describe("a follower's responses to the leader", () => {
     expect(fatal).toEqual([]);
   });
 
-  it("are sent again if the leader repeats its request", () => {
+  it("are repeated if the leader repeats an append request", () => {
     const { hear } = follower();
     hear({ ...first, entries: [entry] });
     expect(hear({ ...next, commit: 1 })).toEqual([]);
@@ -241,7 +241,7 @@ describe("a follower's responses to the leader", () => {
     expect(hear({ ...first, entries: [entry], commit: 1 })).toMatchObject([answer]);
   });
 
-  it("are not suppressed as duplicates after a rejection or in a new term", () => {
+  it("are always sent after a rejected append or a term change", () => {
     const { hear } = follower();
     hear({ ...first, entries: [entry] });
     const beyond = { ...next, prevLogIndex: 5, prevLogTerm: 1 };
@@ -288,7 +288,7 @@ describe("incoming Raft messages", () => {
     readRound: 0,
   } as const;
 
-  it("are answered synchronously, unless a run of the Raft loop is already scheduled", () => {
+  it("are answered synchronously if the member is idle", () => {
     const { driver, later, sent } = follower();
     driver.onMessages([heartbeat]);
     expect(sent).toMatchObject([{ kind: "heartbeatResponse" }]);
@@ -375,7 +375,7 @@ describe("the commit of a membership change", () => {
   });
 
   it.each([0, 3])(
-    "is sent to the followers at once by a new leader with a backlog of %i large entries",
+    "is sent to the followers at once by a new leader (large entries before the change: %i)",
     (count) => {
       const { driver, hear, sent, fatal } = follower();
       const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));

@@ -38,7 +38,7 @@ function harness(seed: number): {
 const longMs = 10_000;
 
 describe("a follower that loses its connection to the leader", () => {
-  it("starts its election later if it is second in the succession order", () => {
+  it("lets the preferred successor start an election first", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
@@ -75,7 +75,7 @@ describe("a follower that loses its connection to the leader", () => {
   });
 
   it.each(["before its first campaign", "between two campaigns"])(
-    "stops campaigning if a new leader appears %s",
+    "cancels its planned elections if a new leader appears %s",
     (when) => {
       const { clock, failover, campaigns, state } = harness(5);
       failover.onLeaderLost(0);

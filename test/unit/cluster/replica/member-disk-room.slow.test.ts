@@ -106,7 +106,7 @@ describe("low disk space", () => {
   });
 
   it.each(["the leader", "the other follower"])(
-    "a cluster with one follower low on space serves reads and writes, even if %s dies",
+    "the cluster stays available if one follower is low on space and %s dies",
     async (who) => {
       const members = await formed();
       const leader = await members.leader();
@@ -171,7 +171,7 @@ describe("low disk space", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("writes fail until two of the three members have space again", async () => {
+  it("writes resume once a majority of the members has free space again", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -216,7 +216,7 @@ describe("low disk space", () => {
 
 describe("a follower with a nearly full disk", () => {
   it.each(["leader", "other follower"])(
-    "helps the remaining member commit a write within 500 ms after the %s stops",
+    "rejoins the write quorum within 500 ms after the %s stops",
     async (gone) => {
       const members = await formed();
       const leader = await members.leader();
@@ -278,7 +278,7 @@ describe("a follower with a nearly full disk", () => {
   });
 });
 
-it("a leader that steps down for low disk space rejects writes with falling_behind", async () => {
+it("writes fail with the error falling_behind when the leader runs low on disk space", async () => {
   const members = await formed();
   const leader = await members.leader();
   const codes = new Set<string>();

@@ -207,7 +207,7 @@ describe("a member that joins", () => {
     await members.waitForAgreement([0, 1, 2, 3]);
   });
 
-  it("is not added twice, or under another member's name or address", async () => {
+  it("is rejected if its name or address is already in use", async () => {
     const members = await formed();
     const refusalOf = (at: number, peerAddress = members.addressOf(at)): Promise<string> =>
       messageOf(administer(members, 0, { kind: "add", peerAddress, suffrage: "voter" }));
@@ -323,7 +323,7 @@ describe("a cluster", () => {
     await write(members, 2, 1);
   });
 
-  it("cannot grow while its only member is recorded at a loopback address", async () => {
+  it("cannot grow while its only member has a loopback address", async () => {
     cluster = SimCluster.create({ size: 1 });
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
@@ -421,7 +421,7 @@ describe("a cluster", () => {
     await members.waitForAgreement([...rest, 3]);
   });
 
-  it("removes its leader even if a follower receives the removal request", async () => {
+  it("accepts a request to remove the leader through a follower", async () => {
     const members = await formed();
     const old = await members.leader();
     const [at = 0, third = 0] = members.others(old);

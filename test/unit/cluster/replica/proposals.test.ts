@@ -117,7 +117,7 @@ const other = (epoch: number): KnownLeader => ({ epoch, isSelf: false });
 const self = (epoch: number): KnownLeader => ({ epoch, isSelf: true });
 
 describe("a proposal", () => {
-  it("that is made without a leader is sent exactly once when a leader is known", async () => {
+  it("waits until there is a leader, and is then sent only once", async () => {
     const { host, outcome } = await start(undefined);
     expect(host.forwards).toEqual([]);
     await host.lead(other(3));
@@ -130,7 +130,7 @@ describe("a proposal", () => {
     expect(host.proposals.waitingCount).toBe(0);
   });
 
-  it("succeeds if it is applied before the leader answers the forwarded request", async () => {
+  it("succeeds once the follower applies it, even without the leader's reply", async () => {
     const { host, outcome } = await start(other(3));
     host.proposals.onApplied(host.last.offer.tag, 7, applied);
     host.last.lose();
@@ -160,7 +160,7 @@ describe("a proposal", () => {
 });
 
 describe("proposal retries", () => {
-  it("a follower resends a proposal that the old leader accepted only after applying the new leader's first entry", async () => {
+  it("a follower waits for a new leader's first entry before resending an accepted proposal", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -200,7 +200,7 @@ describe("proposal retries", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("a follower resends an unanswered proposal to a new leader only after applying that leader's first entry", async () => {
+  it("a follower waits for a new leader's first entry before resending an unanswered proposal", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -216,7 +216,7 @@ describe("proposal retries", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("a proposal fails with leader_lost if the leader's first reply is lost and no retry succeeds", async () => {
+  it("an unanswered proposal fails with the error leader_lost if no retry succeeds", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 1000 });
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -227,7 +227,7 @@ describe("proposal retries", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("a proposal that the leader accepted fails with leader_lost if the follower installs a snapshot", async () => {
+  it("a follower fails an accepted proposal instead of retrying after it installs a snapshot", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await turn();
@@ -235,7 +235,7 @@ describe("proposal retries", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("a proposal that has not been sent yet survives a snapshot installation", async () => {
+  it("a member keeps its unsent proposals when it installs a snapshot", async () => {
     const { host, outcome } = await start(undefined);
     host.proposals.onSnapshotInstalled();
     await host.lead(self(4));
@@ -266,7 +266,7 @@ describe("a proposal with a deadline", () => {
     await turn();
   });
 
-  it("is resent to a new leader without waiting for a forwarded request that hangs", async () => {
+  it("is resent to the new leader without waiting for the old leader's reply", async () => {
     const { host, outcome } = await start(other(3));
     await host.lead(other(4));
     host.proposals.onEpochApplied(4);
@@ -292,11 +292,11 @@ describe("a proposal with a deadline", () => {
   });
 });
 
-describe("a proposal that a leader restricts to its own term", () => {
+describe("a proposal that is valid for only one Raft term", () => {
   it.each<[string, KnownLeader | undefined]>([
     ["there is no leader", undefined],
     ["another member is the leader", other(3)],
-    ["the same leader was re-elected in a later term", self(4)],
+    ["a later term has begun, even under the same leader", self(4)],
   ])("is refused at once when %s", async (_, target) => {
     const { host, outcome } = await start(target, { epoch: 3 });
     expect(await outcome).toBe("not_leader");

@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("a member measures the append, commit and apply latency of only one write per interval", () => {
+it("latency metrics time only one write per sampling interval", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
@@ -34,7 +34,7 @@ it("a member measures the append, commit and apply latency of only one write per
   expect(stages).toHaveLength(4);
 });
 
-it("write latency metrics discard a sampled write that is applied as part of a snapshot", () => {
+it("latency metrics ignore a write that is applied through a snapshot", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   timer.onApplied(500);
