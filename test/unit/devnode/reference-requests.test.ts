@@ -32,8 +32,8 @@ async function restart(): Promise<void> {
   client = harness.client(node);
 }
 
-describe("GetNodeStats with a leader epoch", () => {
-  it("makes the node reject lower epochs, even after a restart", async () => {
+describe("a stats request that carries the leader's epoch (term)", () => {
+  it("fences off earlier leaders, even after the node restarts", async () => {
     const { cluster_uuid = "" } = shardOrder("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
@@ -55,8 +55,8 @@ describe("GetNodeStats with a leader epoch", () => {
   });
 });
 
-describe("CreateShard for an empty copy", () => {
-  it("creates a copy that rejects writes until UpdateShard confirms its start", async () => {
+describe("a request to create an empty shard copy", () => {
+  it("leaves the copy read-only until the leader marks it as started", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
@@ -66,7 +66,7 @@ describe("CreateShard for an empty copy", () => {
     expect((await client.put("d1", "x")).primary_term).toBe(1);
   });
 
-  it("replaces an earlier copy whose start was never committed", async () => {
+  it("replaces a copy that the leader never marked as started", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await restart();
     await client.create(emptyPrimaryRequest("a2"));
@@ -103,7 +103,7 @@ describe("CreateShard for an empty copy", () => {
     expect(await client.get("d1")).toBe("hello");
   });
 
-  it("is rejected if the node already holds maxShards copies", async () => {
+  it("is rejected if the node has reached its shard limit", async () => {
     const small = await harness.node("small", { maxShards: 1 });
     const other = harness.client(small);
     await other.create(emptyPrimaryRequest("a1"));
@@ -113,11 +113,11 @@ describe("CreateShard for an empty copy", () => {
 
   it.each([
     [
-      "the field with the leader epoch and allocation ID is missing",
+      "it identifies neither the leader nor the copy",
       { ...emptyPrimaryRequest("a1"), order: null },
     ],
     [
-      "the recovery source is missing",
+      "the recovery type is unspecified",
       { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
     ],
     [

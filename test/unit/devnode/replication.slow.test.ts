@@ -80,7 +80,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.get("d1")).toBe("one");
   });
 
-  it("repeats ReportShardStarted until a master commits the start", async () => {
+  it("resends its completion report while the master is unavailable", async () => {
     harness.master.responses.started = status.UNAVAILABLE;
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await replica.create(replicaRequest("b1", first));
@@ -92,7 +92,7 @@ describe("a recovery from the primary", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("repeats ReportShardStarted, and does not fail, if the first report is rejected", async () => {
+  it("resends its completion report after a rejection", async () => {
     harness.master.responses.started = status.ABORTED;
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await replica.create(replicaRequest("b1", first));
@@ -172,7 +172,7 @@ describe("a document write", () => {
   it.each([
     ["ABORTED", status.ABORTED],
     ["NOT_FOUND", status.NOT_FOUND],
-  ])("fails if the master answers %s when the primary reports a dead replica", async (_, code) => {
+  ])("fails if the master rejects the report of a dead replica (status %s)", async (_, code) => {
     await addReplica();
     await second.kill();
     harness.master.responses.failed = code;
@@ -194,7 +194,7 @@ describe("a document write", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("on a new primary overrides an unreplicated write of the old primary", async () => {
+  it("wins over an unreplicated write of the previous primary", async () => {
     await addReplica();
     await primary.put("d1", "first");
     await replica.update(updateRequest("b1", 4, [], { primary_term: 2 }));

@@ -18,10 +18,10 @@ async function createLogs(cluster: DevNodeCluster): Promise<void> {
 describe.each([
   ["running", false],
   ["restarted", true],
-])("a %s node that holds an old and a new index of the same name", (_, restarts) => {
+])("a %s node with two indices of the same name", (_, restarts) => {
   it.each([
     ["the new index, not to the deleted one", false],
-    ["the old index once a backup restore brings that index back", true],
+    ["the index that was restored from a backup", true],
   ])("routes writes to %s", async (_name, restores) => {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, plane } = cluster;

@@ -88,7 +88,7 @@ function expectOneTruth(ids: readonly string[]): void {
   }
 }
 
-describe("a stale copy that an operator forces to be primary", () => {
+describe("forcing a stale copy to become primary", () => {
   it("replaces the data of all other copies, including the old primary", async () => {
     const { complete, stale } = await lose();
     await force("stalePrimary", stale.nodeId);
@@ -101,7 +101,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expectOneTruth(["early", "after"]);
   });
 
-  it("fails without losing data if its node has no shard files", async () => {
+  it("fails harmlessly on a node that has no files of the shard", async () => {
     const { complete, third } = await lose();
     await force("stalePrimary", third);
     await cluster.clock.advance(10_000);
@@ -115,7 +115,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.writesLostOnCopies(index)).toEqual([]);
   });
 
-  it("stays on disk as unused (dangling) data if its node crashes during the promotion", async () => {
+  it("leaves that copy on disk as dangling data if its node crashes midway", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
@@ -128,7 +128,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("ends up identical to all other copies, even if the leader misses a restart of its node", async () => {
+  it("leaves all copies identical despite an unnoticed node restart", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });
@@ -155,11 +155,11 @@ describe("a stale copy that an operator forces to be primary", () => {
   });
 });
 
-describe("a forced empty primary", () => {
+describe("forcing an empty primary", () => {
   it.each([
     ["a stale copy", "stale"],
     ["no copy", "third"],
-  ] as const)("replaces all old copies if it is placed on a node that has %s", async (_, which) => {
+  ] as const)("discards the shard's documents on all nodes (the target node has %s)", async (_, which) => {
     const lost = await lose();
     const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
     await force("emptyPrimary", nodeId);

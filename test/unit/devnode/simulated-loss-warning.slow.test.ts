@@ -104,7 +104,7 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   }, 60_000);
 
-  it("is shown on a nearly full cluster, but disappears once the zone is actually lost", async () => {
+  it("disappears once a zone is actually lost", async () => {
     const cluster = await zonedCluster();
     await fillTo(cluster, 60);
     const monitor = findingsMonitorOf(cluster);

@@ -86,9 +86,9 @@ async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
   expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
 }
 
-describe("the recovery delay after the loss of many nodes", () => {
+describe("the extra delay of replica allocation in a mass outage", () => {
   it(
-    "prevents all recoveries while 14 of 42 nodes are unreachable for four minutes",
+    "prevents shard copying during a four-minute zone outage",
     async () => {
       const cluster = await zonedCluster(42);
       const { clock, plane } = cluster;
@@ -141,7 +141,7 @@ describe("the recovery delay after the loss of many nodes", () => {
   );
 
   it(
-    "ends on time even if the leader changes",
+    "is not extended by a leader change",
     async () => {
       const cluster = await zonedCluster(6);
       const { clock, plane } = cluster;
@@ -160,7 +160,7 @@ describe("the recovery delay after the loss of many nodes", () => {
   );
 
   it.each([4, 42])(
-    "does not apply if only one of %i nodes is lost",
+    "is not triggered by the loss of one node out of %i",
     async (nodesCount) => {
       const cluster = await zonedCluster(nodesCount);
       const { clock } = cluster;

@@ -41,8 +41,8 @@ async function restart(): Promise<void> {
 
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
-describe("a CreateShard request to promote a stale copy to primary", () => {
-  it("keeps the documents under the new allocation ID", async () => {
+describe("promoting a stale copy to primary", () => {
+  it("keeps the copy's documents", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
       allocation_id: "a2",
@@ -57,7 +57,7 @@ describe("a CreateShard request to promote a stale copy to primary", () => {
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
-  it("protects the copy from later requests that use its previous allocation ID", async () => {
+  it("invalidates the copy's previous allocation ID", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     await expect(client.update(updateRequest("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -81,7 +81,7 @@ describe("a CreateShard request to promote a stale copy to primary", () => {
     });
   });
 
-  it("opens the files left by an interrupted recovery", async () => {
+  it("succeeds even if the copy's recovery never finished", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await client.setFaults({ hang: true });
@@ -123,7 +123,7 @@ describe("a CreateShard request to promote a stale copy to primary", () => {
     });
   });
 
-  it("is rejected if its primary term is lower than that of the existing copy", async () => {
+  it("is rejected if the request has an outdated primary term", async () => {
     await client.update(updateRequest("a1", 2, [], { primary_term: 4 }));
     await expect(
       client.create(stalePrimaryRequest("a2", { primary_term: 3 })),
@@ -150,7 +150,7 @@ describe("a CreateShard request to promote a stale copy to primary", () => {
   });
 });
 
-describe("CreateShard for an empty copy with accept_data_loss", () => {
+describe("creating an empty primary with accept_data_loss", () => {
   const accepted = (
     allocationId: string,
     term: number,
@@ -159,7 +159,7 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     accept_data_loss: true,
   });
 
-  it("replaces a started copy, unlike a request without the flag", async () => {
+  it("overwrites a started copy", async () => {
     await expect(
       client.create(emptyPrimaryRequest("a2", { primary_term: 2 })),
     ).rejects.toMatchObject({
@@ -174,7 +174,7 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     expect(await client.list()).toEqual(["d2"]);
   });
 
-  it("replaces a damaged copy", async () => {
+  it("overwrites a damaged copy", async () => {
     await node.kill();
     rmSync(join(folder(), "documents.log"));
     await restart();
@@ -182,7 +182,7 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     expect(await client.shard()).toMatchObject({ failure: "", state: "SHARD_STATE_STARTED" });
   });
 
-  it("erases an existing copy that has lost its metadata file", async () => {
+  it("overwrites a copy that has lost its metadata file", async () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
@@ -236,8 +236,8 @@ describe("a write block on a shard", () => {
   });
 });
 
-describe("a recovery onto existing shard files", () => {
-  it("replaces a document with the primary's version, even if the local one is newer", async () => {
+describe("a replica's recovery from the primary", () => {
+  it("overwrites even a newer document version on the replica", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await other.create(emptyPrimaryRequest("b1"));
@@ -256,7 +256,7 @@ describe("a recovery onto existing shard files", () => {
   });
 });
 
-describe("an out-of-order CreateShard request", () => {
+describe("a delayed CreateShard request", () => {
   const lateOrders = {
     "an empty copy": () => ({ ...emptyPrimaryRequest("b1"), accept_data_loss: true }),
     "a replica": () => replicaRequest("b1", node),
@@ -271,7 +271,7 @@ describe("an out-of-order CreateShard request", () => {
   }
 
   it.each(Object.entries(lateOrders))(
-    "cannot replace a newer shard copy with %s",
+    "cannot overwrite a newer shard copy (request for %s)",
     async (_, late) => {
       const other = await nodeWithSecondCopy();
       await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({

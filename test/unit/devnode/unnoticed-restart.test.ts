@@ -44,7 +44,7 @@ function contents(cluster: DevNodeCluster): string[] {
 }
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a restarted primary overwrites a replica's unacknowledged version of a document (seed %i)",
+  "primary and replica converge after power failures interrupt writes (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);
@@ -62,7 +62,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 );
 
 it.each([1, 2, 3, 4])(
-  "a recovering copy gets all later writes after its primary restarts (seed %i)",
+  "a recovering replica misses no write if its primary restarts (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

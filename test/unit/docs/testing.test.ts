@@ -60,7 +60,7 @@ it("docs/testing.md runs only existing npm scripts, with valid flags", () => {
   for (const args of runsOf("chaos")) expect(() => parseOptions(args, 1)).not.toThrow();
 });
 
-it("docs/testing.md lists tests of the right speed class for each guarantee of the product", () => {
+it("docs/testing.md lists tests for each guarantee of the product", () => {
   const [, ...rows] = blockOf("| claim").map((row) => row.split("|").map((cell) => cell.trim()));
   const isLong = (file: string): boolean => file.endsWith(".long.test.ts");
   const isFast = (file: string): boolean =>

@@ -24,12 +24,12 @@ describe("the wording checker for comments", () => {
     ["It restarts by itself.", "It restarts automatically."],
     ["A thread of its own.", "A separate thread."],
     ["See the file comment.", "See the limits in the configuration."],
-  ])("flags %j as unclear style, but accepts the plain rewrite %j", (unclear, clear) => {
+  ])("flags the unclear wording %j", (unclear, clear) => {
     expect(unclearIn("a.ts", `/** ${unclear} */`)).toEqual([`1: ${unclear}`]);
     expect(unclearIn("a.ts", `/** ${clear} */`)).toEqual([]);
   });
 
-  it("accepts a question", () => {
+  it("does not flag a direct question as unclear", () => {
     expect(unclearIn("a.ts", "// Whose turn is it?")).toEqual([]);
   });
 });
@@ -59,7 +59,7 @@ describe("the wording checker for source files", () => {
     expect(sentencesOf("a.ts", code)).toEqual([]);
   });
 
-  it("allows a message to begin with a question word", () => {
+  it("does not flag a string that begins with 'How to'", () => {
     expect(unclearIn("a.ts", 'title("How to add a member");')).toEqual([]);
   });
 });

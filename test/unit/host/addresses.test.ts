@@ -7,7 +7,7 @@ const patient = { patience: () => new Promise<void>(() => undefined) };
 describe("the advertised address", () => {
   it.each([
     {
-      name: "is the host name's address if an interface has that address",
+      name: "comes from the host name if that name resolves to a local interface",
       named: ["127.0.1.1", "10.0.0.5"],
       interfaces: ["10.9.9.9", "10.0.0.5"],
       found: "10.0.0.5",

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { exitCode } from "../../../src/base/errors.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
-it("endAtOnce exits with the given status even if a file operation blocks forever", () => {
+it("a forced exit ends the process even if a file operation blocks forever", () => {
   const pipe = join(scratchDirectory(), "pipe");
   expect(spawnSync("mkfifo", [pipe]).status).toBe(0);
   // Opening a pipe without a writer blocks a pool thread forever.

@@ -29,7 +29,7 @@ describe("classification of fatal errors", () => {
     expect(message).toContain("chown -R");
   });
 
-  it.each(["ENOTDIR", "EISDIR"])("%s counts as unusable data in the data directory", (code) => {
+  it.each(["ENOTDIR", "EISDIR"])("the error %s indicates an unusable data directory", (code) => {
     const { code: exit, message } = failureOf(systemError(code));
     expect(exit).toBe(exitCode.dataRefused);
     expect(message).toContain(`${code}: as the system says it`);

@@ -43,7 +43,7 @@ describe("a log line", () => {
     expect(lines[0]).toContain('"error":"TypeError: broken\\n    at ');
   });
 
-  it("may exceed the output queue's size limit at level fatal, but not at level error", () => {
+  it("is marked as too urgent to drop if its level is fatal", () => {
     const { log, urgent } = logger();
     log.error({ event: "one" }, "text");
     log.fatal({ event: "fatal" }, "text");

@@ -29,13 +29,13 @@ describe("clusterObjectName", () => {
   });
 });
 
-describe("objectName", () => {
+describe("the naming of Kubernetes objects", () => {
   it.each(["a", "node-1", "0"])("keeps the valid name %j unchanged", (name) => {
     expect(objectName(name)).toBe(name);
   });
 
   it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])(
-    "converts the invalid name %j to a valid DNS label",
+    "converts a malformed or overlong name to a DNS label: %j",
     (name) => {
       expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
       expect(objectName(name).length).toBeLessThanOrEqual(63);

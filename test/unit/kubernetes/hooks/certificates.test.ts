@@ -35,7 +35,7 @@ class Namespace {
   }
 }
 
-it("the certificate Job issues only missing or expiring certificates, with the existing CA", async () => {
+it("the Job that issues TLS certificates issues only missing or expiring ones", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   const { publicKey } = namespace.certificate("ca", "ca.crt");
@@ -53,7 +53,7 @@ it("the certificate Job issues only missing or expiring certificates, with the e
 });
 
 it.each([0, 1, 2])(
-  "the certificate Job succeeds on a rerun if its first run saved only %i of 3 Secrets",
+  "the Job that issues TLS certificates can be rerun after a crash (%i of 3 Secrets saved)",
   async (count) => {
     const namespace = new Namespace();
     namespace.savesCountMax = count;
@@ -66,7 +66,7 @@ it.each([0, 1, 2])(
   },
 );
 
-it("the certificate Job fails if the CA was deleted or belongs to another cluster", async () => {
+it("the Job that issues TLS certificates fails if the CA was deleted or belongs to another cluster", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   namespace.savesCountMax = 0;

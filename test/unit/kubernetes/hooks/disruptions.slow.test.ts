@@ -50,10 +50,10 @@ it("the admission webhook denies the eviction of a ready pod whose data node is 
 });
 
 it.each([
-  ["clears", "keeps running after an allowed eviction", [], 0],
+  ["clears", "keeps running", [], 0],
   ["keeps", "is still terminating", ["n1"], 1],
 ])(
-  "the admission webhook %s a data node's 'restarting' mark in the cluster state if the pod %s",
+  "the admission webhook %s its record of an allowed eviction if the pod %s",
   async (_verb, _why, terminating, count) => {
     const operated = await startPair();
     const webhook = webhookOf(operated, new Set(terminating));
@@ -78,7 +78,7 @@ it("the admission webhook protects a shard's last live copy from rolling updates
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("the admission webhook protects a shard's last live copy from rolling updates, even on a draining node", async () => {
+it("the admission webhook blocks a rolling update of a draining node with a shard's last live copy", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -103,7 +103,7 @@ it("the admission webhook allows a rolling update of the only data pod despite u
   expect(await operated.finish(review)).toBeUndefined();
 });
 
-it("the admission webhook does not cancel a node restart that an administrator has announced", async () => {
+it("the admission webhook's cleanup keeps an administrator's record of a planned node restart", async () => {
   const operated = await startPair();
   await operated.admin("node restart n1 --expires 1h");
   const webhook = webhookOf(operated);

@@ -76,12 +76,12 @@ describe("the Helm hook Job for masters", () => {
 
   it.each<[string, Partial<Situation>, MasterStep]>([
     [
-      "starts Raft masters on their old volumes if the state has already migrated to Raft",
+      "keeps the existing volumes when it resumes a migration to Raft",
       { workloads: { k8s }, pods: [retired] },
       start,
     ],
     [
-      "waits for a leader after restarting the Raft masters on their old volumes",
+      "waits for a leader when it resumes a migration to Raft",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "silent")] },
       leaderless,
     ],
@@ -96,12 +96,12 @@ describe("the Helm hook Job for masters", () => {
       { kind: "endChange", release: [] },
     ],
     [
-      "starts no Raft masters while an unresponsive pod may be running the cluster",
+      "postpones a migration to Raft while an unresponsive master may be the leader",
       { workloads: { k8s }, pods: [retired, pod("l", "silent")] },
       leaderless,
     ],
     [
-      "switches directly to Kubernetes API storage if the Raft masters never formed a cluster",
+      "changes the storage backend without a migration if no cluster was ever formed",
       {
         plan: { ...plan, mode: "k8s" },
         workloads: { raft: { count: 1 } },
@@ -115,12 +115,12 @@ describe("the Helm hook Job for masters", () => {
       { kind: "done" },
     ],
     [
-      "restarts the masters if kubectl scale has removed a majority",
+      "scales up the StatefulSet if a manual scale-down has broken the quorum",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: all })] },
       start,
     ],
     [
-      "scales the masters back up to regain quorum, even if their volumes are marked for deletion",
+      "restores a lost quorum even with volumes that are marked for deletion",
       {
         workloads: { raft: { count: 1 } },
         pods: [pod("m-0", "member", { memberNames: all })],
@@ -129,7 +129,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "rejects a rollback to a mid-migration Helm revision once the cluster has left Raft",
+      "rejects a Helm rollback into the middle of a finished storage migration",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },
@@ -137,14 +137,14 @@ describe("the Helm hook Job for masters", () => {
       },
       rejection("controlPlane.k8s.enabled=false"),
     ],
-    ["restarts a StatefulSet that was scaled to 0", { workloads: { raft: { count: 0 } } }, start],
+    ["scales up a StatefulSet that has 0 replicas", { workloads: { raft: { count: 0 } } }, start],
     [
-      "starts no pods outside the Raft membership while there is no leader",
+      "waits for a leader before it adds new masters",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: ["m-0"] })] },
       leaderless,
     ],
     [
-      "records which pods need new volumes before it replaces any volume",
+      "records its plan before it replaces the volumes of removed masters",
       {
         workloads: { raft: started },
         volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
@@ -173,7 +173,7 @@ describe("the Helm hook Job for masters", () => {
 
 describe("the Helm hook Job that finishes an upgrade", () => {
   it.each([
-    ["proceeds even if one master's pod has no data", "empty", "finishUpgrade"],
+    ["does not wait for a master with an empty data directory", "empty", "finishUpgrade"],
     ["waits if a master's pod does not respond", "silent", "wait"],
   ] as const)("%s", (_, state, kind) => {
     const pods = [pod("m-0", "member"), pod("m-1", state)];
@@ -195,9 +195,9 @@ describe("the Helm hook's check of master pods", () => {
       "silent",
       { state: { waiting: {} }, lastState: exit(137) },
     ],
-    ["concludes from exit status 78 that the master has no data", "empty", { state: exit(78) }],
+    ["assumes that a master has no data if it refused to start", "empty", { state: exit(78) }],
     [
-      "concludes from exit status 78 that a master in CrashLoopBackOff has no data",
+      "assumes that a master has no data if it repeatedly refuses to start",
       "empty",
       { state: { waiting: {} }, lastState: exit(78) },
     ],

@@ -32,7 +32,7 @@ function holders({ state }: OperatedCluster): string[] {
 }
 
 it.each([0, 5, 3000])(
-  "a scale-down Job succeeds when rerun after being killed (first run lasted %i ms)",
+  "a scale-down Job can be rerun after being killed %i ms after its start",
   async (atMs) => {
     const operated = await start();
     let isKilled = false;
@@ -50,7 +50,7 @@ it.each([0, 5, 3000])(
   },
 );
 
-it("a scale-down fails and stops draining nodes if too few data nodes would remain", async () => {
+it("a scale-down is aborted if too few data nodes would remain", async () => {
   const operated = await start();
   await expect(operated.finish(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
     /cannot lower dataNodes.replicas to 0.*\[books\]\[\d\] cannot leave data-\d: \w/,

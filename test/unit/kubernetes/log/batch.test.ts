@@ -7,13 +7,13 @@ import { batchBytesMax, objectTextLengthMax } from "../../../../src/kubernetes/l
 const texts = (batch: readonly Uint8Array[] | undefined): readonly string[] | undefined =>
   batch?.map((bytes) => Buffer.from(bytes).toString());
 
-describe("the entries of a log batch", () => {
-  it("are decoded unchanged, including an empty one", () => {
+describe("the encoding of log batches", () => {
+  it("preserves all entries, including an empty one", () => {
     const entries = ["one", "", "three"].map((text) => Buffer.from(text));
     expect(texts(decodeBatch(encodeBatch(entries)))).toEqual(["one", "", "three"]);
   });
 
-  it("fit in one object at the maximum batch size, even if incompressible", () => {
+  it("fits the largest batch into one Kubernetes object, even if incompressible", () => {
     const text = encodeBatch([randomBytes(batchBytesMax)]);
     expect(text.length).toBeLessThan(objectTextLengthMax);
   });
@@ -24,7 +24,7 @@ describe("the entries of a log batch", () => {
     ["a batch without entries", gzipSync("").toString("base64")],
     ["a batch with a truncated entry", gzipSync(Buffer.from([0, 0, 0, 9, 1])).toString("base64")],
     ["a batch with a truncated length prefix", gzipSync(Buffer.from([0, 0])).toString("base64")],
-  ])("cannot be decoded from %s", (_, text) => {
+  ])("treats %s as invalid", (_, text) => {
     expect(decodeBatch(text)).toBeUndefined();
   });
 });

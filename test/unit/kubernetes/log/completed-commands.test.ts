@@ -41,13 +41,13 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("the leader's hook that amends commands before they enter the log", () => {
-  it("runs separately for each command of a batch", async () => {
+describe("a command that the leader extends with extra fields", () => {
+  it("is extended independently of other commands in its batch", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
   });
 
-  it("runs only once per command, even if the log write is retried", async () => {
+  it("is extended only once, even if the log write is retried", async () => {
     const cluster = await started();
     const { server } = cluster.environment;
     const answer = server.respond.bind(server);
@@ -63,7 +63,7 @@ describe("the leader's hook that amends commands before they enter the log", () 
     expect(rejectedCount).toBe(3);
   });
 
-  it("is ignored if the amended command would be too large for a log entry", async () => {
+  it("is logged without those fields if they make it too large", async () => {
     const cluster = await started(() => "a".repeat(batchBytesMax));
     expect(await aliasesOf(cluster, ["a"])).toEqual([[]]);
   });

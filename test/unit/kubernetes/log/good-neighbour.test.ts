@@ -32,8 +32,8 @@ describe("a rate limiter", () => {
   });
 });
 
-describe("the limit on writes to the API server", () => {
-  it("rejects writes until an exhausted byte budget has refilled", () => {
+describe("a master's rate limit for writes to the API server", () => {
+  it("temporarily rejects writes after too many bytes were sent", () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
@@ -59,7 +59,7 @@ describe("the limit on writes to the API server", () => {
     expect(count).toBeLessThanOrEqual(126);
   });
 
-  it("lets a snapshot borrow the log's reserved bandwidth only if log writes are waiting for that snapshot", async () => {
+  it("gives priority to a snapshot that blocks log writes", async () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);
@@ -72,7 +72,7 @@ describe("the limit on writes to the API server", () => {
   });
 });
 
-describe("the estimate of the API server's time", () => {
+describe("a master's estimate of the API server's time", () => {
   const wallMs = 1_700_000_000_400;
   const second = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
@@ -92,7 +92,7 @@ describe("the estimate of the API server's time", () => {
     expect(Math.abs(time.wallMs() - trueMs)).toBeLessThan(150);
   });
 
-  it("does not change while the Date headers agree with it", () => {
+  it("is not adjusted by a matching Date header", () => {
     const clock = new VirtualClock();
     const time = new ServerTime(clock);
     const before = time.wallMs();
@@ -102,7 +102,7 @@ describe("the estimate of the API server's time", () => {
 });
 
 describe("a follower master", () => {
-  it("holds back its own log writes for up to 1 s while the leader writes frequently", () => {
+  it("leaves writing to the shared log to a busy leader for up to 1 s", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

@@ -86,8 +86,8 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "a master fails a write that was in flight during an etcd restore " +
-    "(etcd down for $downMs ms, write arrives $healMs ms later, Kubernetes watches $watches, cluster feature version $featureVersion)",
+  "a write in flight during an etcd restore fails " +
+    "(downtime: $downMs ms, write delay: $healMs ms, watches: $watches, feature version: $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.environment.pass(healMs);
@@ -101,10 +101,10 @@ it.each(cases)(
 );
 
 it.each([
-  ["cut off", "cut"],
+  ["unreachable", "cut"],
   ["killed", "kill"],
 ] as const)(
-  "a master fails a write that was in flight during an etcd restore, even if all its peers are %s",
+  "a write in flight during an etcd restore fails even if all other masters are %s",
   async (_, fault) => {
     const { writer, late } = await afterRestore();
     await masters.environment.pass(5000);
@@ -121,7 +121,7 @@ it.each([
   ["working", true],
   ["stalled", false],
 ])(
-  "a version 0.5 master with %s Kubernetes watches fails a write that was in flight during an etcd restore",
+  "a write in flight during an etcd restore also fails on release 0.5 (watches: %s)",
   async (_, hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -133,7 +133,7 @@ it.each([
   },
 );
 
-it("a restarted master ignores a write that was in flight during an etcd restore", async () => {
+it("a write in flight during an etcd restore is not applied after its master restarts", async () => {
   const { witness, writer } = await afterRestore();
   await masters.environment.pass(5000);
   masters.kill(witness);
@@ -147,7 +147,7 @@ it("a restarted master ignores a write that was in flight during an etcd restore
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("a master fails a write that was in flight during an etcd restore, even if a peer rebuilds the cluster state log", async () => {
+it("a write in flight during an etcd restore fails even after the log is repaired", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.environment.pass(2500);
@@ -157,7 +157,7 @@ it("a master fails a write that was in flight during an etcd restore, even if a 
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("a stopping master immediately fails a write that was in flight during an etcd restore", async () => {
+it("a write in flight during an etcd restore fails at once when its master shuts down", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("rebuilding a damaged log stops every master from appending to the old log, however far that master lags", () => {
+it("rebuilding a damaged cluster state log blocks all appends to the damaged log", () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -67,7 +67,7 @@ it("rebuilding a damaged log stops every master from appending to the old log, h
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a rebuilt log starts at a higher position than any entry left by an interrupted rebuild", () => {
+it("a second attempt to rebuild the cluster state log skips the positions that the first one used", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -83,7 +83,7 @@ it("a rebuilt log starts at a higher position than any entry left by an interrup
 });
 
 it.each([3, 4, 9, 10])(
-  "a log rebuild detects that fencing failed if the old log has grown meanwhile (from 2 to %i entries)",
+  "rebuilding the cluster state log detects concurrent appends (the log grows to %i entries)",
   (length) => {
     const survey = {
       ringSize,

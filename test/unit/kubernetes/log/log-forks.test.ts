@@ -112,8 +112,8 @@ async function storedIndices(): Promise<readonly string[]> {
     .state.indices.sortedKeys();
 }
 
-describe("rebuilding the log after an entry deletion that the leader missed", () => {
-  it("keeps the writes acknowledged after the deletion", async () => {
+describe("rebuilding a log whose damage the leader has not noticed", () => {
+  it("preserves writes made since the damage", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -124,7 +124,7 @@ describe("rebuilding the log after an entry deletion that the leader missed", ()
     expect(await storedIndices()).toEqual(["a", "b", "first", "precious"]);
   });
 
-  it("is rejected on a master that lacks acknowledged writes", async () => {
+  it("is rejected on a lagging master", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -158,7 +158,7 @@ describe("rebuilding a deleted log from a master that lacks acknowledged writes"
 });
 
 describe("after etcd loses the newest log entries", () => {
-  it("rebuilding the log without them needs --accept-data-loss, even if the leader election Lease is deleted", async () => {
+  it("deleting the Lease does not bypass the need for --accept-data-loss", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await startOnRestoredEtcd(leader, other);
@@ -177,7 +177,7 @@ describe("after etcd loses the newest log entries", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("deleting the leader election Lease does not make a restarted master accept writes", async () => {
+  it("writes stay blocked even if the leader election Lease is deleted", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
@@ -194,7 +194,7 @@ describe("after etcd loses the newest log entries", () => {
     ["cut off", 1600],
     ["paused", 1600],
   ])(
-    "a master that was %s at the time rejects writes (etcd down for %i ms)",
+    "a master rejects writes even if it was %s during the %i ms etcd outage",
     async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.environment;
@@ -218,7 +218,7 @@ describe("after etcd loses the newest log entries", () => {
     },
   );
 
-  it("a restarted leader rejects writes, even if its peer was cut off until the restart", async () => {
+  it("a restarted leader rejects writes, even if the other master was long unreachable", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
       const { server, clients } = masters.environment;
@@ -237,7 +237,7 @@ describe("after etcd loses the newest log entries", () => {
     }
   });
 
-  it("a master rejects new writes if its delayed append has filled the gap", async () => {
+  it("a master rejects writes even if a delayed write has replaced a lost entry", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await write(other, "own");
@@ -293,14 +293,14 @@ describe("after etcd loses the newest log entries", () => {
 });
 
 describe.each([
-  { when: "a new cluster's log", prepare: () => Promise.resolve() },
+  { when: "a new cluster", prepare: () => Promise.resolve() },
   {
-    when: "an upgraded cluster's log",
+    when: "an upgraded cluster",
     featureVersion: featureVersions.moveRecord,
     prepare: upgrade,
   },
-  { when: "a rebuilt log", prepare: rewriteAfterDamage },
-])("after the newest entry is deleted from $when", ({ featureVersion, prepare }) => {
+  { when: "a previously repaired cluster", prepare: rewriteAfterDamage },
+])("after a user deletes the newest log entry in $when", ({ featureVersion, prepare }) => {
   /** Returns the position of an acknowledged write that only the leader has applied. */
   async function writeAndDelete(leader: number): Promise<number> {
     await prepare(leader);
@@ -313,7 +313,7 @@ describe.each([
     return position;
   }
 
-  it("a lagging master cannot write a different entry at the same position", async () => {
+  it("a lagging master cannot reuse the entry's position", async () => {
     const [leader, other] = await start(featureVersion);
     await writeAndDelete(leader);
     expect(await write(other, "fork")).toBe(false);
@@ -324,10 +324,10 @@ describe.each([
   });
 
   it.each([
-    ["missing", false],
-    ["recreated empty", true],
+    ["stays missing", false],
+    ["is replaced by an empty one", true],
   ])(
-    "a restarted master that finds the entry %s requires --accept-data-loss",
+    "repairing the log from a lagging master needs --accept-data-loss if the entry %s",
     async (_, isLate) => {
       const [leader, other] = await start(featureVersion);
       const position = await writeAndDelete(leader);
@@ -408,8 +408,8 @@ describe("the Kubernetes objects that masters preallocate for future log entries
   });
 });
 
-describe("a log that was rebuilt after damage", () => {
-  it("accepts no write if its entries are deleted and only its snapshot remains", async () => {
+describe("a previously repaired cluster state log", () => {
+  it("rejects writes if only its snapshot remains", async () => {
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
@@ -424,7 +424,7 @@ describe("a log that was rebuilt after damage", () => {
 });
 
 describe.each([featureVersions.settingsHistory, featureVersionMax])(
-  "rebuilding the log after an etcd restore (feature version %i)",
+  "in a cluster at feature version %i, rebuilding the log after an etcd restore",
   (featureVersion) => {
     it.each([1, ringSize + 5])(
       "recovers %i lost write(s) from the leader's memory",
@@ -472,7 +472,7 @@ describe("a deleted leader election Lease", () => {
   });
 });
 
-describe("a new cluster with an empty log entry left over from an earlier cluster", () => {
+describe("an empty log entry left over from a deleted cluster", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
     for (const at of masters.indexes) await masters.stop(at);
@@ -482,7 +482,7 @@ describe("a new cluster with an empty log entry left over from an earlier cluste
     await masters.restart(0);
   }
 
-  it("rejects writes until the log is rebuilt (leftover at the first log position)", async () => {
+  it("blocks a new cluster's writes if it is at log position 1", async () => {
     await startWithPlaceholder(1);
     await untilDamaged(0);
     expect(await write(0, "early")).toBe(false);
@@ -492,7 +492,7 @@ describe("a new cluster with an empty log entry left over from an earlier cluste
   });
 
   it.each([2, 3])(
-    "starts normally if the leftover is not the first entry (log position %i)",
+    "does not affect a new cluster if it is at log position %i",
     async (position) => {
       await startWithPlaceholder(position);
       expect(await masters.leader()).toBe(0);

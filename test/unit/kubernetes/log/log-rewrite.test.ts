@@ -107,7 +107,7 @@ describe("a log that lost entries in etcd", () => {
   });
 
   it.each([0, 300, 900])(
-    "cannot be rebuilt by a lagging master, even just after etcd comes back (delay: %i ms)",
+    "cannot be rebuilt by a lagging master %i ms after etcd restarts",
     async (delayMs) => {
       const masters = await start(64);
       const { server } = masters.environment;
@@ -130,9 +130,9 @@ describe("a log that lost entries in etcd", () => {
   );
 
   it.each([
-    ["the operator cancels the rebuild", "deadline"],
-    ["the rebuilding master stops", "stopping"],
-  ])("is left unchanged if %s early", async (_, code) => {
+    ["the operator cancels it", "deadline"],
+    ["the master shuts down", "stopping"],
+  ])("is not changed by a pending rebuild if %s", async (_, code) => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.untilAgreed();
@@ -168,7 +168,7 @@ describe("a log that lost entries in etcd", () => {
     }
   });
 
-  it("is not mistaken for a new cluster by a starting master", async () => {
+  it("is recognized as damaged when a master starts", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     // The Lease records the last position of the log.
@@ -187,7 +187,7 @@ describe("a log that lost entries in etcd", () => {
     );
   });
 
-  it("restarts empty if all entries and the Lease are deleted while no master runs", async () => {
+  it("is replaced by an empty log if the stopped cluster's Lease is deleted too", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.environment.pass(2000);
@@ -245,7 +245,7 @@ describe("a cluster state snapshot that was deleted from Kubernetes", () => {
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
 
-  it("causes a starting master to report the loss if no other master is running", async () => {
+  it("is reported as lost after a full cluster restart", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     for (const at of masters.indexes) masters.kill(at);

@@ -41,8 +41,8 @@ async function cutAfterWrite(
   return masters;
 }
 
-describe("a log write that times out", () => {
-  it("reports an unknown outcome if a proxy sent it twice and returned HTTP 409", async () => {
+describe("a log write just before the master loses its connection", () => {
+  it("has an unknown outcome if a proxy's retry got HTTP 409", async () => {
     const masters = await cutAfterWrite((write) => {
       expect(write().status).toBe(201);
       return write();
@@ -55,7 +55,7 @@ describe("a log write that times out", () => {
     );
   });
 
-  it("fails as definitely not applied if the API server returned HTTP 403", async () => {
+  it("is known to have failed if it got HTTP 403", async () => {
     const masters = await cutAfterWrite(() => ({
       status: 403,
       body: { message: "forbidden" },

@@ -41,27 +41,27 @@ async function isOutage(fault: Fault, gapMs: number, hasWatch: boolean): Promise
 }
 
 it.each([
-  [2900, "assumes no etcd outage while its watch stays open", "nothing", true, false],
-  [3100, "suspects an etcd outage even while its watch stays open", "nothing", true, true],
-  [1400, "assumes no etcd outage yet, even if its watch disconnects", "watch ends", true, false],
-  [1600, "suspects an etcd outage if its watch disconnects", "watch ends", true, true],
+  [2900, "is tolerated while a watch stays open", "nothing", true, false],
+  [3100, "counts as an etcd outage even while a watch stays open", "nothing", true, true],
+  [1400, "is tolerated even if the watch disconnects", "watch ends", true, false],
+  [1600, "counts as an etcd outage if the watch disconnects", "watch ends", true, true],
   [
     2900,
-    "assumes no etcd outage if its watch is merely throttled (HTTP 429)",
+    "is tolerated if the watch is only throttled",
     "watch gets 429",
     true,
     false,
   ],
   [
     1600,
-    "suspects an etcd outage after a refused connection (no open watch)",
+    "counts as an etcd outage if a connection is refused",
     "refused",
     false,
     true,
   ],
-  [2900, "assumes no etcd outage after an HTTP 503 while its watch stays open", "503", true, false],
-  [1600, "suspects an etcd outage after an HTTP 503 (no open watch)", "503", false, true],
-] as const)("a master that has no successful API call for %i ms %s", async (...row) => {
+  [2900, "is tolerated despite HTTP 503 while a watch stays open", "503", true, false],
+  [1600, "counts as an etcd outage after HTTP 503 if no watch is open", "503", false, true],
+] as const)("a %i ms gap between successful API calls %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);
 });

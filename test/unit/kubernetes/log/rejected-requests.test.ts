@@ -60,7 +60,7 @@ async function rejecting(
 
 describe("the leader", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "keeps its Lease while the API server throttles one '%s' request for 5 s",
+    "stays leader while one Kubernetes API request is throttled for 5 s (request: %s)",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {

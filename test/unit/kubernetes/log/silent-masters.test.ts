@@ -99,7 +99,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
 
   it.each(cases)(
     "is rejected while other masters are unreachable " +
-      "(etcd restored $afterMs ms ago, $listing the member list)",
+      "($afterMs ms after restoring an etcd backup $listing the list of masters)",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -112,7 +112,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
   );
 
   it.each([450, 700])(
-    "is rejected on a lagging master, even if the up-to-date masters are slow (latency: %i ms)",
+    "is rejected if masters with newer data respond %i ms late",
     async (delayMs) => {
       await loseTwoWrites();
       const slow = masters.environment.clients.slice(0, lagging);
@@ -126,7 +126,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
   );
 
   it.each([5000, 30_000, 3_600_000])(
-    "does not skip unreachable masters when the API server's clock jumps back by %i ms",
+    "still needs a reply from unreachable masters after the clock jumps back %i ms",
     async (backMs) => {
       await loseTwoWrites();
       const { server } = masters.environment;
@@ -141,7 +141,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
     },
   );
 
-  it("does not skip unreachable masters when the damage is detected late", async () => {
+  it("still needs a reply from unreachable masters if the damage long went unnoticed", async () => {
     await loseTwoWrites();
     for (const at of witnesses) masters.cut(at);
     const end = reject(lagging, "/quidditchlogs");
@@ -160,7 +160,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
   });
 
   it.each(["stopped", "killed"])(
-    "is not blocked by a master that was %s long before the damage",
+    "needs no reply from a master that was %s long ago",
     async (how) => {
       await start();
       const backup = masters.environment.server.backup();
@@ -174,7 +174,7 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
     },
   );
 
-  it("is not blocked by a master that crashed during an earlier, harmless etcd outage", async () => {
+  it("needs no reply from a master that crashed during an earlier, harmless etcd outage", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -191,10 +191,10 @@ describe("rebuilding a damaged cluster state log without --accept-data-loss", ()
 });
 
 it.each([
-  ["all requests from", true],
-  ["Lease requests from", false],
+  ["all requests", true],
+  ["Lease requests", false],
 ])(
-  "a lagging master detects that an etcd restore lost writes, even if the API server throttled %s its peer",
+  "a lagging master rejects writes after an etcd restore, even if %s of another master were throttled",
   async (_, hasEnded) => {
     await start();
     masters.kill(0);

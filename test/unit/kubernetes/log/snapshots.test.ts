@@ -94,7 +94,7 @@ describe("a snapshot", () => {
 });
 
 it.each([3, 100, 400])(
-  "the leader replaces a deleted snapshot with one that covers the whole log (%i entries)",
+  "the leader replaces a missing snapshot with a snapshot of all %i log entries",
   async (position) => {
     const snapshots = setUp().writerOf("1");
     const saved: unknown[] = [];

@@ -57,7 +57,7 @@ it("the cluster state moves from Kubernetes to Raft only once a Raft master is r
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("moving the cluster state from Kubernetes to Raft does not start if the target master loses API access", async () => {
+it("moving the cluster state from Kubernetes to Raft does not start while the target master cannot reach the API server", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);

@@ -11,13 +11,13 @@ const kinds = Object.entries(state).flatMap(([key, value]) =>
   value instanceof PersistentMap && !["moves", "absences"].includes(key) ? [key] : [],
 );
 
-it("a new cluster state counts as empty until any cluster setting is stored", () => {
+it("a migration may overwrite a new cluster state, but not one with a cluster setting", () => {
   expect([isEmpty(state), isEmpty({ ...state, settings: { a: "1" } })]).toEqual([true, false]);
   expect(kinds).toContain("tombstones");
 });
 
 it.each(kinds)(
-  "a cluster state does not count as empty if any of its collections has an entry (collection: %s)",
+  "a migration may not overwrite a cluster state that has data in the field '%s'",
   (kind) => {
     expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
   },

@@ -91,11 +91,11 @@ async function moveBack(): Promise<void> {
   }
 }
 
-describe("moving the cluster state", () => {
+describe("a migration of the cluster state", () => {
   it.each([
     ["while the state is copied", false],
     ["after Raft has stopped accepting writes", true],
-  ])("to Kubernetes survives an API server outage %s", async (_, isClosed) => {
+  ])("reaches Kubernetes despite an API server outage %s", async (_, isClosed) => {
     const isCopying = copyBegins();
     const moving = homes.moveToKubernetes();
     const isThere = (): boolean =>
@@ -113,7 +113,7 @@ describe("moving the cluster state", () => {
   it.each([
     ["3 s", 3000],
     ["12 s", 12_000],
-  ])("to Raft loses no write if the API server is down for %s", async (_, lostMs) => {
+  ])("reaches Raft with all writes despite an API server outage of %s", async (_, lostMs) => {
     await homes.moveToKubernetes();
     await startNewcomer();
     const moving = moveBack();
@@ -132,9 +132,9 @@ describe("moving the cluster state", () => {
 describe("a Raft master that imports the cluster state from Kubernetes", () => {
   it.each<[string, TakeoverStep]>([
     ["before saving its first snapshot", "the copy has no snapshot"],
-    ["before recording itself in Kubernetes as the state's new owner", "the log is not taken over"],
+    ["before it claims the state", "the log is not taken over"],
     [
-      "before the API server confirms the change of ownership",
+      "before its claim to the state is confirmed",
       "nobody told it that it has the log",
     ],
     ["before bootstrapping its Raft cluster", "the cluster is not recorded"],
@@ -219,7 +219,7 @@ describe("cancelling a migration of the cluster state", () => {
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
   it.each([0, 10])(
-    "leaves exactly one leader (Raft to Kubernetes, cancelled %i ms into the cutover)",
+    "causes no split brain %i ms after Raft has stopped accepting writes",
     async (delayMs) => {
       const moving = orRefused(homes.moveToKubernetes());
       await homes.until("the masters are closed", () =>
@@ -235,7 +235,7 @@ describe("cancelling a migration of the cluster state", () => {
   );
 
   it.each([0, 10])(
-    "leaves exactly one leader (Kubernetes to Raft, cancelled %i ms into the migration)",
+    "causes no split brain %i ms after a migration to Raft has started",
     async (delayMs) => {
       await homes.moveToKubernetes();
       await startNewcomer();

@@ -108,7 +108,7 @@ function lease(): ReturnType<TwoBackends["server"]["respond"]> {
   return homes.server.respond("GET", leaseName());
 }
 
-describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
+describe.each([10_000, 10_300, 10_600])("an etcd restore (downtime: %i ms)", (downMs) => {
   it("does not reactivate a cancelled move of the cluster state to Kubernetes", async () => {
     const { kubernetes, raft } = homes;
     await restore(await cancelMove(), downMs);
@@ -127,15 +127,15 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("an etcd restore does not undo a migration from Kubernetes storage to Raft", () => {
+describe("a finished migration from Kubernetes storage to Raft", () => {
   const requestMove = (): Promise<string> =>
     outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
 
   it.each([
-    ["an operator has forced a new Raft quorum", () => revive(4)],
-    ["a reverse migration was requested", requestMove],
+    ["a forced new Raft quorum", () => revive(4)],
+    ["a request to migrate back", requestMove],
     [
-      "a reverse migration was rejected",
+      "a rejected request to migrate back",
       async () => {
         const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         homes.server.respond("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
@@ -144,7 +144,7 @@ describe("an etcd restore does not undo a migration from Kubernetes storage to R
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("even if %s", async (_, disturb) => {
+  ])("survives an etcd restore that follows %s", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("an etcd restore does not undo a migration from Kubernetes storage to R
   });
 });
 
-describe("a migration from Raft to Kubernetes storage that lost its data in an etcd restore", () => {
+describe("after an etcd restore erases the state that was migrated to Kubernetes", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -177,7 +177,7 @@ describe("a migration from Raft to Kubernetes storage that lost its data in an e
     await homes.pass(35_000);
   });
 
-  it("can be cancelled even if the Raft master restarts during the cancellation", async () => {
+  it("cancelling the migration survives a restart of the Raft master", async () => {
     const { kubernetes, raft } = homes;
     let failuresCount = 0;
     homes.interfere = (method, path) => {
@@ -200,7 +200,7 @@ describe("a migration from Raft to Kubernetes storage that lost its data in an e
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
-  it("can be cancelled only with --accept-data-loss", async () => {
+  it("cancelling the migration requires --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
@@ -210,7 +210,7 @@ describe("a migration from Raft to Kubernetes storage that lost its data in an e
 });
 
 describe("moving the cluster state to Kubernetes right after an etcd restore", () => {
-  it("first waits for masters to report lost writes", async () => {
+  it("does not upload the state immediately", async () => {
     const { server, kubernetes } = homes;
     for (const at of kubernetes.indexes) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
@@ -221,8 +221,8 @@ describe("moving the cluster state to Kubernetes right after an etcd restore", (
   });
 });
 
-describe("a fallback from Kubernetes storage to the old Raft masters", () => {
-  it("requires the command `cluster revive` if the cluster has data nodes", async () => {
+describe("reverting a finished migration from Raft to Kubernetes storage", () => {
+  it("requires forcing a new Raft quorum if the cluster has data nodes", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
@@ -245,7 +245,7 @@ describe("a fallback from Kubernetes storage to the old Raft masters", () => {
     expect(message).not.toContain("revive");
   });
 
-  it("cannot be forced with `cluster revive` while that storage is intact", async () => {
+  it("cannot be forced while Kubernetes holds the cluster state", async () => {
     await homes.moveToKubernetes();
     await stopRaft([1, 2]);
     await revive(0);
@@ -280,7 +280,7 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("resynchronizes a watch client with a full snapshot if the client is ahead of Raft", async () => {
+  it("sends a full snapshot to a watch client that saw the lost state", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -296,7 +296,7 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
 });
 
 describe.each(["restored", "deleted"])(
-  "masters of a retired Raft cluster (etcd data %s)",
+  "after etcd's data is %s, Raft masters that were replaced by new ones",
   (fault) => {
     /** The first Raft masters miss the end of their move, and the move to master 4. */
     beforeEach(async () => {
@@ -316,16 +316,16 @@ describe.each(["restored", "deleted"])(
     });
 
     it.each([
-      ["by default", false],
-      ["even if given --accept-data-loss", true],
-    ])("cannot take leadership from the active Raft cluster %s", async (_, loses) => {
+      ["without --accept-data-loss", false],
+      ["with --accept-data-loss", true],
+    ])("cannot reclaim the cluster (attempt %s)", async (_, loses) => {
       expect(await cancel(loses)).toContain("first remove their mark");
       await homes.pass(30_000);
       expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
       expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
     });
 
-    it("can lead again once an operator removes the active Raft cluster's ownership annotation from the Lease", async () => {
+    it("can reclaim the cluster once the Lease's owner annotation is removed", async () => {
       await stopRaft([4]);
       const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
       homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
@@ -335,8 +335,8 @@ describe.each(["restored", "deleted"])(
   },
 );
 
-describe("a master that still uses Kubernetes storage after the cluster has switched to Raft", () => {
-  it("rejects writes even if the Lease that marks it obsolete is deleted", async () => {
+describe("a master left on Kubernetes storage after a migration to Raft", () => {
+  it("rejects writes even if the Lease is deleted", async () => {
     const { kubernetes, raft, server } = homes;
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
     await homes.commit(kubernetes.plane(await kubernetes.leader()), {
@@ -353,7 +353,7 @@ describe("a master that still uses Kubernetes storage after the cluster has swit
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
   });
 
-  it("is fenced as soon as the Raft masters can reach the API server", async () => {
+  it("stops accepting writes once the Raft masters reach the API server", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
     homes.interfere = () => "fail";
@@ -365,7 +365,7 @@ describe("a master that still uses Kubernetes storage after the cluster has swit
     expect(await acknowledges(homes, kubernetes.plane(0), "after")).toBe(false);
   });
 
-  it("accepts writes again only after `cluster rewrite --accept-data-loss`", async () => {
+  it("can take over the cluster only with --accept-data-loss", async () => {
     const { kubernetes } = homes;
     await restore(await moveToRaft(), 10_000);
     await kubernetes.restart(0);
@@ -377,8 +377,8 @@ describe("a master that still uses Kubernetes storage after the cluster has swit
   });
 });
 
-describe("the Lease annotation that marks a cluster as running on Raft", () => {
-  it("does not inflate the cluster state's version number over repeated disaster recoveries", async () => {
+describe("the Lease annotation by which Raft masters claim a cluster", () => {
+  it("does not cause runaway state versions over repeated disaster recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -398,7 +398,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "prevents split brain after an etcd restore, even if the API server briefly returns HTTP %i",
+    "prevents split brain after an etcd restore despite brief HTTP %i errors",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -418,7 +418,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     },
   );
 
-  it("can list two clusters without being rewritten repeatedly", async () => {
+  it("stays stable when two clusters share the Lease", async () => {
     await moveToRaft();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "other", version: 7 }));
     const before = lease().body;
@@ -427,7 +427,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(JSON.stringify(before)).toMatch(/[",]\d+ own,7 other"/);
   });
 
-  it("keeps outdated Raft masters from moving their state to Kubernetes", async () => {
+  it("blocks the migration of an older cluster state to Kubernetes", async () => {
     await homes.kubernetes.leader();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
     const move = await leaderMoveCommands(homes);
@@ -437,7 +437,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("does not block a second attempt to migrate to Kubernetes storage", async () => {
+  it("allows a cancelled migration to Kubernetes to be retried", async () => {
     await cancelMove();
     homes.kubernetes.heal();
     await homes.pass(6000);
@@ -471,7 +471,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(paths.length).toBeLessThanOrEqual(12);
   });
 
-  it("is not written again after etcd has been wiped", async () => {
+  it("is not recreated in a wiped etcd", async () => {
     const empty = { ...homes.server.backup(), objects: new Map() };
     await moveToRaft();
     expect(lease().status).toBe(200);

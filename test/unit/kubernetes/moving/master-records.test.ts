@@ -17,7 +17,7 @@ afterEach(async () => {
 
 describe("a killed master", () => {
   it.each([0, 3_600_000])(
-    "is reported as not running, with or without clock skew (skew: %i ms)",
+    "appears as stopped to other masters if its clock was %i ms ahead",
     async (aheadMs) => {
       const { kubernetes, raft } = homes;
       const plane = kubernetes.member(0).controlPlane;

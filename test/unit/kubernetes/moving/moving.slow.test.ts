@@ -94,7 +94,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
-  it("causes under 3 s of downtime, even if the Lease holder has stopped", async () => {
+  it("causes under 3 s of downtime, even if the leader on the Kubernetes side has stopped", async () => {
     const { kubernetes, raft } = homes;
     const killed = await kubernetes.leader();
     await kubernetes.stop(killed);
@@ -125,7 +125,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
 
   // 520 writes go once around the ring.
   it.each([1, 520])(
-    "aborts if another master makes %i concurrent write(s) to the target log",
+    "aborts if another master writes to the destination (concurrent writes: %i)",
     async (count) => {
       const [log, there] = [homes.openLog(0), await kubernetesPlane()];
       await homes.pass(500);
@@ -141,7 +141,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
 /** The moment at which the leader's process ends: before the nth write to the API that fits. */
 const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
   ["before its first API write", 1, "open"],
-  ["before it writes a snapshot chunk", 2, "open"],
+  ["before uploading the snapshot data", 2, "open"],
   ["before it publishes the snapshot", 3, "open"],
   ["while it copies log entries", 6, "open"],
   ["before it copies the final log entries", 1, "closed"],
@@ -171,14 +171,14 @@ describe("moving the cluster state to Kubernetes", () => {
   });
 });
 
-describe("a move of the cluster state", () => {
+describe("a migration of the cluster state", () => {
   const takeBack = async (): Promise<unknown> => {
     await homes.until("the masters have a leader", () => homes.raftLeader() >= 0);
     const move = assertDefined(homes.moves[homes.raftLeader()], "each master has its part");
     return homes.raft.settle(move.cancel({ deadlineMs: undefined }));
   };
 
-  it("from Raft to Kubernetes leaves Raft writable if it is cancelled", async () => {
+  it("leaves the Raft cluster writable after a cancellation", async () => {
     const writers = homes.startWriters(1);
     // The caller that requested the move keeps polling and gets the result.
     const moving = homes.moveToKubernetes().then(
@@ -209,13 +209,13 @@ describe("a move of the cluster state", () => {
     expect(await homes.raft.settle(moving)).toBe("wrong_state");
   });
 
-  it("to Kubernetes cannot be cancelled once a master leads the cluster there", async () => {
+  it("cannot be cancelled once the Kubernetes side has taken over", async () => {
     await homes.moveToKubernetes();
     await expect(takeBack()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.commit(await kubernetesPlane(), indexCreate("after"));
   });
 
-  it("from Kubernetes to Raft is cancelled if no Raft master takes over", async () => {
+  it("is cancelled if no Raft master takes over from Kubernetes", async () => {
     await homes.moveToKubernetes();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     const ask = (): Promise<unknown> =>

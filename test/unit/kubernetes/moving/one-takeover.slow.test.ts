@@ -57,10 +57,10 @@ async function failedStart(at: number): Promise<string> {
   return outcome;
 }
 
-describe("a Raft master that competes with another master to import the state from Kubernetes", () => {
+describe("a Raft master that loses the race to import the state from Kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
   it.each([0, 1, 2, 3, 4])(
-    "exits and suggests --join if the other master has finished importing (number of indices in the state: %i)",
+    "exits with the advice to use --join (cluster with %i indices)",
     async (count) => {
       for (let n = 0; n < count; n += 1)
         await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
@@ -71,7 +71,7 @@ describe("a Raft master that competes with another master to import the state fr
     },
   );
 
-  it("moves its data aside if it loses the race", async () => {
+  it("moves its partial import to a separate directory", async () => {
     await startWaiting(first);
     await startWaiting(second);
     await requestMove();
@@ -84,8 +84,8 @@ describe("a Raft master that competes with another master to import the state fr
   });
 });
 
-describe("a Raft master that restarts after importing the state from Kubernetes", () => {
-  it("rejoins its cluster if its data is damaged", async () => {
+describe("a Raft master that has imported the state from Kubernetes", () => {
+  it("rejoins the cluster even after disk corruption", async () => {
     await moveTo(first);
     const admin = homes.raft.admin(first);
     for (const at of [second, third]) {
@@ -113,7 +113,7 @@ describe("a Raft master that restarts after importing the state from Kubernetes"
     );
   });
 
-  it("exits with its log intact if its bootstrap record is missing", async () => {
+  it("refuses to restart if the file that records the cluster's formation is missing", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { formation, wal } = homes.raft.paths(first);
@@ -123,7 +123,7 @@ describe("a Raft master that restarts after importing the state from Kubernetes"
     expect(readdirSync(wal)).toEqual(segments);
   });
 
-  it("moves its log aside if release 0.5 left the import unfinished", async () => {
+  it("archives its log if release 0.5 did not record the import as finished", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { directory, formation, setAside } = homes.raft.paths(first);
@@ -135,7 +135,7 @@ describe("a Raft master that restarts after importing the state from Kubernetes"
     ]);
   });
 
-  it("exits if its disk was restored from before the import", async () => {
+  it("refuses to restart from a disk backup older than the import", async () => {
     await startWaiting(first);
     const { directory } = homes.raft.paths(first);
     cpSync(directory, `${directory}-copy`, { recursive: true });
@@ -149,8 +149,8 @@ describe("a Raft master that restarts after importing the state from Kubernetes"
   });
 });
 
-describe("a move of the cluster state from Kubernetes to Raft, while no Raft master is running", () => {
-  it("can be cancelled through a Kubernetes-mode master that has just restarted", async () => {
+describe("a pending migration from Kubernetes storage to Raft", () => {
+  it("can be cancelled through a master that has just restarted", async () => {
     const { kubernetes } = homes;
     await homes.commit(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
     kubernetes.kill(1);
@@ -173,7 +173,7 @@ describe("a move of the cluster state from Kubernetes to Raft, while no Raft mas
     expect(homes.kubernetes.events.map(({ event }) => event)).not.toContain("move-waits");
   });
 
-  it("times out even if all Kubernetes-mode masters restart", async () => {
+  it("still times out after all masters restart", async () => {
     const { kubernetes } = homes;
     await requestMove();
     for (const at of kubernetes.indexes) kubernetes.kill(at);

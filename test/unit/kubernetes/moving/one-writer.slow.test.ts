@@ -58,12 +58,12 @@ describe("cancelling a nearly finished move from Raft to Kubernetes storage", ()
   });
 
   it.each([
-    ["before the cancellation starts", 0],
-    ["at the cancellation's first write to Kubernetes", 1],
-    ["at the cancellation's second write to Kubernetes", 2],
-    ["at the cancellation's third write to Kubernetes", 3],
+    ["beforehand", 0],
+    ["midway (at API write 1)", 1],
+    ["midway (at API write 2)", 2],
+    ["midway (at API write 3)", 3],
   ])(
-    "leaves exactly one storage backend writable if the Raft followers freeze %s",
+    "causes no split brain if the Raft followers freeze %s",
     async (_, nth) => {
       homes = await TwoBackends.start();
       await moveWithoutKubernetesLeader(homes);
@@ -182,7 +182,7 @@ describe("moving the cluster state to Kubernetes", () => {
   });
 
   it.each([1, 2])(
-    "fails instead of hanging if an entry is deleted from the log's copy in Kubernetes (entry %i after the snapshot)",
+    "fails instead of hanging if copied log entry %i is deleted",
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
@@ -201,7 +201,7 @@ describe("moving the cluster state to Kubernetes", () => {
     },
   );
 
-  it("succeeds even if the Lease records the last index of an earlier, deleted log", async () => {
+  it("succeeds despite a stale Lease from a deleted cluster", async () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
@@ -226,7 +226,7 @@ describe("moving the cluster state to Kubernetes", () => {
   it.each<[string, readonly Command[]]>([
     ["an access token", [tokenSet("ci", "a")]],
     ["a component template", [template]],
-  ])("does not overwrite another cluster, even one that stores only %s", async (_, commands) => {
+  ])("does not overwrite another cluster's state that holds only %s", async (_, commands) => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     const init = {
@@ -241,12 +241,12 @@ describe("moving the cluster state to Kubernetes", () => {
   });
 });
 
-describe("moving the cluster state to Kubernetes storage that holds another cluster's data", () => {
+describe("a migration to Kubernetes storage that another cluster occupies", () => {
   it.each([
     ["with", true],
     ["without", false],
   ])(
-    "fails until that data is deleted (the client polls for the result %s the ID of the move)",
+    "reports the conflict to a client that polls %s the migration's ID",
     async (_, hasId) => {
       homes = await TwoBackends.start();
       await homes.commit(
@@ -268,7 +268,7 @@ describe("moving the cluster state to Kubernetes storage that holds another clus
   );
 });
 
-describe("when the cluster state is deleted from Kubernetes after a move from Raft", () => {
+describe("after the state that was moved from Raft is deleted from Kubernetes", () => {
   it("the old Raft masters do not upload their outdated copy", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
@@ -294,7 +294,7 @@ describe("when the cluster state is deleted from Kubernetes after a move from Ra
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
-  it("cancelling the move requires --accept-data-loss even if no Kubernetes-mode master has become leader", async () => {
+  it("cancelling even an unfinished move requires --accept-data-loss", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -333,7 +333,7 @@ describe("a cluster whose upgrade from release 0.5 is unfinished", () => {
     expect(await writableBackends(homes)).toEqual(["kubernetes"]);
   });
 
-  it("can cancel a running move to Kubernetes storage despite a leader change", async () => {
+  it("can cancel a move to Kubernetes storage that release 0.5 began", async () => {
     await beginOldMove();
     await homes.pass(1500);
     const leader = homes.raftLeader();

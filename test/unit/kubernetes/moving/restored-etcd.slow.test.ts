@@ -62,7 +62,7 @@ function indicesInKubernetes(): readonly string[] {
   return homes.kubernetes.plane(0).local().state.indices.sortedKeys();
 }
 
-describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
+describe.each([10_000, 10_300, 10_600])("an etcd restore (downtime: %i ms)", (downMs) => {
   it("does not reactivate a cancelled move of the cluster state to Raft", async () => {
     const { server, raft } = homes;
     await foundOnKubernetes();
@@ -75,7 +75,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     expect(indicesInKubernetes()).toEqual(["precious"]);
   });
 
-  it("does not make a finished move to Kubernetes storage cancellable", async () => {
+  it("does not let the old Raft masters undo a finished move to Kubernetes", async () => {
     const { server, kubernetes, raft } = homes;
     await moveWithoutKubernetesLeader(homes);
     const backup = server.backup();
@@ -129,7 +129,7 @@ describe("a Raft master that was paused during an etcd restore", () => {
 });
 
 describe("cancelling a move from Raft to Kubernetes storage", () => {
-  it("fails if an etcd restore reverts the cancellation and a Kubernetes-mode master takes over", async () => {
+  it("fails if a concurrent etcd restore lets the move finish", async () => {
     const { server, raft } = homes;
     await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
@@ -148,9 +148,9 @@ describe("cancelling a move from Raft to Kubernetes storage", () => {
   });
 
   it.each([
-    ["uploads a chunk of a cluster state snapshot", "POST"],
-    ["marks an uploaded cluster state snapshot as current", "PUT"],
-  ])("loses no write if etcd is restored while the Raft leader %s", async (_, method) => {
+    ["uploading a snapshot", "POST"],
+    ["committing a snapshot", "PUT"],
+  ])("loses no write if an etcd restore interrupts it (step: %s)", async (_, method) => {
     const { server, kubernetes, raft } = homes;
     let resume: (() => void) | undefined;
     let isArmed = false;

@@ -49,7 +49,7 @@ async function resultOf<Result>(work: Promise<Result>): Promise<Result> {
   return work;
 }
 
-it("the cluster's Ready condition is Unknown only while no leader updates it", async () => {
+it("the QuidditchCluster resource has the condition Ready=Unknown while there is no leader", async () => {
   masterWith("m2", []);
   kubectl.writes.length = 0;
   await kubectl.pass(60_000);
@@ -68,7 +68,7 @@ it.each([
   ["Unknown", "the leader stops without releasing leadership", ["me"], 0],
   ["Unknown", "a new leader stops before its first status update", ["m1", "me", ""], 1],
   ["True", "the leader stops and another master takes over", ["me", "", "m2"], 0],
-  ["True", "the shutdown of a leader that was already replaced", ["me", ""], -1],
+  ["True", "a former leader stops", ["me", ""], -1],
   ["True", "a follower stops", ["m1", ""], 0],
 ])(
   "the QuidditchCluster resource has the condition Ready=%s after %s",
@@ -82,7 +82,7 @@ it.each([
   },
 );
 
-it("a stopping leader sets the Ready condition to Unknown, even after an HTTP 409", async () => {
+it("a stopping leader retries its last cluster status update after a write conflict", async () => {
   const { client } = kubectl;
   const call = client.call.bind(client);
   kubectl.leader.plane.setLeading(false);
@@ -115,7 +115,7 @@ it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
 ] as const)(
-  "a master in %s mode that has no data refuses to recreate an existing cluster, and suggests the setting %s",
+  "an empty master in %s mode forms no new cluster if Kubernetes records an existing one",
   async (mode, way) => {
     const founder: Founder = {
       mode,
@@ -162,10 +162,10 @@ it.each([403, 429, 500])(
 );
 
 it.each([
-  ["starts", "the master's cluster", "quidditch-0001", false],
-  ["refuses to start", "another cluster", "quidditch-test-0001", true],
+  ["starts", "its own cluster's log", "quidditch-0001", false],
+  ["refuses to start", "only another cluster's log", "quidditch-test-0001", true],
 ])(
-  "a master of an existing cluster %s if the only cluster state log in the namespace belongs to %s",
+  "a restarted master %s if the namespace contains %s",
   async (_verb, _owner, name, isStopped) => {
     const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
     const call = (_: string, path: string): Promise<KubeResponse> => {

@@ -62,10 +62,10 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
 
 it.each([
   ["the leader removes", "m1", []],
-  ["a master without a known leader removes", "", []],
+  ["any master of a leaderless cluster removes", "", []],
   ["a follower does not remove", "m2", names],
 ])(
-  "%s the finalizers of QuidditchIndex resources when the namespace is being deleted",
+  "%s index finalizers in a terminating namespace",
   async (_who, leaderId, left) => {
     masterWith(leaderId);
     await kubectl.pass(4_100);
@@ -75,7 +75,7 @@ it.each([
   },
 );
 
-it("a master removes finalizers even from objects that are being deleted or changed", async () => {
+it("a master removes index finalizers in a terminating namespace despite concurrent changes", async () => {
   kubectl.leader.plane.setLeading(false);
   kubectl.server.terminatingNamespaces.add("search");
   kubectl.delete("books-1");
@@ -88,22 +88,22 @@ it("a master removes finalizers even from objects that are being deleted or chan
 });
 
 it.each([
-  ["shows that the namespace is active", 201, ""],
-  ["gets HTTP 401", 401, "Unauthorized"],
+  ["a successful API response", 201, ""],
+  ["an HTTP 401 error", 401, "Unauthorized"],
   [
-    "gets an HTTP 403 error that contains 'terminated' only as a user name",
+    "an error about a user named 'terminated'",
     403,
     'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
   ],
   [
-    "gets the unrelated error that the CRD is terminating",
+    "a terminating CRD",
     403,
     "create not allowed while custom resource definition is terminating",
   ],
-  ["gets HTTP 404", 404, "404 page not found"],
-  ["gets the unrelated error that the API server is terminating", 503, "the server is terminating"],
+  ["an HTTP 404 error", 404, "404 page not found"],
+  ["a terminating API server", 503, "the server is terminating"],
 ])(
-  "a master keeps the finalizers of QuidditchIndex resources if the namespace check %s",
+  "a master does not mistake %s for a terminating namespace",
   async (_, status, message) => {
     kubectl.leader.plane.setLeading(false);
     const master = masterWith("", (method, path, options) =>

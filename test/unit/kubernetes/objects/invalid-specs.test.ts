@@ -65,7 +65,7 @@ describe("a QuidditchIndex resource", () => {
     expect(kubectl.leader.plane.fixture.state.indices.has("products")).toBe(false);
   });
 
-  it("stores fields and settings under the same names as the REST API", async () => {
+  it("has its mappings and settings normalized as in a REST request", async () => {
     const body = {
       settings: { max_result_window: "500" },
       mappings: { properties: { "author.name": { type: "keyword" } } },

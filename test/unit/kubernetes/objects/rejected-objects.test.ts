@@ -35,7 +35,7 @@ interface Case {
   readonly spec?: object;
 }
 
-describe("a rejected QuidditchIndex", () => {
+describe("an initially rejected QuidditchIndex resource", () => {
   it.each<Case>([
     {
       event: "a conflicting alias is removed",
@@ -47,7 +47,7 @@ describe("a rejected QuidditchIndex", () => {
       },
     },
     {
-      event: "a conflicting data stream template is deleted",
+      event: "a conflicting index template is deleted",
       reason: /data streams only/,
       before: [upgrade, template],
       remedy: { kind: "template.delete", template: "index", names: ["events"] },
@@ -78,7 +78,7 @@ describe("a rejected QuidditchIndex", () => {
   });
 
   it.each(["Retain", "Delete"])(
-    "is applied after the deletion of another QuidditchIndex that claimed the same index (with deletionPolicy %s)",
+    "is applied once a competing resource with deletionPolicy %s is deleted",
     async (deletionPolicy) => {
       kubectl.create("team-a", { index: "shared", shards: 1, replicas: 1, deletionPolicy });
       await kubectl.pass(3_000);

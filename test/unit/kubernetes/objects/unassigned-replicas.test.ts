@@ -39,7 +39,7 @@ it("the index status names the setting that blocks the allocation of replicas", 
   expect(kubectl.status("books").message).toMatch(/^10 of 14 .*allocation.enable=none/);
 });
 
-it("the index status reports unassigned replicas of an index created without kubectl", async () => {
+it("an auto-generated QuidditchIndex resource reports unassigned replicas in its status", async () => {
   await kubectl.leader.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 3 });
   await kubectl.pass(5_000);
   expect(kubectl.status("logs").message).toMatch(/^1 of 3 replicas unassigned; .* only 3 data/);

@@ -23,7 +23,7 @@ function proposedAbout(name: string): string[] {
   );
 }
 
-describe("a new QuidditchIndex", () => {
+describe("a user's QuidditchIndex resource", () => {
   it("shows the health of the created index in its status", async () => {
     kubectl.create("products", { shards: 3, replicas: 1, refreshInterval: "5s" });
     await kubectl.pass(3_000);
@@ -60,7 +60,7 @@ describe("a new QuidditchIndex", () => {
     expect(hasIndex("products")).toBe(true);
   });
 
-  it("keeps its spec if the index's settings are changed outside Kubernetes", async () => {
+  it("keeps its spec if its index is changed outside Kubernetes", async () => {
     kubectl.create("products", { shards: 1 });
     const { spec } = kubectl.index("products");
     await kubectl.pass(3_000);
@@ -120,7 +120,7 @@ describe("a new QuidditchIndex", () => {
       { mappings: { properties: { a: { type: 7 } } } },
       /a.type must be a string/,
     ],
-    ["a field without a type", { mappings: { properties: { a: {} } } }, /a.type is required/],
+    ["a mapped field without a type", { mappings: { properties: { a: {} } } }, /a.type is required/],
   ])("is rejected with a reason if its spec has %s", async (_, spec, reason) => {
     kubectl.create("products", { shards: 1, ...spec });
     await kubectl.pass(1_000);
@@ -253,8 +253,8 @@ describe("an index that a QuidditchIndex manages", () => {
   });
 });
 
-describe("an index whose QuidditchIndex is deleted", () => {
-  it("is deleted before the QuidditchIndex disappears", async () => {
+describe("when a QuidditchIndex resource is deleted", () => {
+  it("the resource remains until its index is gone", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     kubectl.delete("products");
@@ -265,7 +265,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(kubectl.events("products").at(-1)).toBe("Normal Deleted: the index was deleted");
   });
 
-  it("is kept if the deletionPolicy is Retain", async () => {
+  it("its index is kept if the deletionPolicy is Retain", async () => {
     kubectl.create("products", { shards: 2, deletionPolicy: "Retain" });
     await kubectl.pass(3_000);
     const { uid } = kubectl.index("products").metadata;
@@ -276,7 +276,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(kubectl.events("products").at(-1)).toMatch(/^Normal Retained: /);
   });
 
-  it("is kept until its setting index.blocks.delete is removed", async () => {
+  it("its index is kept until the setting index.blocks.delete is removed", async () => {
     await kubectl.leader.propose({ kind: "cluster.upgrade", featureVersion: 10 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(3_000);
@@ -297,7 +297,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(hasIndex("products")).toBe(false);
   });
 
-  it("is kept if it has meanwhile been recreated outside Kubernetes", async () => {
+  it("an index that was recreated outside Kubernetes is kept", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
@@ -315,7 +315,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
       "unable to create new content in namespace search because it is being terminated",
     ],
     ["CRD", "create not allowed while custom resource definition is terminating"],
-  ])("is kept if the whole %s is being deleted", async (_, message) => {
+  ])("its index is kept if the whole %s is being deleted", async (_, message) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal: KubeResponse = {
@@ -332,7 +332,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("is kept until the leader can verify that the namespace is not terminating", async () => {
+  it("its index is kept until the leader can verify that the namespace is not terminating", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
@@ -367,7 +367,7 @@ describe("a new leader", () => {
   }
 
   it.each([0, 1, 2, 3, 4])(
-    "finishes an interrupted index creation (Kubernetes API writes that the old leader completed: %i)",
+    "finishes an index creation that was interrupted after %i Kubernetes API write(s)",
     async (writes) => {
       await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
       expect(proposedAbout("products")).toEqual(["index.create"]);
@@ -376,7 +376,7 @@ describe("a new leader", () => {
   );
 
   it.each([0, 1, 2, 3])(
-    "finishes an interrupted index deletion (Kubernetes API writes that the old leader completed: %i)",
+    "finishes an index deletion that was interrupted after %i Kubernetes API write(s)",
     async (writes) => {
       kubectl.create("products", { shards: 2 });
       await kubectl.pass(3_000);
@@ -386,7 +386,7 @@ describe("a new leader", () => {
     },
   );
 
-  it("leaves no index behind if a half-processed QuidditchIndex was deleted", async () => {
+  it("removes a partly created index whose custom resource was deleted", async () => {
     await interruptAfter(2, () => {
       kubectl.create("products", { shards: 2 });
       kubectl.leader.clock.after(400, () => kubectl.delete("products"));

@@ -63,7 +63,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.status(odd[1] ?? "")).toMatchObject({ index: "my_logs", state: "ACTIVE" });
   });
 
-  it("gets a name suffix if a user's QuidditchIndex already has the index's name", async () => {
+  it("gets a name suffix if its name is already taken", async () => {
     kubectl.create("logs", { index: "products", shards: 1 });
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
@@ -86,7 +86,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.leader.plane.fixture.state.indices.has("logs")).toBe(false);
   });
 
-  it("becomes a user-owned object when a user changes its spec", async () => {
+  it("starts to control its index once a user changes its spec", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     kubectl.patch("logs", { spec: { replicas: 1 } });
@@ -107,7 +107,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.leader.plane.fixture.state.indices.has("logs")).toBe(true);
   });
 
-  it("becomes a user-owned object after a kubectl apply that changes nothing", async () => {
+  it("starts to control its index after a no-op kubectl apply", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     const annotations = { "kubectl.kubernetes.io/last-applied-configuration": "{}" };
@@ -116,7 +116,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.condition("logs", "Synced")).toBe("True InForce");
   });
 
-  it("is left alone when it belongs to another cluster of the namespace", async () => {
+  it("is not deleted by the leader of another cluster", async () => {
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     kubectl.patch("logs", { metadata: { labels: { "quidditch.io/cluster": "other" } } });
@@ -167,7 +167,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
   it.each([
     ["shard copies", "copies"],
     ["a planned restart", "an announced restart"],
-  ])("keep showing a stopped node as long as it has %s", async (_, waiter) => {
+  ])("include a stopped node as long as that node has %s", async (_, waiter) => {
     const { leader } = kubectl;
     await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (waiter === "copies") await leader.createIndex("logs", { numberOfReplicas: 1 });
@@ -253,7 +253,7 @@ describe("the leader's writes of custom resources", () => {
   });
 
   it.each([1, 2, 3])(
-    "are retried if write number %i for a new index gets no response",
+    "are retried after a lost response (request %i after an index creation)",
     async (number) => {
       await kubectl.pass(5_000);
       kubectl.writes.length = 0;
@@ -290,8 +290,8 @@ describe("the leader's writes of custom resources", () => {
   });
 });
 
-describe("a cluster with too many indices to show in Kubernetes", () => {
-  it("removes auto-generated QuidditchIndex objects, but keeps those of users", async () => {
+describe("a cluster with too many indices to mirror as custom resources", () => {
+  it("deletes only the auto-generated resources", async () => {
     const { shownIndicesCountMax: max, shownAgainIndicesCount: again } = limits;
     limits.shownIndicesCountMax = 4;
     limits.shownAgainIndicesCount = 2;
@@ -321,11 +321,11 @@ describe("a cluster with too many indices to show in Kubernetes", () => {
 
 describe("the leader's cache of custom resources", () => {
   it.each([
-    ["an update if a fresh list already contains the updated object", "2", ["2"]],
-    ["an update if a fresh list already contains a newer version of the object", "2", ["3"]],
-    ["an update if a fresh list shows that the object has since been deleted", "2", []],
-    ["a deletion if the object is already missing from a fresh list", deleted, []],
-  ])("needs no watch event to confirm %s", async (_, written, listed) => {
+    ["returns the updated object", "2", ["2"]],
+    ["returns an even newer version", "2", ["3"]],
+    ["no longer returns the updated object", "2", []],
+    ["no longer returns the deleted object", deleted, []],
+  ])("counts as up to date after a write if a relist %s", async (_, written, listed) => {
     let versions = ["1"];
     let sink: KubeWatchSink | undefined;
     const kube: KubeApi = {
