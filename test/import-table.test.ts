@@ -36,7 +36,7 @@ describe("the dependency rules", () => {
     ["src/placement/assignment/moves.ts", "src/placement/explain/explain.ts"],
     ["src/net/http2/server-connection.ts", "src/net/grpc/server-call.ts"],
     ["src/state/commands.ts", "src/raft/types.ts"],
-  ])("do not allow %s to import %s", (from, to) => {
+  ])("do not let a layer import a higher or unrelated layer (%s imports %s)", (from, to) => {
     expect(isAllowed(from, to)).toBe(false);
   });
 
@@ -45,7 +45,7 @@ describe("the dependency rules", () => {
     [`${raft}/running-member.ts`, `${raft}/recovery/self-check.ts`],
     [`${raft}/replica/replica.ts`, "src/cluster/machine/machine.ts"],
     ["src/net/grpc/server-call.ts", "src/net/http2/server-connection.ts"],
-  ])("allow %s to import %s", (from, to) => {
+  ])("let a layer import a lower layer (%s imports %s)", (from, to) => {
     expect(isAllowed(from, to)).toBe(true);
   });
 });

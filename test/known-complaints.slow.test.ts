@@ -172,7 +172,7 @@ describe("node maintenance", patient, () => {
   });
 
   // Reported in es#83983, es#56010, es#127060.
-  it("the fix that an allocation explanation suggests gets the unassigned replica assigned", async () => {
+  it("an unassigned replica starts once the advice in its allocation explanation is followed", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -242,7 +242,7 @@ describe("shard recovery", patient, () => {
   });
 
   // Reported in druid#12881.
-  it("rebalancing leaves no extra shard copies, even if requests to delete the old copies are lost", async () => {
+  it("a relocated shard's old copy is removed even if the first delete request is lost", async () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.

@@ -61,7 +61,7 @@ describe("the parser of etcd-style Raft test files", () => {
     }).toThrow(message);
   });
 
-  it("returns an empty list for an argument that a directive does not have", () => {
+  it("returns no values for an argument that is missing from a test command", () => {
     const [directive] = parseDirectives("verb a=1\n----\n");
     expect(directive === undefined ? [] : valuesOf(directive, "b")).toEqual([]);
   });
@@ -109,9 +109,9 @@ describe("the runner of etcd-style quorum test files", () => {
       "index 0 for a voter that has reported no index",
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
-    ["the log indexes of only two of the three voters", [...chart.slice(0, 3), "3"]],
-    ["an extra output line with a second commit index", [...chart, "4 <-- via symmetry", "3"]],
-    ["no output from a commit index calculation", []],
+    ["output that omits one of the voters", [...chart.slice(0, 3), "3"]],
+    ["an extra line of output", [...chart, "4 <-- via symmetry", "3"]],
+    ["empty output instead of a commit index", []],
   ])("reports a mismatch if a file expects %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
     expect(counts(run(quorumSuite, lines))).toEqual([0, 1]);
@@ -161,7 +161,7 @@ describe("the runner of etcd-style test files for membership changes", () => {
       "a wrong set of voters",
       ["simple", "v1", "----", "voters=(1 2)", "1: StateProbe match=0 next=1"],
     ],
-    ["a wrong next index", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
+    ["a wrong nextIndex for a voter", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
     ["an error for a valid change", ["simple", "v1", "----", "removed all voters"]],
     ["success for an invalid change", ["enter-joint", "v1", "----", "voters=(1)"]],
   ])("reports a mismatch if a file expects %s", (_, lines) => {
@@ -231,7 +231,7 @@ const two: readonly (readonly string[])[] = [
   ["status 1", "----", "1: StateReplicate match=5 next=6", "2: StateProbe match=4 next=5"],
 ];
 
-describe("the runner of etcd-style test files for Raft message exchanges", () => {
+describe("the runner of etcd-style Raft interaction tests", () => {
   it("reports success if the members behave as a file expects", () => {
     expect(describeReport(run(interactionSuite, ...alone))).toEqual([
       "ok      own.txt: 5 passed, 0 failed",
@@ -246,7 +246,7 @@ describe("the runner of etcd-style test files for Raft message exchanges", () =>
     ["a follower instead of a candidate", "StateCandidate", "StateFollower"],
     ["a wrong commit index", "Commit:4", "Commit:5"],
     ["a candidate not to persist its own vote", "Vote:1 ", ""],
-    ["committed entries to be uncommitted", "  CommittedEntries:", "  Entries:"],
+    ["new entries instead of committed entries", "  CommittedEntries:", "  Entries:"],
     ["wrong data in an entry", '1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
     [
       "a member to receive messages when it does not",
@@ -254,7 +254,7 @@ describe("the runner of etcd-style test files for Raft message exchanges", () =>
       "> 1 receiving messages",
     ],
     ["a wrong leader ID", "Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
-  ])("reports a mismatch if a file expects %s (cluster of one member)", (_, was, is) => {
+  ])("reports a mismatch if a file expects %s", (_, was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -263,11 +263,11 @@ describe("the runner of etcd-style test files for Raft message exchanges", () =>
     ["a message in the wrong direction", "1->2 MsgApp", "2->1 MsgApp"],
     ["a message with a wrong term", "MsgApp Term:1", "MsgApp Term:2"],
     ["a message with a wrong log index", "Log:1/4", "Log:1/3"],
-    ["a message without its commit index", "Commit:4 Entries", "Entries"],
+    ["a message that has no commit index", "Commit:4 Entries", "Entries"],
     ["a wrong number of messages in flight", "inflight=1", "inflight=2"],
     ["a wrong next index for a follower", "StateProbe match=4 next=5", "StateProbe match=4 next=6"],
     ["a delivery although no message is pending", "no messages", "ok"],
-  ])("reports a mismatch if a file expects %s (cluster of two members)", (_, was, is) => {
+  ])("reports a mismatch if a file expects %s", (_, was, is) => {
     const blocks = two.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -360,7 +360,7 @@ describe("the comparison of Raft output with an etcd-style test file", () => {
     expect(comparable([...logged, ...kept])).toEqual(kept);
   });
 
-  it("ignores the fsync flag (MustSync) only if a batch has a snapshot and no log entries", () => {
+  it("ignores whether Raft requests an fsync for a snapshot without log entries", () => {
     const ready = ["  Ready MustSync=true:", "  Snapshot Index:4 Term:1"];
     expect(comparable(["> 1 x", ...ready])[1]).toBe("  Ready MustSync=false:");
     const entries = [...ready, "  Entries:", '  1/5 EntryNormal ""'];
@@ -369,7 +369,7 @@ describe("the comparison of Raft output with an etcd-style test file", () => {
     expect(comparable(other)[0]).toBe("  Ready MustSync=true:");
   });
 
-  it("can print each of its rules together with the reason for that rule", () => {
+  it("documents the reason for every tolerated difference from etcd", () => {
     const explained = explainRules().join("\n");
     for (const { name, reason } of [...memberRules, ...textRules, ...leftOutFeatures]) {
       expect(explained).toContain(`${name}: ${reason}`);

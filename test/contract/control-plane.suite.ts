@@ -147,7 +147,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.stale).toBe(true);
   });
 
-  it("a read or write that is cancelled in advance fails with a no-leader error", async () => {
+  it("a read or write fails if its abort signal has already fired", async () => {
     const fixture = await start();
     const gone = AbortSignal.abort();
     const plane = planeOf(fixture, 0);
@@ -288,7 +288,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a hook that modifies proposed writes takes effect only on the leader", async () => {
+  it("a callback registered on the leader can modify a write before it is committed", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);

@@ -145,7 +145,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(plain(await reopened.readLog(-1, everything))).toEqual(plain(log));
     });
 
-    it("stores the last version of a document in a batch, even if earlier versions have higher sequence numbers", async () => {
+    it("keeps a batch's last write to a document, regardless of sequence numbers", async () => {
       const { store, documentOf } = await setUp();
       await store.apply(batchOf({ documents: [documentOf("a", 9)] }));
       const documents = [documentOf("a", 7), markerOf("a", 8), documentOf("a", 3)];
@@ -154,7 +154,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(store.sizes.documentsCount).toBe(1);
     });
 
-    it("applies the removals of a batch before its additions", async () => {
+    it("applies deletes before writes within one batch", async () => {
       const { store, documentOf } = await setUp();
       const old = [documentOf("a", 0), markerOf("b", 1), markerOf("c", 2), documentOf("d", 0)];
       await store.apply(batchOf({ documents: old, log: [0, 1, 2].map((at) => recordOf(at)) }));

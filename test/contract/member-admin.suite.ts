@@ -101,7 +101,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(promoting))).toBe("node_not_found");
   });
 
-  it("keeps the old member as a voter at the start of its replacement", async () => {
+  it("does not immediately demote a voter that is being replaced", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     const peerAddress = await cluster.newcomer();

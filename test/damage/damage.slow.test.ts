@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("the bit-flip test tool counts a corruption as repaired only if the master repairs the kind of file that was corrupted", () => {
+it("the bit-flip test tool does not count the rebuild of an unrelated file as a repair", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();
@@ -45,7 +45,7 @@ it("the bit-flip test tool counts a corruption as repaired only if the master re
   expect(judgeRunning([{ event: "reborn" }], logFlip)).toEqual({ outcome: "healed" });
 });
 
-it("the bit-flip test tool requires a master's fatal error to name the file and a remedy", () => {
+it("the bit-flip test tool requires a master's fatal error to name the corrupted file and a remedy", () => {
   const flip: Flip = { ...aFlip, kind: "small file", file: "formation" };
   const outcomeOf = (text: string): string => judgeExit(79, text, flip).outcome;
   expect(outcomeOf("file /data/formation is damaged: restore it from a copy")).toBe("refused");

@@ -112,7 +112,7 @@ it("the top bar fits a 360 px screen, even with a long status message", async (c
   await page.close();
 });
 
-it("after a failed long poll, the page retries with an ordinary request", async (context) => {
+it("the dashboard retries a failed long poll as a request that returns immediately", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   const isLongPoll: boolean[] = [];
@@ -127,7 +127,7 @@ it("after a failed long poll, the page retries with an ordinary request", async 
   await page.close();
 }, 120_000);
 
-it("the page marks its data as old if the master never responds again", async (context) => {
+it("the dashboard marks its data as stale if requests to the master time out", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   await page.addInitScript(() => {

@@ -50,7 +50,7 @@ const nothing: State = { name: "", change: () => undefined, heading: "ok" };
 const leaders: readonly State[] = [
   nothing,
   {
-    name: "there is no leader",
+    name: "no leader",
     heading: "act now",
     change: ({ harness: { controlPlane }, masters }) => {
       masters.edit(101, { isLeader: false });
@@ -63,14 +63,14 @@ const leaders: readonly State[] = [
 const copies: readonly State[] = [
   nothing,
   {
-    name: "a node with replicated data is down",
+    name: "a replicated shard lost a copy",
     heading: "attention",
     change: ({ scene }) => {
       scene.loseNode("n2");
     },
   },
   {
-    name: "a node with unreplicated data is down",
+    name: "a shard lost its only copy",
     heading: "act now",
     change: ({ scene }) => {
       scene.createStartedIndex("single", ["n3"]);
@@ -78,7 +78,7 @@ const copies: readonly State[] = [
     },
   },
   {
-    name: "replicas cannot be assigned",
+    name: "unassigned replicas",
     heading: "attention",
     change: ({ scene }) => {
       scene.commit(indexCreate("wide", { numberOfReplicas: 5 }));
@@ -97,14 +97,14 @@ const certificate: Finding = {
 const others: readonly State[] = [
   nothing,
   {
-    name: "a certificate expires soon",
+    name: "expiring certificate",
     heading: "attention",
     change: ({ own }) => {
       own.push(certificate);
     },
   },
   {
-    name: "an announced node restart is overdue",
+    name: "overdue node restart",
     heading: "attention",
     change: ({ scene }) => {
       const words = { owner: "ann", reason: "", replacementId: "", expiresAtMs: 0 };
@@ -112,7 +112,7 @@ const others: readonly State[] = [
     },
   },
   {
-    name: "an index is dangling and a master is missing",
+    name: "dangling index; missing master",
     heading: "attention",
     change: ({ harness, scene, masters }) => {
       masters.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
@@ -132,7 +132,7 @@ const rows = copies.flatMap((copy, row) =>
     const states = [other, copy, leaders[(row + column) % leaders.length] ?? nothing];
     const rank = Math.max(...states.map(({ heading }) => ranks.indexOf(heading)));
     const names = states.map(({ name }) => name).filter((name) => name !== "");
-    const name = names.length === 0 ? "nothing is wrong" : names.join(" and ");
+    const name = names.length === 0 ? "none" : names.join("; ");
     return { name, states, heading: ranks[rank] ?? "ok" };
   }),
 );
@@ -190,7 +190,7 @@ async function headingOfMetric(httpPort: number): Promise<string> {
 }
 
 it.for(titledRows)(
-  "the CLI, metrics and dashboard report the same cluster health when %s",
+  "the CLI, metrics and dashboard report the same cluster health (problems: %s)",
   async ([, row], context) => {
     if (noBrowser !== undefined) context.skip(noBrowser);
     const { states, heading } = row;

@@ -133,7 +133,7 @@ describe("the dashboard of a healthy cluster", () => {
     await shows("#node", /Node node-4.*healthy.*Zone\s+a.*CPU\s+41 %/s);
   });
 
-  browserTest("leads from the section links of release 0.5 to the new pages", async () => {
+  browserTest("opens the right page for an old URL from release 0.5", async () => {
     await visit(page, "#history");
     await shows("main h2", "Timeline");
     await visit(page, "#masters");

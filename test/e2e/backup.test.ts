@@ -215,7 +215,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     }
   });
 
-  it("promote or discard the dangling copies of a node that joins after a restore", async () => {
+  it("turn a dangling shard copy into the primary after a restore", async () => {
     const late = join(cluster.directory, "data-3");
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
     for (const folder of readdirSync(join(late, "shards"))) {

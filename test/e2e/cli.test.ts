@@ -268,9 +268,9 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
   return (await script).stdout;
 }
 
-describe("error handling of quidditch-admin", () => {
+describe("quidditch-admin", () => {
   it.each(unknownNames)(
-    "says what does not exist or is still in use when it refuses the command '%s'",
+    "explains why it refuses the command '%s'",
     async (line, says) => {
       const { exit, text } = await run(line);
       expect({ exit, text }).toEqual({
@@ -329,7 +329,7 @@ describe("error handling of quidditch-admin", () => {
   });
 
   it(
-    "reports that the cluster has no leader, and changes nothing",
+    "fails with a temporary error if the cluster has no leader",
     { timeout: 2 * patienceMs },
     async () => {
       await Promise.all([cluster.master(1).kill(), cluster.master(2).kill()]);

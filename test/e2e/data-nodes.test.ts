@@ -275,7 +275,7 @@ describe("simulated legacy (Go) data nodes", () => {
     expect(orders).toBeNull();
   }, 120_000);
 
-  it("can reuse the name of a deleted index only after its files are removed", async () => {
+  it("block the reuse of a deleted index's name until the old files are removed", async () => {
     const { made, asked, nodes } = await start(1, ["--mode", "go"]);
     const node = nodes[0];
     if (node === undefined) throw new Error("no node");

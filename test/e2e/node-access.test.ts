@@ -131,7 +131,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a master authorizes a forwarded request with the original caller's role, unless that caller has a master or node certificate", async () => {
+  it("a master authorizes a forwarded client request with that client's role", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -209,7 +209,7 @@ describe("a cluster in which TLS is optional", () => {
   };
 
   it.each(Object.entries(cases))(
-    "a data node with TLS gives plain-text clients only the permissions of the role configured for them (role: %s)",
+    "a data node limits plain-text clients to the configured permissions (permission set '%s')",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
       const node = await secured.addNode(`for-${role}`, true, flags);
@@ -238,7 +238,7 @@ describe("data nodes without TLS", () => {
 
   afterAll(() => secured.cluster.close());
 
-  it("a client's document access is restricted only if it presents a token", async () => {
+  it("an anonymous client has full access to documents, but a client with a token is limited to its role", async () => {
     const anonymous = { ...secured.client("anonymous", false), role: "admin" } as const;
     for (const client of [anonymous, ...secured.tokenClients(false)]) {
       const expected = lines.filter(having(client.role, rolesOfRoute));
@@ -251,11 +251,11 @@ describe("data nodes without TLS", () => {
 
   const remoteHeaders = [
     ["an X-Forwarded-For header", { "x-forwarded-for": "192.0.2.1" }],
-    ["a remote Host header", { host: "search.example.org" }],
+    ["an external host name in the Host header", { host: "search.example.org" }],
   ] as const;
 
   it.each(remoteHeaders)(
-    "a request with %s counts as remote, and cannot create an index",
+    "a request with %s cannot create an index",
     async (_, headers) => {
       const client = { agent: undefined, headers };
       expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);

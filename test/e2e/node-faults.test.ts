@@ -116,7 +116,7 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
 
 describe("a data node killed during shard creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "loses no document if each kill comes after the node has changed its files %i time(s)",
+    "loses no document (crash point %i)",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];
@@ -227,7 +227,7 @@ describe("bit flips in a data node's files", patience, () => {
 });
 
 describe("a data node's full disk", patience, () => {
-  it("makes writes fail only for shards that have no replica", async (context) => {
+  it("does not stop writes to a shard that has copies on other nodes", async (context) => {
     const disk = join(cluster.masters.directory, "n3");
     mkdirSync(disk);
     if (spawnSync("/bin/mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
@@ -265,7 +265,7 @@ describe("a data node's full disk", patience, () => {
   });
 });
 
-it("primary and replica are identical after the crash and bit-flip tests", patience, async () => {
+it("primaries and replicas hold identical documents after recovery from crashes and file corruption", patience, async () => {
   await untilGreen(cluster, "*");
   await cluster.masters.master(0).kill();
   await Promise.all(cluster.nodes.map(({ process }) => process.stop()));

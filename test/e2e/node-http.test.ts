@@ -49,7 +49,7 @@ describe("a document", () => {
     expect(await (await fetch(`${cluster.node(1).url}/exact/_search`)).text()).toContain(source);
   });
 
-  it("is indexed with a mapping that was just changed through another node", async () => {
+  it("is indexed with the latest mapping, whichever node received the mapping update", async () => {
     await cluster.createIndex("mapped", { settings: { number_of_shards: 3 } });
     for (let round = 0; round < 10; round += 1) {
       const field = `f${round}`;
@@ -64,7 +64,7 @@ describe("a document", () => {
   it.each([
     ["an array", ["other"]],
     ["an object", { name: "other" }],
-  ])("cannot be read with _mget if _index is %s instead of a string", async (_, name) => {
+  ])("cannot be read by an _mget request that gives the index name as %s", async (_, name) => {
     const docs = [{ _index: name, _id: "1" }];
     expect((await send(cluster.node(), "POST /exact/_mget", { docs })).status).toBe(400);
   });
@@ -99,14 +99,14 @@ describe("a bulk request", () => {
   });
 
   it.each([
-    ["a second deflate stream", "deflate", [deflateSync(text), deflateSync(text)]],
+    ["two concatenated deflate streams", "deflate", [deflateSync(text), deflateSync(text)]],
     ["data after gzip padding", "gzip", [gzipSync(text), Buffer.alloc(1), gzipSync(text)]],
     [
       "invalid UTF-16",
       "identity",
       [Buffer.from(`\ufeff${text.replace("ë", "\ud800")}`, "utf16le")],
     ],
-  ])("gets 400 instead of losing data if its body has %s", async (_, coding, parts) => {
+  ])("gets status 400 if its body has %s", async (_, coding, parts) => {
     const headers = { "content-encoding": coding };
     const response = await send(cluster.node(), "POST /lossy/_bulk", Buffer.concat(parts), headers);
     expect(response).toMatchObject({ status: 400, body: { error: { type: "parse_exception" } } });
@@ -143,7 +143,7 @@ describe("a search", () => {
     expect(await idsOf("POST /numbers-*/_search", { sort, search_after: [2] })).toEqual(["1", "0"]);
   });
 
-  it("applies an alias filter, except to an index that the request also names", async () => {
+  it("applies an alias filter only to indices that are not requested directly by name", async () => {
     expect(await idsOf("GET /small/_search?sort=n")).toEqual(["0", "1", "2", "3"]);
     expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
   });
@@ -194,7 +194,7 @@ describe("an unsupported OpenSearch feature", () => {
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 
-  it.each(Object.entries(indices))("causes status 400 if an index uses %s", async (key, body) => {
+  it.each(Object.entries(indices))("gets an error on indexing or search: the index option %s", async (key, body) => {
     const name = `has${key}`;
     await cluster.createIndex(name, body);
     const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });

@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 const namedParts = recordedParts.map((part) => ({
-  name: part === "listed" ? "the requests in requests.txt" : `random requests (seed ${part})`,
+  name: part === "listed" ? "a fixed list of unusual requests" : `random requests (seed ${part})`,
   part,
 }));
 

@@ -33,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => build.close());
 
 it.each(readdirSync(folder))(
-  "the build keeps all routes, fields, metrics and flags of an earlier release (recorded in %s)",
+  "the current build still supports the public API of an earlier release (fixture file %s)",
   async (file) => {
     const lines = readFileSync(new URL(file, folder), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeGreaterThan(20);

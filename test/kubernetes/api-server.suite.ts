@@ -72,7 +72,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/swap`)).body.spec).toMatchObject({ position: 2 });
   });
 
-  it("rejects a change to a log entry's custom resource unless the data is cleared or the log index increases", async () => {
+  it("rejects an update that overwrites a stored log entry with different data", async () => {
     const path = `${logs}/older`;
     const old = versionOf(await call("POST", logs, log("older", 5)));
     const version = versionOf(await call("PUT", path, log("older", 6, old)));
@@ -84,7 +84,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, changed({ position: 6, data: "" }))).toBe(200);
   });
 
-  it("rejects a change to a snapshot's custom resource unless the log index increases", async () => {
+  it("lets only a newer snapshot overwrite a stored cluster state snapshot", async () => {
     const path = `${custom}/quidditchsnapshots`;
     const spec = { position: 5, chunks: 2, writer: "1", data: "x" };
     const created = await call("POST", path, snapshot("kept", spec));

@@ -178,7 +178,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
 });
 
 describe("a master that stores its log in Kubernetes", () => {
-  it("cannot commit a leader-only write after it has lost leadership", async () => {
+  it("cannot commit a write from its old term after it has lost leadership", async () => {
     const masters = await start();
     const old = await masters.leader();
     const { epoch } = masters.plane(old).leader();

@@ -85,7 +85,7 @@ describe.each([
   it.each<[string, string[]]>([
     ["is empty", []],
     ["holds data in the current format", ["data-node.json", "shards"]],
-  ])("starts the current server (quidditch-node) if the data volume %s", async (_, names) => {
+  ])("starts the quidditch-node program if the data volume %s", async (_, names) => {
     const { calls } = await start(service, names);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
     const sources = {

@@ -92,7 +92,7 @@ describe("the hook Jobs of a Helm upgrade", () => {
     return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
   };
 
-  it.each(["k8s", "raft"])("get the masters' manifests as an argument in %s mode", (mode) => {
+  it.each(["k8s", "raft"])("receive the masters' rendered manifests (controlPlane.mode=%s)", (mode) => {
     const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
     const [command] = commandsOf(...values);
     const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
@@ -103,21 +103,21 @@ describe("the hook Jobs of a Helm upgrade", () => {
     );
   });
 
-  it("tolerate an image without the hook program, except for the Job that finalizes the upgrade", () => {
+  it("only the Job that finalizes the upgrade fails if the image lacks the Job's executable", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
       ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
     );
     expect(statuses).toEqual([0, 1]);
   });
 
-  it("do not finalize the upgrade if controlPlane.finishUpgrade differs from the image's version", () => {
+  it("do not finalize an upgrade to a version other than the image's version", () => {
     const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
     const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
     const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
     expect(output).toContain("nothing to finish");
   });
 
-  it("include no Job to finalize the upgrade if controlPlane.finishUpgrade names an earlier release", () => {
+  it("include no Job to finalize an upgrade to a version older than the chart", () => {
     expect(commandsOf("controlPlane.finishUpgrade=0.5.0")).toHaveLength(1);
   });
 });
@@ -198,13 +198,13 @@ describe("the Helm chart", () => {
     }
   });
 
-  it("ignores the values coordination.* and data.*, which configure other components", () => {
+  it("ignores values under the keys 'coordination' and 'data'", () => {
     const values = ["coordination.replicas=3", "data.storage.size=500Gi"];
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
   it.each(["operator", "raft"])(
-    "takes the masters' replica count, CPU and memory from the values section 'controlPlane.%s'",
+    "sizes the masters according to the values under 'controlPlane.%s'",
     (name) => {
       const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
       const mode = name === "raft" ? "raft" : "k8s";
@@ -238,7 +238,7 @@ describe("the Helm chart", () => {
     ["enables", "TLS is off", [], true],
     ["enables", "TLS is optional", ["tls.existingSecret=masters", "tls.mode=optional"], true],
     ["disables", "the chart issues TLS certificates", ["tls.issue=true"], false],
-  ])("%s plain HTTP writes on the masters if %s", (_verb, _when, values, accepts) => {
+  ])("%s unencrypted write requests to the masters' REST API if %s", (_verb, _when, values, accepts) => {
     const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
@@ -262,7 +262,7 @@ describe("the Helm chart", () => {
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
   ])(
-    "rejects the invalid or incomplete configuration '%s' with an error that points to '%s'",
+    "names the setting to fix when it rejects the values '%s'",
     (value, place) => {
       const { status, stderr } = helmTemplate("q", value);
       expect(status).not.toBe(0);

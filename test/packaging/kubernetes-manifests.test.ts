@@ -137,8 +137,8 @@ function configOf(manifests: readonly Manifest[]): MasterConfig {
   return invocation.config;
 }
 
-describe("the masters' configuration", () => {
-  it("in kubernetes.yaml uses the pod's name as node ID and its IP as address", () => {
+describe("a master", () => {
+  it("is identified by its pod's name and IP address when deployed with kubernetes.yaml", () => {
     expect(configOf(renderedManifests("kubernetes.yaml"))).toMatchObject({
       controlPlaneMode: "kubernetes",
       bindAddr: "0.0.0.0",
@@ -149,7 +149,7 @@ describe("the masters' configuration", () => {
     });
   });
 
-  it("in raft.yaml lists every master pod as a Raft peer", () => {
+  it("has every master pod as a Raft peer when deployed with raft.yaml", () => {
     const manifests = renderedManifests("raft.yaml");
     const { spec } = masterWorkloadOf(manifests).workload;
     const config = configOf(manifests);

@@ -84,7 +84,7 @@ describe("API authorization", () => {
   );
 
   it.each(callsOfCalls)(
-    "no role can use the gRPC method %s to bypass the permission check of a related method",
+    "a role may call the gRPC method %s only if it may also call the methods with the same effect (%s)",
     (call, calls) => {
       expect(widened(permissionOf(call), calls)).toEqual([]);
     },

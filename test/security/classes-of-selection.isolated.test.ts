@@ -106,14 +106,14 @@ describe("index expressions in HTTP requests", () => {
     );
   });
 
-  it("an update request selects only the matching indices and the targets of named aliases", async () => {
+  it("a request to modify indices selects exactly the indices that match by name, wildcard or alias", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("a read request selects only the matching indices and the targets of named aliases", async () => {
+  it("a read request selects exactly the indices that match by name, wildcard or alias", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();
@@ -131,7 +131,7 @@ describe("index expressions in HTTP requests", () => {
   });
 });
 
-describe("an HTTP request that names no valid index", () => {
+describe("an HTTP request whose index list is empty or selects nothing", () => {
   let http: HttpHarness;
 
   beforeEach(async () => {
@@ -156,7 +156,7 @@ describe("an HTTP request that names no valid index", () => {
     ["DELETE /,", 400],
     ["DELETE /,?ignore_unavailable=true", 400],
     ["DELETE /-*", 200],
-  ])("'%s' changes nothing and returns %i", async (request, expected) => {
+  ])("changes nothing (request '%s', status %i)", async (request, expected) => {
     const { state } = http.controlPlane;
     const bodies: Readonly<Record<string, object>> = {
       "PUT //_settings": { number_of_replicas: 3 },

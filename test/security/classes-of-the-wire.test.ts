@@ -202,7 +202,7 @@ describe.each(listeners)("%s", (_, start) => {
       ],
     ];
 
-    it.each(floods)("keeps serving, with bounded memory, after %s", async (_name, parts) => {
+    it.each(floods)("survives %s", async (_name, parts) => {
       await survives(...parts());
     });
   });
@@ -232,7 +232,7 @@ describe.each(listeners)("%s", (_, start) => {
       await othersAreServed();
     });
 
-    it("keeps serving other clients, with bounded memory, if the body never ends", async () => {
+    it("survives an endless request body", async () => {
       const part = data(1, Buffer.alloc(256 * kiB), false);
       await survives(head(1), ...Array<Buffer>(256).fill(part));
     });
@@ -250,14 +250,14 @@ describe.each(listeners)("%s", (_, start) => {
         message(Buffer.alloc(9), { isCompressed: true }),
         [["grpc-encoding", "x"]],
       ],
-      ["compression but no grpc-encoding", message(Buffer.alloc(9), { isCompressed: true }), []],
+      ["a compressed message that lacks the grpc-encoding header", message(Buffer.alloc(9), { isCompressed: true }), []],
       ["a truncated message", message(Buffer.alloc(2), { length: 9 }), []],
       ["an empty body", Buffer.alloc(0), []],
-      ["two messages", Buffer.concat([message(Buffer.alloc(0)), message(Buffer.alloc(0))]), []],
+      ["two messages instead of one", Buffer.concat([message(Buffer.alloc(0)), message(Buffer.alloc(0))]), []],
       ["invalid protobuf", message(Buffer.alloc(40, 0xff)), []],
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
-    it.each(bodies)("rejects a call with %s and keeps serving", async (_name, body, fields) => {
+    it.each(bodies)("rejects a call that has %s", async (_name, body, fields) => {
       const client = connect();
       client.send(head(1, server.path, fields), data(1, body));
       expect(await statusOf(client, 1)).not.toBe("0");

@@ -316,7 +316,7 @@ describe("authorization of API calls", () => {
 
 describe("the Raft port", () => {
   it.each(modes)(
-    "accepts only a master's certificate or, unless TLS is required, plain text (TLS mode '%s')",
+    "accepts only the connections that TLS mode '%s' permits",
     async (mode) => {
       const tls = await certificates.openDaemonTls(mode, {
         clock: systemClock,

@@ -70,7 +70,7 @@ describe("the gRPC server", () => {
     expect(denied[0]?.peer).toMatch(/127\.0\.0\.1:\d+$/);
   });
 
-  it("trusts a forwarded plain-text call only if the sender is a known master", async () => {
+  it("lets only known masters forward privileged calls without TLS", async () => {
     const marked = new Metadata();
     marked.set("quidditch-forwarded", "10.0.0.9:1234");
     const roles: readonly AccessRole[] = ["node"];

@@ -149,7 +149,7 @@ describe("ListMembers", () => {
     expect(admin.operations).toEqual([{ kind: "transfer", memberId }]);
   });
 
-  it("uses only part of the caller's deadline to find the leader", async () => {
+  it("stops waiting for the leader before the caller's deadline expires", async () => {
     await call("ListMembers", {}, 3_000);
     const leftMs = (admin.options[0]?.deadlineMs ?? 0) - harness.clock.monotonicMs();
     expect(leftMs).toBeGreaterThan(2_000);

@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("a request to move shards", () => {
+describe("moving shards", () => {
   async function planDrain(): Promise<string> {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -252,17 +252,17 @@ describe("a request to move shards", () => {
   }
 
   it.each([
-    ["ASCII letters", "e".repeat(128), "e".repeat(119)],
+    ["ASCII", "e".repeat(128), "e".repeat(119)],
     ["emoji", "🦉".repeat(64), "🦉".repeat(59)],
   ])(
-    "is recorded with a truncated operator name if that name has too many %s",
+    "the allocation history truncates a long user name (%s characters)",
     async (_, owner, shown) => {
       await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
       expect(await lastOrigin()).toBe(`operator ${shown}`);
     },
   );
 
-  it("is recorded with a truncated operator name if that name is 1024 characters long", async () => {
+  it("the allocation history truncates a long user name from a reroute request", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -273,7 +273,7 @@ describe("a request to move shards", () => {
     ["too long", "e".repeat(129)],
     ["not printable", "e\nve"],
   ])(
-    "is rejected without any effect if it applies a plan under an operator name that is %s",
+    "a request to apply an allocation plan is rejected if the user name is %s",
     async (_, owner) => {
       const request = { plan_id: await planDrain(), owner };
       const { version } = harness.controlPlane.state;

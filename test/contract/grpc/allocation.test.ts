@@ -58,7 +58,7 @@ describe("requests to drain, exclude or restart a data node", () => {
     expect(again.cleared).toEqual([]);
   });
 
-  it("are accepted for a node that is not registered", async () => {
+  it("are accepted even if that node is not registered", async () => {
     const intent = { node_id: "n9", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
     expect((await client.ok("SetNodeIntent", intent)).is_registered).toBe(false);
     const listed = await client.ok("ListNodeIntents", { node_id: "n9" });
@@ -158,7 +158,7 @@ describe("indices", () => {
     expect(harness.controlPlane.state.indices.get("logs")?.state).toBe("open");
   });
 
-  it("are not closed if the name is unknown or expected_index_uuid does not match", async () => {
+  it("cannot be closed by a request with a wrong index name or UUID", async () => {
     scene.commit(indexCreate("logs"));
     const unknown = await client.refused("CloseIndex", { index_name: "nope" });
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });

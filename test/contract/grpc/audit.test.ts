@@ -80,7 +80,7 @@ describe("the audit log of the gRPC server", () => {
     expect(audit.short).toEqual([`RegisterNode allowed ${String(version)}`]);
   });
 
-  it("blocks CreateIndex, but not reads or RegisterNode, if it cannot be written", async () => {
+  it("must be writable for CreateIndex to succeed, but not for reads or RegisterNode", async () => {
     const { harness, audit } = await started(["admin"]);
     audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
     const refused = await harness.refused("CreateIndex", index);
@@ -92,7 +92,7 @@ describe("the audit log of the gRPC server", () => {
   });
 });
 
-it("repeated calls for one backend migration are audited only until one succeeds", async () => {
+it("a repeated request to migrate the cluster is not audited again after its first success", async () => {
   const audit = new FakeAudit();
   let callsCount = 0;
   const handler = (): Promise<void> => {

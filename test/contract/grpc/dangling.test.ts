@@ -96,7 +96,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
     ["not set", 0],
     ["2", 2],
   ])(
-    "imports two shards from the node that the request names for each, if number_of_shards is %s",
+    "imports one shard per entry in the request's node list (number_of_shards is %s)",
     async (_, count) => {
       show("n1", { "books/0": copy(), "books/1": copy() });
       const settings = { number_of_shards: count };
@@ -105,7 +105,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
     },
   );
 
-  it("finds dangling shards even if their list in the cluster state is truncated", async () => {
+  it("also finds dangling shards that the cluster state does not list", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);
@@ -168,12 +168,12 @@ describe("importing a dangling index (AdoptIndex)", () => {
       /is not on node \[n3\]/,
     ],
     [
-      "fewer node_ids than shards",
+      "a request that lists fewer source nodes than shards",
       { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 5 } },
       /node_ids must have one entry for each shard: 5, not 2/,
     ],
     [
-      "more node_ids than shards",
+      "a request that lists more source nodes than shards",
       { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 1 } },
       /node_ids must have one entry for each shard: 1, not 2/,
     ],
@@ -258,8 +258,8 @@ describe("deleting a dangling index (DiscardIndex)", () => {
   });
 });
 
-describe("a dangling copy of a shard that already has a started primary", () => {
-  it("replaces that primary only if the reroute command explicitly allows it", async () => {
+describe("a dangling shard copy", () => {
+  it("replaces a started primary only on explicit request", async () => {
     scene.createStartedIndex("books", ["n1", "n2"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const stale = { index_name: "books", shard_id: 0, node_id: "n3", accept_data_loss: true };

@@ -165,7 +165,7 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("rejects a call that still waits for a leader 250 ms after the member began to shut down", async () => {
+  it("stops forwarding calls to the leader shortly after its own shutdown begins", async () => {
     const member = new GrpcHarness();
     await member.start();
     const direct = new AllocationOutcomeClient(member.port);
@@ -221,7 +221,7 @@ describe("a follower that cannot append log entries to its disk", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("retries a data node registration that it forwarded to an overloaded leader", async () => {
+  it("retries a data node's registration if the leader is overloaded", async () => {
     const full = new MasterError("overloaded", "the disks of most members are nearly full");
     leader.controlPlane.failures.push(full, full);
     const refused = await follower.refused("CreateIndex", { index_name: "logs", settings: {} });

@@ -259,7 +259,7 @@ describe("UpdateIndexSettings", () => {
 });
 
 describe("AllocateShard", () => {
-  it("keeps a shard on the first preferred node if a second call prefers another", async () => {
+  it("does not move an already allocated shard to a different preferred node", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const request = { index_name: "logs", shard_id: 0, is_primary: true, preferred_node_id: "n2" };
@@ -349,8 +349,8 @@ describe("an index-not-found error", () => {
   });
 });
 
-describe("ReportShardStarted and ReportShardFailed", () => {
-  it("reject a missing node ID, or a missing or unknown allocation ID", async () => {
+describe("shard status reports", () => {
+  it("are rejected without a node ID or a known allocation ID", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     await startedIndex("logs");
     const uuid = harness.controlPlane.state.indices.get("logs")?.uuid ?? "";
@@ -375,7 +375,7 @@ describe("ReportShardStarted and ReportShardFailed", () => {
     expect(stale.code).not.toBe(status.OK);
   });
 
-  it("unassign an initializing copy that is reported as failed", async () => {
+  it("a failure report makes an initializing shard copy unassigned", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     await harness.ok("AllocateShard", { index_name: "logs", is_primary: true });
@@ -470,7 +470,7 @@ describe("RegisterNode", () => {
     expect(warnings[0]).toContain("capability [peer-recovery] is unknown to this master");
   });
 
-  it("accepts a TLS data node only once the cluster has enabled feature version 6", async () => {
+  it("rejects a data node that uses TLS until the cluster is upgraded to support it", async () => {
     const { state } = harness.controlPlane;
     const secured = { ...request, capabilities: ["tls"] };
     harness.controlPlane.state = { ...state, featureVersion: 1 };
@@ -549,7 +549,7 @@ describe("NodeHeartbeat", () => {
     });
   });
 
-  it("is forwarded to the leader by a follower, which does not record it", async () => {
+  it("is forwarded from a follower to the leader", async () => {
     const leader = new GrpcHarness();
     await leader.start();
     leader.controlPlane.accept(nodeRegister("n1"));
@@ -634,7 +634,7 @@ describe("the server's time limit for a gRPC call", () => {
     expect(budgets[2]).toBe(60_000);
   });
 
-  it("ends the wait for a leader when the caller's deadline expires", async () => {
+  it("also applies while the call waits for a leader", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "DeleteIndex",

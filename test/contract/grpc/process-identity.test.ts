@@ -33,7 +33,7 @@ describe("a data node process", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.processUuid).toBe("first");
   });
 
-  it("can register its kind of storage engine only after a cluster upgrade finishes", async () => {
+  it("cannot register with a storage engine type until the cluster is upgraded to support that field", async () => {
     const request = { ...registration, grpc_port: 0, engine_kind: "a-1", engine_grpc_port: 9303 };
     await expect(harness.ok("RegisterNode", request)).rejects.toThrow("upgrade finish");
     harness.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -83,7 +83,7 @@ describe("a data node process", () => {
     expect(heartbeats[0]?.stats.disk).toEqual({ totalBytes: 100, usedBytes: 40 });
   });
 
-  it("has its reported disk usage ignored if the values are invalid or incomplete", async () => {
+  it("can send a heartbeat with invalid disk usage, but the master ignores those values", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     for (const stats of [
       { disk_total_bytes: 0, disk_used_bytes: 0 },

@@ -97,7 +97,7 @@ describe("GetClusterState", () => {
     expect(one.cluster_version).toBe(harness.controlPlane.state.version);
   });
 
-  it("routes to the source node while a shard relocates", async () => {
+  it("lists a relocating shard on its source node in the routing table", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const placed = { index_name: "logs", is_primary: true, preferred_node_id: "n1" };
@@ -254,7 +254,7 @@ describe("a read of the cluster state", () => {
     expect(response.cluster_uuid).toBe("cluster-uuid");
   });
 
-  it("fails after 8 s by default if the member has not joined a cluster", async () => {
+  it("fails after 8 s on a master that has not joined a cluster", async () => {
     harness.controlPlane.hasLeader = false;
     harness.controlPlane.state = { ...harness.controlPlane.state, clusterUuid: "" };
     const read = harness.call("GetClusterState", {});

@@ -58,7 +58,7 @@ const failing: Call = (client, metadata, done) =>
 const denied: Call = (client, metadata, done) => client.RebalanceShards({}, metadata, done);
 
 describe("the gRPC server", () => {
-  it("creates a request ID for every call except a successful read", async () => {
+  it("returns a generated request ID for writes and failed calls", async () => {
     const { harness, entries } = await started();
     const ids = [await idOf(harness, create), await idOf(harness, failing)];
     for (const id of ids) expect(id).toMatch(/^master-1-0-\w+$/);

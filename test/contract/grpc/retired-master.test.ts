@@ -75,7 +75,7 @@ async function startBalancer(portOf: () => number): Promise<string> {
 }
 
 describe.each(["raft", "kubernetes"] as const)(
-  "migration to new masters that use the '%s' consensus backend",
+  "moving a cluster to new masters (%s backend)",
   (to) => {
     const moved = {
       code: status.UNAVAILABLE,
@@ -83,7 +83,7 @@ describe.each(["raft", "kubernetes"] as const)(
       text: movedError(to).message,
     };
 
-    it("an old master rejects changes but serves stale reads during the migration", async () => {
+    it("an old master rejects changes but serves stale reads during the move", async () => {
       move(to, "closed");
       passChecks();
       old.controlPlane.failures.push(movedError(to));
@@ -91,7 +91,7 @@ describe.each(["raft", "kubernetes"] as const)(
       expect((await old.ok("GetClusterState", {})).stale).toBe(true);
     });
 
-    it("an old master rejects reads and heartbeats while the migration is marked as finished", async () => {
+    it("an old master rejects reads and data node heartbeats after the move", async () => {
       const { leaderView } = old.controlPlane;
       move(to, "finished");
       expect(await old.refused("GetClusterState", {})).toEqual(moved);
@@ -101,7 +101,7 @@ describe.each(["raft", "kubernetes"] as const)(
       expect((await old.ok("GetClusterState", {})).cluster_uuid).toBe("cluster-uuid");
     });
 
-    it("an old master ends all watches once the migration has finished", async () => {
+    it("an old master ends all watches after the move", async () => {
       const { version } = old.controlPlane.state;
       const first = old.watch({});
       await first.untilVersion(version);
@@ -116,7 +116,7 @@ describe.each(["raft", "kubernetes"] as const)(
       }
     });
 
-    it("a client behind a load balancer reconnects until it reaches the new master", async () => {
+    it("a client behind a load balancer reconnects until it reaches a new master", async () => {
       const successor = await startSuccessor();
       successor.controlPlane.accept(indexCreate("newer"));
       const ports = [old.port, old.port, old.port];
@@ -136,7 +136,7 @@ describe.each(["raft", "kubernetes"] as const)(
       expect(metadata?.index_name).toBe("newer");
     });
 
-    it("an old master warns only once that it has been replaced", () => {
+    it("an old master logs a single warning about being replaced", () => {
       const subscription = logRetirement(old.deps);
       move(to, "finished");
       passChecks((3 * retirementWarningMs) / retirementCheckMs);
@@ -153,7 +153,7 @@ it("a write fails with UNAVAILABLE while the cluster migrates to new masters", a
   expect((await old.refused("CreateIndex", creation)).code).toBe(status.UNAVAILABLE);
 });
 
-it("after a migration to new masters, an old one sends GOAWAY on idle connections", async () => {
+it("an old master sends GOAWAY on idle connections after the cluster has moved to new masters", async () => {
   const session = connectHttp2(`http://127.0.0.1:${String(old.port)}`);
   onTestFinished(() => {
     session.destroy();
@@ -168,7 +168,7 @@ it("after a migration to new masters, an old one sends GOAWAY on idle connection
   expect(code).toBe(0);
 });
 
-it("the CLI reads a migration's status from a replaced master, but sends writes to that master's successor", async () => {
+it("the CLI skips a replaced master when it sends a write", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -181,7 +181,7 @@ it("the CLI reads a migration's status from a replaced master, but sends writes 
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("the 'status' command reports a migration to new masters even if the replaced master responds only once", async () => {
+it("the 'status' command needs only one response to detect that the masters have been replaced", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {

@@ -72,9 +72,9 @@ function report(
 
 describe("ReportShardStarted", () => {
   it.each([
-    ["its primary", "n1"],
-    ["that replica", "n2"],
-  ])("is accepted for a replica if the sender is the node of %s", async (_, nodeId) => {
+    ["primary", "n1"],
+    ["replica", "n2"],
+  ])("marks a replica as started if the report comes from the %s's node", async (_, nodeId) => {
     await harness.ok("ReportShardStarted", report(nodeId, 1));
     expect(copy(1).state).toBe("STARTED");
   });
@@ -104,7 +104,7 @@ describe("ReportShardFailed", () => {
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("lets the primary's node fail a replica only if the report includes the primary's allocation ID", async () => {
+  it("requires the primary's allocation ID when the primary reports a failed replica", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

@@ -109,8 +109,8 @@ describe("full-state snapshots in a watch", () => {
   it.each([
     ["from version 0", { from_version: 0 }],
     ["from a version of another cluster", { from_version: 2, cluster_uuid: "another" }],
-    ["from a version that is no longer in the history", { from_version: 1 }],
-  ])("are sent in chunks below 1 MiB if the watch starts %s", async (_what, request) => {
+    ["from a compacted version", { from_version: 1 }],
+  ])("are sent, in chunks, to a client that starts %s", async (_what, request) => {
     for (let n = 0; n < 30; n += 1) {
       const name = `index-${String(n).padStart(2, "0")}`;
       harness.controlPlane.accept(indexCreate(name, { numberOfShards: 500, numberOfReplicas: 1 }));
@@ -150,7 +150,7 @@ describe("full-state snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent at once if the client resumes from another cluster's higher state version", async () => {
+  it("are sent immediately to a client that last watched a different cluster", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("full-state snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent to a client from another cluster as soon as the server has its first cluster state", async () => {
+  it("are sent to a waiting client as soon as the master receives its first cluster state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
@@ -169,7 +169,7 @@ describe("full-state snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent when the member installs a snapshot of a newer cluster state", async () => {
+  it("are sent when the master's cluster state skips ahead by many versions", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     harness.controlPlane.accept(indexCreate("logs"));

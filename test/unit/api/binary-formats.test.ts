@@ -119,7 +119,7 @@ describe("the REST API", () => {
     ["a 16-bit negative zero", "f98000", "-0.0"],
     ["a map with non-text keys", "a301022003416104", '{"1":2,"-1":3,"a":4}'],
     ["a 64-bit negative zero", "fb8000000000000000", "-0.0"],
-  ])("decodes %s from CBOR: 0x%s is %s", (_case, hex, text) => {
+  ])("decodes %s from the CBOR format", (_case, hex, text) => {
     expect(cborToJson(Buffer.from(hex, "hex"))).toBe(text);
   });
 
@@ -129,7 +129,7 @@ describe("the REST API", () => {
     ["a 32-bit float", "28036e33194d", "0.1"],
     ["raw binary data", "fd826869", '"aGk="'],
     ["7-bit binary data", "e882341a01", '"aGk="'],
-  ])("decodes %s from Smile: 0x%s is %s", (_case, hex, text) => {
+  ])("decodes %s from the Smile format", (_case, hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
   });
 
@@ -137,7 +137,7 @@ describe("the REST API", () => {
     ["2689003f7f7f7f7f7f7f7f7f03", "18446744073709551615"],
     ["26897f40000000000000000000", "-18446744073709551616"],
     ["2a0c9f810001", "1E+400"],
-  ])("decodes and encodes a huge number in Smile: 0x%s is %s", (hex, text) => {
+  ])("converts the Smile bytes 0x%s to the huge number %s and back", (hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
     expect(encodedWhole(parseJson(text), "smile", false)).toEqual(inSmile(hex));
   });

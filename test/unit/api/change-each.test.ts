@@ -26,7 +26,7 @@ async function longestPauseMs(itemsCount: number, changeMs: number): Promise<num
 
 describe("a request that changes many indices", () => {
   it.each([1 / 32, 1 / 8, 1, 8])(
-    "yields to the event loop regularly (%f ms of work per index)",
+    "yields to the event loop regularly if each index takes %f ms to change",
     async (changeMs) => {
       const pauseMs = await longestPauseMs(20 * indexChangesCountMax, changeMs);
       expect(pauseMs).toBeLessThanOrEqual(longValidationMs + changeMs);

@@ -42,7 +42,7 @@ describe("the dashboard's page for an index", () => {
   });
 
   it.each(["index", "fields", "explanation"])(
-    "returns status 404 for an unknown index (API route '%s')",
+    "gets status 404 from the '%s' endpoint if the index does not exist",
     async (route) => {
       const { request } = await startDashboard();
       expect((await request(`${route}?index=__proto__`)).status).toBe(404);
@@ -100,7 +100,7 @@ describe("the dashboard's page for a shard", () => {
   });
 
   it.each(["1", "-1", "x"])(
-    "returns status 400 for the shard number '%s' if the index has only shard 0",
+    "returns status 400 for the invalid shard number '%s'",
     async (shard) => {
       const { request } = await withLostReplica();
       expect((await request(`explanation?index=logs&shard=${shard}`)).status).toBe(400);
@@ -108,7 +108,7 @@ describe("the dashboard's page for a shard", () => {
   );
 });
 
-it("the dashboard lists changed settings with their author, expiry and a short value", async () => {
+it("the dashboard lists changed cluster settings with their author and expiry time", async () => {
   const { setup, get } = await startDashboard();
   const enable = "cluster.routing.allocation.enable";
   const author = { owner: "ann", origin: "admin" };
@@ -137,7 +137,7 @@ describe("the dashboard's list of deleted indices", () => {
     return dashboard;
   }
 
-  it("has the newest first, and restores by UUID if two have the same name", async () => {
+  it("suggests restoring by UUID if two indices have the same name", async () => {
     const { get } = await withDeleted(["logs", "logs", "shop"]);
     const { rows } = await get<Page<DeletedIndexRow>>("deleted");
     const commands = rows.map(({ restoreCommand }) => restoreCommand);

@@ -46,7 +46,7 @@ describe("the dashboard's map of zones and nodes", () => {
     expect((await get<Overview>("overview")).lostZones).toEqual(["__proto__"]);
   });
 
-  it("groups nodes by the first label over which copies are spread", async () => {
+  it("groups nodes by the first allocation awareness attribute", async () => {
     const { setup, get } = await startDashboard();
     setup.commit(labelledNode("n1", { zone: "a", rack: "r7" }));
     const changes = { "cluster.routing.allocation.awareness.attributes": "rack,zone" };
@@ -113,7 +113,7 @@ describe("the dashboard's page for a node", () => {
   });
 
   it.each(["node", "node?node=__proto__", "node?node=n9"])(
-    "returns status 404 if the URL names no known node (relative URL '%s')",
+    "returns status 404 for a missing or unknown node ID (requested path '%s')",
     async (path) => {
       const { request } = await startDashboard();
       expect((await request(path)).status).toBe(404);

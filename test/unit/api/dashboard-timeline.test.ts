@@ -46,7 +46,7 @@ describe("the dashboard's timeline", () => {
     ["index=a&find=lost", ["a copy of shard 0 lost on n2: node n2 is offline: silent"]],
     ["node=constructor", []],
   ])(
-    "lists only the events that match the filter in the URL (query string ?%s)",
+    "lists only the events that match the search filter '%s'",
     async (query, lines) => {
       expect(await linesOf(await withLostNode(), query)).toEqual(lines);
     },
@@ -66,7 +66,7 @@ describe("the dashboard's timeline", () => {
     expect(await linesOf(dashboard, "node=n1")).toEqual(["n1 joined at 10.0.0.1:9303"]);
   });
 
-  it("has each event on exactly one page, even if their times are equal", async () => {
+  it("paginates events with equal timestamps without gaps or duplicates", async () => {
     const dashboard = await startDashboard();
     const names = Array.from({ length: eventsListedCount + 9 }, (_, at) => `m${String(at)}`);
     for (const subject of names)
@@ -100,7 +100,7 @@ describe("the dashboard's timeline", () => {
     ]);
   });
 
-  it("shows only the start and the end of a rolling restart of the data nodes", async () => {
+  it("omits the intermediate steps of a rolling restart", async () => {
     const dashboard = await startDashboard();
     for (const value of ["first", "second", null]) {
       const changes = { "cluster.metadata.rollout.0": value };
@@ -109,7 +109,7 @@ describe("the dashboard's timeline", () => {
     expect(await linesOf(dashboard)).toEqual(["ended a rollout", "started a rollout"]);
   });
 
-  it.each(["kind=other", "until=03:12", "from=-1"])("returns status 400 for %s", async (query) => {
+  it.each(["kind=other", "until=03:12", "from=-1"])("returns status 400 for the invalid query parameter '%s'", async (query) => {
     const { request } = await startDashboard();
     expect((await request(`timeline?${query}`)).status).toBe(400);
   });

@@ -23,7 +23,7 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
   ["formats the year", "<logs-{now/y{yyyy}}>", "logs-2026"],
   ["rounds down to Monday", "<logs-{now/w}>", "logs-2026.12.21"],
   ["formats the week", "<logs-{now/w{YYYY.ww}}>", "logs-2026.52"],
-  ["uses the week-based year", "<logs-{now+10d{YYYY.ww}}>", "logs-2026.53"],
+  ["formats YYYY as the week-based year", "<logs-{now+10d{YYYY.ww}}>", "logs-2026.53"],
   ["formats the hour", "<logs-{now/h{yyyy-MM-dd-HH}}>", "logs-2026-12-22-01"],
   [
     "combines several units",
@@ -31,12 +31,12 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "logs-2026-11-08.04.36.00.000",
   ],
   [
-    "supports many format letters",
+    "supports a date format with many different fields",
     "<logs-{now{yy.M.d-DDD-e-q-k-K-h-S}}>",
     "logs-26.12.22-356-2-4-1-1-1-0",
   ],
   ["formats epoch milliseconds", "<logs-{now{epoch_millis}}>", `logs-${String(nowMs)}`],
-  ["rounds epoch seconds in a time zone", "<logs-{now/d{epoch_second|+01:00}}>", "logs-1797894000"],
+  ["formats local midnight as epoch seconds", "<logs-{now/d{epoch_second|+01:00}}>", "logs-1797894000"],
   ["supports a named format", "<logs-{now{basic_date}}>", "logs-20261222"],
   ["supports a strict named format", "<logs-{now{strict_date}}>", "logs-2026-12-22"],
   ["supports quoted text in a format", "<logs-{now/d{'w'yyyy''}}>", "logs-w2026'"],
@@ -57,15 +57,15 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "a,<logs-{now/d}>,<logs-{now/d-1d}>",
     "a,logs-2026.12.22,logs-2026.12.21",
   ],
-  ["does not resolve a name excluded with '-'", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
+  ["is not resolved in a name that is excluded with a leading '-'", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
 ];
 
 describe("date math in index names", () => {
-  it.each(cases)("%s: the input '%s' becomes '%s'", (_case, given, name) => {
+  it.each(cases)("%s", (_case, given, name) => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
-  it("gives April 30 for March 31 plus a month, and February 28 for minus a month", () => {
+  it("treats March 31 plus one month as April 30", () => {
     const lastDayMs = Date.parse("2026-03-31T12:00:00Z");
     expect(resolveNames("<a-{now-1M}>,<a-{now+1M}>", lastDayMs)).toBe("a-2026.02.28,a-2026.04.30");
   });
@@ -115,8 +115,8 @@ describe("an index name with date math", () => {
   const rows = recordedDates("date-math").map(([time = "", given = "", name = ""]) => {
     const claim =
       name === "!"
-        ? `is rejected, as in OpenSearch: ${given}`
-        : `resolves as in OpenSearch: ${given} becomes ${name} (current time: ${time})`;
+        ? `is rejected if OpenSearch rejects it (input ${given})`
+        : `resolves to the same name as in OpenSearch (input ${given}, current time ${time})`;
     return [claim, time, given, name] as const;
   });
 
@@ -125,7 +125,7 @@ describe("an index name with date math", () => {
   });
 });
 
-describe("a long date math expression", () => {
+describe("a long index expression with date math", () => {
   it("reuses one Intl.DateTimeFormat per time zone, however the zone's name is capitalized", () => {
     const constructor = vi.spyOn(Intl, "DateTimeFormat");
     try {
@@ -140,17 +140,17 @@ describe("a long date math expression", () => {
   });
 
   it.each([
-    ["operations", `<{now${"-d".repeat(9_000)}}>`],
+    ["date operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
     ["index names", "<{now}>,".repeat(3_000)],
   ])(
-    "is rejected if it has so many %s that the input is longer than 16384 characters",
+    "is rejected if its %s exceed 16384 characters",
     (_kind, given) => {
       expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
     },
   );
 
-  it("is accepted if only ordinary index names take it over the length limit", () => {
+  it("does not count plain index names toward the length limit", () => {
     const plain = "a,".repeat(20_000);
     expect(resolveNames(`${plain}<{now}>`, nowMs)).toBe(`${plain}2026.12.22`);
   });

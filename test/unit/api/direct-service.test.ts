@@ -39,8 +39,8 @@ beforeEach(() => {
 
 const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", bind_addr: "0.0.0.0", grpc_port: 9303 };
 
-describe("a master's API, called in-process", () => {
-  it("registers a node bound to 0.0.0.0 under the caller's IP address", async () => {
+describe("a master's in-process API", () => {
+  it("registers a node bound to 0.0.0.0 under the IP address that the request came from", async () => {
     expect(await call("RegisterNode", node, caller)).toMatchObject({
       acknowledged: true,
       cluster_uuid: "cluster-uuid",

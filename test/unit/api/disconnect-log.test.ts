@@ -6,7 +6,7 @@ import { disconnectHostsMax, disconnectLogMs } from "../../../src/api/limits.js"
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-describe("the throttled log of gRPC client disconnects", () => {
+describe("the rate-limited log of dropped gRPC connections", () => {
   it("has at most one line per host and interval, with a count", () => {
     const log = new FakeLog();
     const clock = new VirtualClock();
@@ -23,7 +23,7 @@ describe("the throttled log of gRPC client disconnects", () => {
     ]);
   });
 
-  it("forgets its oldest host if it tracks too many hosts", () => {
+  it("tracks only a limited number of client hosts", () => {
     const log = new FakeLog();
     const disconnects = new DisconnectLog({ log, clock: new VirtualClock() });
     for (let n = 0; n <= disconnectHostsMax; n += 1) disconnects.add(`host-${String(n)}:1`, "x");

@@ -37,7 +37,7 @@ describe.each([
     (numberOfShards * (numberOfReplicas + 1)) / copiesPerStepCountMax,
   );
 
-  it("arrives complete in a cluster state watch event", () => {
+  it("is encoded without data loss in a cluster state watch event", () => {
     let checksCount = 0;
     const isTimeUp = (): boolean => (checksCount += 1) % 2 === 0;
     let pausesCount = -1;
@@ -49,13 +49,13 @@ describe.each([
     expect(pausesCount).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("arrives complete in a watch's initial snapshot", () => {
+  it("is encoded without data loss in a watch's initial snapshot", () => {
     const events = [...snapshotEvents(state)];
     expect(routingIn(events)).toEqual([table]);
     expect(events.filter((one) => one === undefined).length).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("arrives complete in a GetClusterState response", () => {
+  it("is encoded without data loss in a GetClusterState response", () => {
     const fragments = new Fragments();
     expect([...fragments.copiesSteps(record)].length).toBeGreaterThanOrEqual(pausesCountMin);
     const { indices } = messages.RoutingTable.deserialize(fragments.routing(record, true));

@@ -24,11 +24,11 @@ function copy(from: EventJournal, to: EventJournal, cursor: string): string {
   return page.hasMore ? copy(from, to, page.cursor) : page.cursor;
 }
 
-describe("a master's event journal", () => {
+describe("a master's history of cluster events", () => {
   const seeds = Array.from({ length: casesCount({ all: 5, long: 200 }) }, (_, seed) => seed);
 
   it.each(seeds)(
-    "holds the newest events of each kind after it syncs with another journal at random times (seed %i)",
+    "matches another master's history after the two exchange events (random seed %i)",
     (seed) => {
       const random = createRandom(seed);
       const [first, second] = [new EventJournal("first"), new EventJournal("second")];
@@ -57,7 +57,7 @@ describe("a master's event journal", () => {
     },
   );
 
-  it("does not exchange events with a peer endlessly if both journals are at capacity and all timestamps are equal", () => {
+  it("finishes syncing with another master even if all events have the same timestamp", () => {
     const [first, second] = [new EventJournal("first"), new EventJournal("second")];
     for (let count = 0; count < eventsPerKindMax; count += 1) {
       first.add({ ...eventAt(5), subject: `a${String(count)}` });
@@ -69,7 +69,7 @@ describe("a master's event journal", () => {
   });
 
   it.each(["", "earlier/1", "run/x", "run"])(
-    "is read from the beginning if the pagination cursor is empty, outdated or malformed (cursor '%s')",
+    "is read from the beginning for the invalid pagination cursor '%s'",
     (cursor) => {
       const journal = new EventJournal("run");
       journal.add(eventAt(5));
@@ -77,7 +77,7 @@ describe("a master's event journal", () => {
     },
   );
 
-  it("recognizes a duplicate of an event whose long text was truncated", () => {
+  it("deduplicates events with truncated text", () => {
     const journal = new EventJournal("run");
     journal.add({ ...eventAt(5.5), text: "😀".repeat(eventTextLengthMax) });
     const [{ atMs, text } = eventAt(0)] = journal.all();
@@ -112,7 +112,7 @@ describe("ListEvents", () => {
     });
   });
 
-  it("returns no UUID on a master without a cluster", async () => {
+  it("returns an empty cluster UUID if the master has not joined a cluster", async () => {
     const memberAdmin = Object.assign(new FakeMemberAdmin(), { isInCluster: false });
     const deps = { ...depsOf(), journal: new EventJournal("run"), memberAdmin };
     expect((await listEvents(requestOf(""), context, deps)).cluster_uuid).toBe("");

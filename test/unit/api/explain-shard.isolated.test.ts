@@ -4,7 +4,7 @@ import { explainShard } from "../../../src/api/operations/explain-shard.js";
 import { stuckIndex, stuckCluster } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("an allocation explanation yields to the event loop while it searches for a fix", async () => {
+it("the master yields to the event loop while it computes advice for an unassigned shard", async () => {
   const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
   clock.ticksOnRead = true;

@@ -64,7 +64,7 @@ const cases: readonly (readonly [path: string, wanted: object])[] = [
 
 describe("the query parameter filter_path", () => {
   it.each(cases)(
-    "selects the same response fields as in OpenSearch for the field path %j",
+    "selects the same response fields as in OpenSearch when set to the string %j",
     (path, wanted) => {
       const query = { filter_path: path };
       expect(filtered(answer, query)).toEqual(wanted);

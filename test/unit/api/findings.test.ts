@@ -301,14 +301,14 @@ const rows: readonly Row[] = [
     finds: ["info master_lost"],
   },
   {
-    name: "a lost standby master and having only two voters as separate problems",
+    name: "that a cluster with two voters has lost its standby master",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isResponding: false })],
     }),
     finds: ["warning no_spare_master", "info master_lost"],
   },
   {
-    name: "the last and the next automatic membership change while a master is lost",
+    name: "when a lost master will be replaced automatically",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
       automaticChanges: [
@@ -337,7 +337,7 @@ const rows: readonly Row[] = [
     says: ["The masters run different releases, so a lost master is not replaced"],
   },
   {
-    name: "that no fault tolerance is left after the loss of a voter and all standby masters",
+    name: "that the loss of one more voter would stop the cluster",
     facts: () => ({
       masters: [
         ...["m1", "m2"].map((id) => master(id, lostSpare)),
@@ -395,7 +395,7 @@ const rows: readonly Row[] = [
     says: ["upgrade finish"],
   },
   {
-    name: "a completed migration from Raft to Kubernetes storage as the only problem",
+    name: "a critical problem on an old master after the cluster has moved to new masters",
     facts: () => ({ movedTo: "ask the masters in Kubernetes" }),
     finds: ["critical cluster_moved"],
     says: ["ask the masters in Kubernetes"],
@@ -446,7 +446,7 @@ describe("the cluster health check", () => {
     ["primaries", []],
     ["none", ["plain"]],
   ])(
-    "reports an index's own allocation.enable=none as a separate problem if the cluster-wide value is '%s'",
+    "reports an index that has allocation disabled (cluster-wide allocation.enable=%s)",
     (value, blocked) => {
       scene.registerNodes("n1");
       const changes = { "cluster.routing.allocation.enable": value };

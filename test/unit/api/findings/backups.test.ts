@@ -24,21 +24,21 @@ function rounds(count: number, everyHours: number, mastersCount = 1): number[] {
 
 describe("the backup health check", () => {
   it.each<readonly [string, readonly number[], number]>([
-    ["only one backup was ever taken", [0], 72],
-    ["the only earlier backups were one minute apart", [0, minute, 2 * minute], 72],
-    ["backups used to run hourly", rounds(20, 1), 3],
-    ["backups used to run every 5 minutes", rounds(20, 5 * minute), 3],
-    ["backups used to run daily", rounds(20, 24), 72],
-    ["the only two earlier backups were a week apart", rounds(2, 168), 504],
-    ["each master used to take a backup every hour", rounds(10, 1, 3), 3],
-    ["each master used to take a backup every day", rounds(10, 24, 3), 71.5],
-    ["each master has taken only two daily backups so far", rounds(2, 24, 3), 72],
+    ["warns three days after the only backup", [0], 72],
+    ["does not mistake a short burst of backups for a schedule", [0, minute, 2 * minute], 72],
+    ["warns if hourly backups stop for three hours", rounds(20, 1), 3],
+    ["waits three hours before it warns, even for very frequent backups", rounds(20, 5 * minute), 3],
+    ["warns if daily backups stop for three days", rounds(20, 24), 72],
+    ["warns if weekly backups stop for three weeks", rounds(2, 168), 504],
+    ["recognizes an hourly schedule if several masters take backups", rounds(10, 1, 3), 3],
+    ["recognizes a daily schedule if several masters take backups", rounds(10, 24, 3), 71.5],
+    ["warns if daily backups by several masters stop after the second day", rounds(2, 24, 3), 72],
     [
-      "backups used to run hourly, apart from two long gaps",
+      "recognizes an hourly schedule despite occasional long gaps",
       [0, 50, ...rounds(25, 1).map((hour) => hour + 99)],
       3,
     ],
-  ])("warns after $2 hours without a backup if %s", (_case, backups, overdueHours) => {
+  ])("%s", (_case, backups, overdueHours) => {
     expect(findingsAfter(overdueHours, backups)).toEqual([]);
     expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
   });
