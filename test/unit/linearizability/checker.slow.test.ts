@@ -103,7 +103,7 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, 1, 1), cas(2, 3, [1, 2, false])],
   ],
   [
-    "two successful CAS operations on the same value",
+    "two successful CAS operations with the same expected value",
     "not-linearizable",
     [write(0, 1, 1), cas(2, 9, [1, 2, true]), cas(2, 9, [1, 3, true])],
   ],
@@ -277,7 +277,7 @@ describe("the linearizability checker, given several keys", () => {
   });
 });
 
-describe("the linearizability checker, given a hard history", () => {
+describe("the linearizability checker, given a history that needs a long search", () => {
   // Readers that each saw a different one of many concurrent writes: exponentially many orders
   // fail.
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
@@ -290,7 +290,7 @@ describe("the linearizability checker, given a hard history", () => {
     expect(result.counterexample).toBeDefined();
   });
 
-  it("finds the violation within its default limit of search steps", () => {
+  it("reaches a verdict within the default step limit", () => {
     expect(checkLinearizable(registerModel, hard).verdict).toBe("not-linearizable");
   });
 });
@@ -323,7 +323,7 @@ describe("for a counter whose add() adds either 1 or 2", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("reading %i after one add() and %i after two is %s", (first, second, verdict) => {
+  ] as const)("a history that reads the value %i, calls add() and reads the value %i is %s", (first, second, verdict) => {
     const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
     expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
   });

@@ -77,12 +77,12 @@ type Row = readonly [string, readonly IndexOperation[], (readonly CatalogueRead[
 
 const good: readonly Row[] = [
   [
-    "a listing that contains only the requested indices",
+    "an index listing filtered by name",
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [some(["b"], all([4, 5], 6, { b: view(6) }))],
   ],
   [
-    "a create, update and delete with matching reads",
+    "correct reads after a create, an update and a delete",
     [
       created([0, 1], 5),
       got([2, 3], 5, view(5)),
@@ -97,7 +97,7 @@ const good: readonly Row[] = [
     [created([0, 1], 5), deleted([2, 3], 6), created([4, 5], 7), got([6, 7], 7, view(7))],
   ],
   [
-    "errors that match the state of the index",
+    "correct 'exists', 'missing' and 'conflict' errors",
     [
       refused([0, 1], { kind: "delete", name: "a" }, "missing"),
       created([2, 3], 5),
@@ -152,7 +152,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [some(["a", "b"], all([4, 5], 6, { b: view(6) }))],
   ],
-  ["a read that misses an acknowledged index", [created([0, 1], 5), got([2, 3], undefined)]],
+  ["a read that misses a successfully created index", [created([0, 1], 5), got([2, 3], undefined)]],
   ["a read of a deleted index", [created([0, 1], 5), deleted([2, 3], 6), got([4, 5], 6, view(5))]],
   ["two successful creates of the same name", [created([0, 9], 5), created([1, 8], 6)]],
   [
@@ -195,7 +195,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 5), got([2, 3], 5, { ...view(5), mark: "nobody" })],
   ],
   [
-    "a read that finds an index from an unanswered create request, and a later read that does not",
+    "an index that vanishes between two reads",
     [
       lostCreate(0),
       got([1, 2], 7, { uuid: "z", version: 7, mark: "lost" }),
@@ -212,16 +212,16 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "a read of data from a write that was reported as failed",
+    "a read of a failed write's data",
     [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
   ],
-  ["two writes with one cluster state version", [created([0, 9], 5), created([1, 8], 5, "b")]],
+  ["two writes at the same cluster state version", [created([0, 9], 5), created([1, 8], 5, "b")]],
   [
-    "a cluster state version that decreases between writes to two indices",
+    "a decreasing cluster state version",
     [created([0, 1], 6), created([2, 3], 5, "b")],
   ],
   [
-    "a read of one index whose cluster state version predates an acknowledged write to a second index",
+    "a read that returns a stale cluster state version",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
   ],
   [
@@ -253,7 +253,7 @@ function named([name, operations, catalogueReads = []]: Row): [string, IndexHist
 
 describe("the linearizability check of index operations", () => {
   it.each(good.map(named))(
-    "accepts a history that contains %s",
+    "accepts a history with %s",
     (_, { operations, catalogueReads }) => {
       const judgement = judgeIndexHistory({ operations, catalogueReads });
       expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
@@ -262,7 +262,7 @@ describe("the linearizability check of index operations", () => {
   );
 
   it.each(bad.map(named))(
-    "rejects a history that contains %s",
+    "rejects a history with %s",
     (_, { operations, catalogueReads }) => {
       const judgement = judgeIndexHistory({ operations, catalogueReads });
       expect(judgement.ok).toBe(false);

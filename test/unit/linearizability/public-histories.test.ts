@@ -14,7 +14,7 @@ const jepsen = (process: number, type: string, call: string): string =>
   `INFO  jepsen.util - ${String(process)}\t:${type}\t:${call}`;
 
 describe("a Jepsen log", () => {
-  it("is parsed into operations whose times are line numbers", () => {
+  it("is parsed into operations, using line numbers as timestamps", () => {
     const text = [
       jepsen(0, "invoke", "write\t4"),
       jepsen(1, "invoke", "cas\t[4 2]"),
@@ -85,19 +85,19 @@ describe("a published history of key-value operations", () => {
   });
 });
 
-describe("the table of published linearizability verdicts for public history files", () => {
+describe("looking up a sample history's published verdict", () => {
   it.each([
-    ["lists etcd_002.log as linearizable", "etcd_002.log", true],
-    ["lists etcd_003.log as not linearizable", "etcd_003.log", false],
-    ["has no verdict for the empty file etcd_095.log", "etcd_095.log", undefined],
+    ["returns 'linearizable' for the file etcd_002.log", "etcd_002.log", true],
+    ["returns 'not linearizable' for the file etcd_003.log", "etcd_003.log", false],
+    ["returns nothing for the empty file etcd_095.log", "etcd_095.log", undefined],
     [
-      "has no verdict for the file etcd_103.log, because the published files end at number 102",
+      "returns nothing for the unknown file etcd_103.log",
       "etcd_103.log",
       undefined,
     ],
-    ["lists c10-ok.txt as linearizable", "c10-ok.txt", true],
-    ["lists c10-bad.txt as not linearizable", "c10-bad.txt", false],
-    ["has no verdict for README.md, which is not a history", "README.md", undefined],
+    ["returns 'linearizable' for the file c10-ok.txt", "c10-ok.txt", true],
+    ["returns 'not linearizable' for the file c10-bad.txt", "c10-bad.txt", false],
+    ["returns nothing for the file README.md", "README.md", undefined],
   ])("%s", (_, name, verdict) => {
     expect(publishedVerdict(name)).toBe(verdict);
   });

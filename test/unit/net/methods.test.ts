@@ -56,38 +56,38 @@ function namesWith(holds: (facts: MethodFacts) => boolean): string[] {
     .sort();
 }
 
-describe("the table of gRPC methods", () => {
-  it("lists exactly the methods that the master's gRPC services define", () => {
+describe("gRPC method definitions", () => {
+  it("exist for exactly the methods of the master's services", () => {
     const services = [wire.MasterService, wire.AllocationAdmin, wire.AdminService];
     const names = services.flatMap(({ service }) => Object.keys(service));
     expect(Object.keys(methodFacts).sort()).toEqual(names.sort());
   });
 
   it.each(Object.entries(released.permissions))(
-    "requires the permission '%s' for the same methods as release 0.5",
+    "still require the '%s' permission where release 0.5 did",
     (needed, list) => {
       expect(namesWith(({ permission }) => permission === needed)).toEqual(namesIn(list));
     },
   );
 
-  it("matches release 0.5 on which methods run only on the leader and which can be called in-process", () => {
+  it("keep the leader-only and in-process flags of release 0.5", () => {
     expect(namesWith(({ runsOn }) => runsOn === "leader")).toEqual(namesIn(released.onLeader));
     expect(namesWith(({ isLocal }) => isLocal === true)).toEqual(namesIn(released.local));
   });
 
-  it("lets masters retry the same methods as in release 0.5", () => {
+  it("keep the master retry policy of release 0.5", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-master");
     expect(repeated).toEqual(namesIn(released.repeatedByMasters));
   });
 
-  it("matches release 0.5 on which methods clients may retry, except that allocation planning is no longer retried", () => {
+  it("keep the client retry policy of release 0.5, except for allocation planning", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-client");
     expect([...repeated, "PlanAllocation"].sort()).toEqual(namesIn(released.repeatedByClient));
     expect(namesIn(released.changesOfClient).filter((name) => repeated.includes(name))).toEqual([]);
   });
 
   it.each(Object.entries(released.permissions))(
-    "matches release 0.5 on whether each method with the required permission '%s' is audited",
+    "keep the audit policy of release 0.5 for the '%s' permission",
     (needed, list) => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);

@@ -23,11 +23,11 @@ engineSuite("the simulator's in-memory engine", () =>
   createMemoryEngine({ files: diskFiles, stores: [] }),
 );
 
-engineSuite("the manual's example engine", () => {
+engineSuite("the documentation's example engine", () => {
   const load = createRequire(join(project, "node.mjs"));
   return (load("./engine.mjs") as { readonly engine: Engine }).engine;
 });
 
-it("the example storage engine in the manual has fewer than 100 lines", () => {
+it("the example storage engine in the documentation has fewer than 100 lines", () => {
   expect(examplePrograms().engine.split("\n").length).toBeLessThan(100);
 });

@@ -25,17 +25,17 @@ const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
     false,
   ],
   [
-    "completes if the node's only shard fails and the disk is then erased",
+    "stops waiting for a failed shard once the node's disk is wiped",
     ["fails", "is erased"],
     true,
   ],
   [
-    "completes if a failed shard of a soft-deleted index is erased from the node's disk",
+    "stops waiting for a soft-deleted index once the node's disk is wiped",
     ["fails", "is deleted", "is erased"],
     true,
   ],
   [
-    "completes if the node's disk is erased and the node then crashes",
+    "stays complete if a node with a wiped disk crashes",
     ["is erased", "crashes"],
     true,
   ],

@@ -67,7 +67,7 @@ it("a half-recovered replica accepts writes after a forced promotion to primary"
   expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
 });
 
-it("a primary shard is replaced if its disk has lost acknowledged writes", async () => {
+it("a shard keeps acknowledged writes that the primary's disk has lost", async () => {
   const shard = await ScriptedShard.open(2);
   const { primary, replica } = shard;
   await shard.fill(0, 1);
@@ -81,7 +81,7 @@ it("a primary shard is replaced if its disk has lost acknowledged writes", async
   for (const node of [primary, replica]) expect(await shard.contentOn(node)).toHaveLength(4);
 });
 
-it("a shard without replicas accepts writes once its full disk has free space", async () => {
+it("a shard without replicas accepts writes again after disk space is freed", async () => {
   const shard = await ScriptedShard.open(1);
   const { primary } = shard;
   await shard.fill(0, 1);

@@ -56,7 +56,7 @@ describe("a call to another data node", () => {
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/requires TLS/)]);
   });
 
-  it("reports the wrong kind of port if it reaches an HTTP server", async () => {
+  it("reports that the target is an HTTP port if an HTTP server answers", async () => {
     const port = await portOf(createHttpServer());
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/an HTTP port/)]);
   });

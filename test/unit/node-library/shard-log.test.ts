@@ -11,10 +11,10 @@ const search = (log: ShardLog): Promise<unknown> => log.search(query, index);
 const read = (log: ShardLog): Promise<unknown> => log.use((store) => store.read(["a"], 1));
 
 it.each([
-  ["a search on an open shard", "INVALID_ARGUMENT", search, false],
-  ["a search on a shard that is closing", "INTERNAL", search, true],
-  ["a read on a shard that is closing", "INTERNAL", read, true],
-] as const)("a storage error in %s has the gRPC status %s", async (_, code, call, closes) => {
+  ["searching an open shard", "INVALID_ARGUMENT", search, false],
+  ["searching a closing shard", "INTERNAL", search, true],
+  ["reading from a closing shard", "INTERNAL", read, true],
+] as const)("%s returns the gRPC status %s if the store fails", async (_, code, call, closes) => {
   const fail = async (): Promise<never> => {
     if (closes) await log.close();
     throw new Error("the store has failed");

@@ -33,7 +33,7 @@ async function start(dataDir: string, kind = "memory-1", tuning = {}): Promise<D
 }
 
 it.each(["fence.json", "shards", "wal", "books"])(
-  "a data node refuses to start if its data directory contains another program's file (file name: '%s')",
+  "a new data node refuses a data directory that already contains a file named '%s'",
   async (name) => {
     const path = newDirectory();
     writeFileSync(join(path, name), "");
@@ -54,7 +54,7 @@ it("a data node refuses a data directory that is in use, is damaged or belongs t
   await expect(start(path)).rejects.toThrow("data-node.json is damaged");
 });
 
-it("a document read returns 'unavailable', not 'missing', until a master has responded", async () => {
+it("a document read returns 'unavailable' before the node has joined a cluster", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);
@@ -65,7 +65,7 @@ it.each([
   ["undefined", undefined],
   ["not a number", NaN],
   ["above the maximum", 2 ** 30],
-])("a node does not start if the option batchBytesTarget is %s", async (_, batchBytesTarget) => {
+])("a data node does not start if its write batch size is %s", async (_, batchBytesTarget) => {
   const started = start(newDirectory(), "memory-1", { batchBytesTarget });
   await expect(started).rejects.toThrow("use a number from 1 to 1048576");
 });

@@ -98,7 +98,7 @@ it("a search with an invalid query fails at once", async () => {
   expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
 });
 
-it("the size that a shard records for a log entry includes the error messages of rejected operations", async () => {
+it("error messages of rejected writes count towards the size of a shard's operation log", async () => {
   const shard = await ScriptedShard.open(1, { batchBytesTarget: 2000 });
   const empty = Array.from({ length: 25 }, () => ({ action: "index", id: "a" }) as const);
   await shard.write([{ action: "index", id: "a", source }, ...empty]);

@@ -37,7 +37,7 @@ it("a node accepts a client's revoked token for at most 10 s", async () => {
   await expect(access.callerOf(token)).rejects.toMatchObject({ code: "unauthenticated" });
 });
 
-it("a node accepts a cached client token for 10 min while all masters are down", async () => {
+it("a node accepts a cached client token during the first 10 min of a master outage", async () => {
   const { master, access } = setUp();
   await Promise.all([access.callerOf(token), access.callerOf(anonymous)]);
   master.isDown = true;

@@ -26,7 +26,7 @@ it.each([
   ["--bind-addr ::1", "::1", 0],
   ["--http-bind-addr 0.0.0.0", "0.0.0.0", 1],
   ["--bind-addr 0.0.0.0 --ca a --cert b --key c", "0.0.0.0", 0],
-])("with %s, HTTP listens on %s", (flags, host, warningsCount) => {
+])("given the flags '%s', a data node binds its HTTP port to %s", (flags, host, warningsCount) => {
   const { config, warnings } = load(`--master m ${flags}`);
   expect([config.http.host, warnings.length]).toEqual([host, warningsCount]);
 });

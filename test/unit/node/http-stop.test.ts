@@ -6,7 +6,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { JsonClient } from "../../support/node/json-client.js";
 
-it("a stopping HTTP server serves a request only on a connection that is already open", async () => {
+it("a stopping HTTP server serves existing connections but refuses new ones", async () => {
   const host = "127.0.0.1";
   const options = { host, port: 0, advertiseHost: host, corsOrigins: [], security: undefined };
   const metrics = { httpRequest: () => undefined };

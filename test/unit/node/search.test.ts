@@ -32,7 +32,7 @@ describe("a search", () => {
     expect([...scores]).toEqual([expect.any(Number)]);
   });
 
-  it("matches values of any type that were written while their field was unmapped", async () => {
+  it("finds numbers, strings and booleans in an unmapped field", async () => {
     const shard = await TestShard.open(engine);
     await shard.put({
       number: { a: 5 },
@@ -84,7 +84,7 @@ describe("a search", () => {
     await shard.store.check();
   });
 
-  it("never matches text outside the queried field, whatever characters that text has", async () => {
+  it("is not tricked by special characters into matching another field", async () => {
     const shard = await TestShard.open(engine);
     const points = Array.from({ length: 0x10000 }, (_, point) => point).concat(0x1f600, 0xe0001);
     await shard.put({ a: { first: "x" } });

@@ -148,11 +148,11 @@ describe("a damaged shard store", () => {
     ["a document scan", (shard: TestShard) => shard.store.scan("id7", 1e9)],
     ["a document deletion", (shard: TestShard) => shard.put({ id9: undefined })],
     [
-      "a document deletion that leaves no tombstone",
+      "a hard delete",
       ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] }),
     ],
     ["the integrity check", (shard: TestShard) => shard.store.check()],
-  ])("detects a missing entry in the SQLite index of document IDs during %s", async (_, call) => {
+  ])("detects a missing SQLite index entry during %s", async (_, call) => {
     const { folder, path } = await filledStore();
     const database = new DatabaseSync(path);
     const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";
@@ -166,7 +166,7 @@ describe("a damaged shard store", () => {
     await expect(call(await TestShard.open(engine, folder))).rejects.toThrow(DamagedStoreError);
   });
 
-  it("is checked in several steps if its SQLite indexes are large", async () => {
+  it("is scanned for corruption incrementally if its SQLite indexes are large", async () => {
     const folder = scratchDirectory();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
@@ -225,7 +225,7 @@ describe("the files of a shard store", () => {
     }
   });
 
-  it("do not keep the space of overwritten or deleted documents", async () => {
+  it("shrink after documents are deleted", async () => {
     const folder = scratchDirectory();
     const sizeAfter = async (
       rounds: number,

@@ -48,7 +48,7 @@ describe("documents that are stored but not yet indexed", () => {
     await shard.store.check();
   });
 
-  it("are indexed at once if there are more than 64 or one is large", async () => {
+  it("are indexed as soon as the backlog exceeds a count or size limit", async () => {
     const { shard, reader } = await shardWithReader();
     for (let at = 0; at < 64; at += 1) await shard.put({ [at]: {} });
     expect(readState(reader).unindexedCount).toBe(64);
@@ -58,7 +58,7 @@ describe("documents that are stored but not yet indexed", () => {
     expect(readState(reader).unindexedCount).toBe(0);
   });
 
-  it("can be searched without a disk write, which would fail on a full disk", async () => {
+  it("can be searched without a disk write", async () => {
     const { shard, reader } = await shardWithReader();
     await shard.put({ a: { color: "red" }, b: { color: "red" } });
     for (const query of [red, { match_all: {} }, { term: { "color.keyword": "red" } }]) {

@@ -60,10 +60,10 @@ async function cutUnderWrites(
 
 describe("a replica that its primary reports as failed", () => {
   it.each([
-    ["the replica's node", ["n1"]],
-    ["two nodes at once, including the replica's node", ["n1", "n2"]],
+    ["its node is", ["n1"]],
+    ["two nodes are", ["n1", "n2"]],
   ])(
-    "is unassigned with the reason node_left if a network partition isolates %s",
+    "gets the unassigned reason node_left if %s partitioned",
     async (_label, lostIds) => {
       const operated = await OperatedCluster.start(6);
       await operated.createIndex("logs", 6, 2);
@@ -90,7 +90,7 @@ describe("a replica that its primary reports as failed", () => {
 });
 
 describe.each(["crash", "stop"])("when data nodes %s", (how) => {
-  it("two node losses at different times do not count as a mass outage when a soft-deleted index is restored", async () => {
+  it("earlier, separate node losses do not delay the recovery of an undeleted index", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -125,7 +125,7 @@ describe.each(["crash", "stop"])("when data nodes %s", (how) => {
   });
 
   it.each(["before", "after"])(
-    "the cluster state keeps no drain or index tombstone if a draining node is removed %s its index is permanently deleted",
+    "removing a draining node %s an index purge leaves no stale cluster state entries",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -147,7 +147,7 @@ describe.each(["crash", "stop"])("when data nodes %s", (how) => {
   );
 });
 
-it("the node list includes a stopped node only while its return is expected", async () => {
+it("the node list drops a stopped node after a delay, unless the node is marked as restarting", async () => {
   const operated = await OperatedCluster.start(3);
   const stoppedIds = async (): Promise<string[]> =>
     (await operated.call<Nodes>("ListDataNodes")).stopped_nodes.map((node) => node.node_id);
@@ -164,7 +164,7 @@ it("the node list includes a stopped node only while its return is expected", as
   expect(await stoppedIds()).toEqual([]);
 });
 
-it("the leader rebuilds a failed replica whose node sends heartbeats but answers no call", async () => {
+it("a shard regains its replica if the replica's node hangs but still sends heartbeats", async () => {
   const operated = await OperatedCluster.start(3);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -176,7 +176,7 @@ it("the leader rebuilds a failed replica whose node sends heartbeats but answers
 });
 
 it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
-  "the leader does not probe a node in a tight loop if calls fail with the gRPC status %s after a connection reset",
+  "the leader limits the rate of health checks that fail with the gRPC status %s",
   async (code) => {
     const { cluster } = await OperatedCluster.start(3);
     const calls = vi
@@ -230,7 +230,7 @@ it("replicas of a cleanly shut down zone are not rebuilt until its nodes are rem
 });
 
 describe("a soft-deleted index", () => {
-  it("lists a shard as lost if the node of its last copy returns with an empty disk", async () => {
+  it("is reported to have lost a shard if the only copy is wiped", async () => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
     await operated.createIndex("logs", 2, 0);
@@ -257,7 +257,7 @@ describe("a soft-deleted index", () => {
     ["replica", "stops"],
     ["replica", "temporarily reports no shards"],
   ])(
-    "stays restorable after the node with the %s is removed, even if the node with the remaining copy %s",
+    "can be restored without its %s, even if the surviving node %s",
     async (role, how) => {
       const operated = await OperatedCluster.start(3);
       const { cluster } = operated;
@@ -278,7 +278,7 @@ describe("a soft-deleted index", () => {
     },
   );
 
-  it("is listed as complete again when a node's missing copy reappears", async () => {
+  it("is no longer reported to have lost a shard once the missing copy reappears", async () => {
     const operated = await OperatedCluster.start(1);
     const listed = async (): Promise<unknown> =>
       (await operated.call<Deleted>("ListDeletedIndices")).indices;
@@ -291,7 +291,7 @@ describe("a soft-deleted index", () => {
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
-  it("is permanently deleted without waiting for a removed node that had stopped before a cluster upgrade", () => {
+  it("is permanently deleted without waiting for a removed node", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });

@@ -52,8 +52,8 @@ it("an index with a write block rejects writes even if the node also stores a da
 
 it.each([
   { name: "a live index has the same name", isInBackup: true, discardsCount: 1 },
-  { name: "another dangling index has its name", isInBackup: false, discardsCount: 2 },
-])("a dangling index gets no import hint if $name", async ({ isInBackup, discardsCount }) => {
+  { name: "another dangling index has the same name", isInBackup: false, discardsCount: 2 },
+])("the 'status' command suggests discarding a dangling index if $name", async ({ isInBackup, discardsCount }) => {
   const operated = await OperatedCluster.start(1);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await undo(operated, async () => {
@@ -70,7 +70,7 @@ it.each([
   expect(await suggestedCommands(operated)).toEqual([]);
 });
 
-it("'status' suggests importing, not discarding, a dangling index on a legacy Go node", async () => {
+it("the 'status' command suggests importing a legacy data node's dangling index", async () => {
   const operated = await OperatedCluster.start(1, { isGo: true });
   await undo(operated, async () => {
     await operated.requestIndex("logs", 1, 0);
@@ -79,7 +79,7 @@ it("'status' suggests importing, not discarding, a dangling index on a legacy Go
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
 });
 
-it("'status' suggests 'index discard' if a removed node returns with a deleted index", async () => {
+it("the 'status' command suggests discarding a deleted index found on a rejoined node", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");
@@ -107,7 +107,7 @@ it("an index loses no acknowledged documents if two cluster state backups are re
 });
 
 it.each(["stops", "crashes"])(
-  "importing a dangling index fails after one of the two nodes that store the index %s",
+  "a dangling index cannot be imported after one of its nodes %s",
   async (how) => {
     const operated = await OperatedCluster.start(2);
     await undo(operated, () => operated.createIndex("logs", 1, 1));
@@ -121,10 +121,10 @@ it.each(["stops", "crashes"])(
 );
 
 it.each([
-  { index: "an index that the backup lacks", isInBackup: false },
-  { index: "a shard copy that the backup places on another node", isInBackup: true },
+  { index: "an index created after the backup", isInBackup: false },
+  { index: "a shard moved after the backup", isInBackup: true },
 ])(
-  "after a cluster state backup is restored, a node drain stays incomplete if the node stores $index",
+  "once a cluster state backup is restored, $index blocks a node drain",
   async ({ isInBackup }) => {
     const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
     if (isInBackup) await operated.createIndex("logs", 1, 0);
@@ -143,7 +143,7 @@ it.each([
   },
 );
 
-it("importing a dangling index whose only node is stopped advises starting that node", async () => {
+it("a failed import of a dangling index suggests starting the stopped node", async () => {
   const operated = await OperatedCluster.start(1);
   await undo(operated, () => operated.createIndex("logs", 1, 0));
   await operated.stopNode("n1");
@@ -152,7 +152,7 @@ it("importing a dangling index whose only node is stopped advises starting that 
 });
 
 it.each([1, 2, 3])(
-  "a former primary acknowledges no write after its removed node rejoins (seed %i)",
+  "a stale primary on a rejoined node acknowledges no write (seed %i)",
   async (seed) => {
     const operated = await OperatedCluster.start(3, {}, seed);
     const { cluster } = operated;

@@ -6,7 +6,7 @@ import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const deletion = { kind: "index.delete", name: "logs" } as const;
 
-it("'index deleted' lists a soft-deleted index as incomplete after a legacy Go node has lost its files", async () => {
+it("a soft-deleted index is reported as incomplete after a legacy data node's disk is wiped", async () => {
   const operated = await OperatedCluster.start(2, { isGo: true });
   const { cluster } = operated;
   await operated.requestIndex("logs", 2, 0);
@@ -36,12 +36,12 @@ const losses = ["n1", "n2"].flatMap((gone) =>
   [true, false].map((isDrained) => ({
     gone,
     isDrained,
-    how: isDrained ? "while being drained" : "in normal operation",
+    how: isDrained ? "crashes during a drain" : "crashes",
   })),
 );
 
 it.each(losses)(
-  "a soft-deleted index is restored from the surviving copy if one of its two nodes crashed $how (crashed node: $gone)",
+  "a replicated, soft-deleted index can be restored after node $gone $how",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -60,7 +60,7 @@ it.each(losses)(
   },
 );
 
-it("'node safe-to-restart' ignores a recovery of a deleted index whose name was reused", async () => {
+it("a deleted index's unfinished recovery does not make a node unsafe to restart", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -75,7 +75,7 @@ it("'node safe-to-restart' ignores a recovery of a deleted index whose name was 
 });
 
 it.each([0, 1])(
-  "a primary rejects writes if its index was deleted during a network partition (replicas: %i)",
+  "a primary that missed the deletion of its index rejects writes after reconnecting (replicas: %i)",
   async (replicasCount) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -97,7 +97,7 @@ it.each([0, 1])(
   },
 );
 
-it("importing a stale dangling copy of a purged index raises the primary term", async () => {
+it("importing a stale dangling index does not reuse a primary term", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);

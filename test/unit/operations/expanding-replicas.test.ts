@@ -27,7 +27,7 @@ it.each([
   { range: "1-5", counts: [1, 1, 2] },
   { range: "false", counts: [1, 1, 1] },
 ])(
-  "the replica count of an index follows the setting auto_expand_replicas=$range as nodes join",
+  "with auto_expand_replicas=$range, an index has the replica counts $counts on one, two and three nodes",
   async ({ range, counts }) => {
     const operated = await withRange(1, range);
     const seen = [await replicasAfter(operated, 0)];
@@ -39,7 +39,7 @@ it.each([
   },
 );
 
-it.each(["crash", "stop"])("auto_expand_replicas reacts to a node %s with a delay", async (how) => {
+it.each(["crash", "stop"])("after a node %s, auto_expand_replicas waits before removing a replica", async (how) => {
   const operated = await withRange(3, "0-all");
   if (how === "crash") operated.cluster.node("n2").crash();
   else await operated.stopNode("n2");
@@ -85,7 +85,7 @@ it.each([
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
 ])(
-  "with three data nodes, auto_expand_replicas settles at a replica count of $count after the command '$line'",
+  "auto_expand_replicas adjusts the replica count after the command '$line'",
   async (one) => {
     const operated = await withRange(3, one.range);
     await operated.cluster.clock.advance(5000);
@@ -100,7 +100,7 @@ it.each([
   },
 );
 
-it("a value of auto_expand_replicas that predates the cluster's support for the setting has no effect until it is set again", async () => {
+it("a cluster upgrade does not activate a previously ignored auto_expand_replicas setting", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });

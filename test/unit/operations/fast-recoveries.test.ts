@@ -11,7 +11,7 @@ it.each([
   [25, 3],
   [20, 4],
 ])(
-  "the allocator does not overfill a 100 GiB disk: of five new replicas of %i GiB each, it assigns only %i",
+  "the allocator respects the disk watermark when %i GiB replicas recover in quick succession",
   async (copyGib, count) => {
     const copyBytes = copyGib * gib;
     const operated = await OperatedCluster.start(1, {

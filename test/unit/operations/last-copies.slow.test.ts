@@ -76,7 +76,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: true });
   });
 
-  it("is reported as drained if it only has a soft-deleted index that another node also has", async () => {
+  it("is reported as drained despite a redundant copy of a soft-deleted index", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -86,7 +86,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not reported as drained if it stores a soft-deleted index whose only other copy is lost", async () => {
+  it("is not reported as drained once its copy of a soft-deleted index becomes the last one", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });

@@ -23,7 +23,7 @@ it.each([2, 3, 4])(
 );
 
 it.each([200, 500, 1_000])(
-  "a former primary acknowledges no write, even if it had restarted while copying data to a new replica (%i ms after copying began)",
+  "a stale primary that restarted %i ms into a peer recovery acknowledges no write",
   async (restartMs) => {
     const operated = await OperatedCluster.start(1);
     const { cluster } = operated;

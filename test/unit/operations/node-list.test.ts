@@ -15,7 +15,7 @@ describe.each(["a drain", "an allocation exclude filter"])("a node emptied by %s
     return cluster;
   }
 
-  it("does not count towards the mean CPU load that 'node list' uses", async () => {
+  it("does not make the other nodes look overloaded in the node list", async () => {
     const cluster = await withEmptyNode();
     for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
     await cluster.advance(120_000);

@@ -55,7 +55,7 @@ it("'status' warns if a restarted node needs more than 10 min to open its shard 
   expect(await findingsAfter(operated, minuteMs)).toEqual([]);
 });
 
-it("'status' does not report a long peer recovery as a shard copy that fails to open", async () => {
+it("the 'status' command reports a slow peer recovery only as a running recovery", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2", { equipment: { recoveryMs: 15 * minuteMs } });

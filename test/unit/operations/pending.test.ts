@@ -39,7 +39,7 @@ it("'status' lists ongoing drains, restarts and temporary settings, each with a 
   expect((await operated.findings()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 
-it("the notice that allocation is temporarily disabled says when that setting expires", async () => {
+it("the 'status' command shows when a temporary allocation restriction expires", async () => {
   const { findings } = await (await withExpiringSetting()).findings();
   const finding = findings.find(({ kind }) => kind === "allocation_disabled");
   expect(finding?.advice).toMatch(/^It expires in .*, and is then all$/);

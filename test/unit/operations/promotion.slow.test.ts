@@ -29,10 +29,10 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
 }
 
 describe.each([
-  ["has just started", 0],
-  ["has run for two minutes", 120_000],
-])("a data node that %s", (_label, ageMs) => {
-  it("triggers a failover of its primary shard as soon as the leader's connection to the node is refused", async () => {
+  ["newly started", 0],
+  ["long-running", 120_000],
+])("a %s data node", (_label, ageMs) => {
+  it("loses its primary shard as soon as it refuses a connection from the leader", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
     const handle = node.handle.bind(node);
@@ -48,7 +48,7 @@ describe.each([
     );
   });
 
-  it("triggers a failover of its primary shard within 6.2 s if the node stops responding", async () => {
+  it("loses its primary shard within 6.2 s of becoming unreachable", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");
@@ -88,7 +88,7 @@ const nodesCount = casesCount({ all: 20, long: 100 });
 const minutesCount = casesCount({ all: 10, long: 60 });
 
 /** A lost message is gone, which is worse than a lost packet, because TCP repeats that. */
-it(`no failover occurs in ${String(minutesCount)} minutes of pauses, resets and 5 % message loss on ${String(nodesCount)} nodes`, async () => {
+it(`none of ${String(nodesCount)} data nodes is marked offline during ${String(minutesCount)} minutes of transient faults`, async () => {
   const cluster = await startWithIndex(nodesCount);
   const { clock } = cluster;
   const random = createRandom(7);

@@ -56,7 +56,7 @@ it("a rolling restart continues after a drained node was stopped and removed", a
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("a rolling restart waits while each restarted node opens the only copy of a shard", async () => {
+it("a rolling restart tolerates unreplicated shards that are slow to start", async () => {
   const operated = await OperatedCluster.start(2);
   const { clock, nodes } = operated.cluster;
   await operated.createIndex("logs", 2, 0);
@@ -91,7 +91,7 @@ it("a node that is replacing another node keeps the shard copies it has received
   expect(shardsOn(operated, "n3")).toEqual(expect.arrayContaining(before));
 });
 
-it("'status' warns if the node that is to replace another node was removed", async () => {
+it("the 'status' command warns if a replacement node was removed", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n3");
@@ -129,7 +129,7 @@ it("a draining node does not count as empty while it is opening a shard's last c
 });
 
 it.each([10, featureVersionMax])(
-  "in a cluster at feature version %i, a replica is not rebuilt elsewhere during a planned restart of its node, even if it misses writes",
+  "a replica is not reallocated during a planned restart of its node (cluster feature version %i)",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;
@@ -148,7 +148,7 @@ it.each([10, featureVersionMax])(
   },
 );
 
-it("'shard explain' puts a placeholder for the node name in its suggested command if no node can take a lost primary", async () => {
+it("the advice for a lost primary uses a placeholder node name if no node is eligible", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.stopNode("n1");
@@ -159,7 +159,7 @@ it("'shard explain' puts a placeholder for the node name in its suggested comman
   expect(output).toContain("shard allocate-empty-primary logs 0 NEW_NODE");
 });
 
-it("a draining node does not count as empty if it has a shard's last, outdated copy", async () => {
+it("a draining node does not count as empty if its stale copy is all that is left of a shard", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -175,7 +175,7 @@ it("a draining node does not count as empty if it has a shard's last, outdated c
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
 
-it("'node replace' moves a primary off the old node even if the replacement node had a replica of the same shard", async () => {
+it("replacing a primary's node with the replica's node empties the old node", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");

@@ -14,7 +14,7 @@ const cases = [1, 2, 3].flatMap((nodesCount) =>
 );
 
 it.each(cases)(
-  "the output of 'node rollout $flags' does not mention shard recoveries if none is running (nodes: $nodesCount, replicas: $replicasCount)",
+  "a rolling restart ($flags) reports no recoveries in an idle $nodesCount-node cluster with replica count $replicasCount",
   async ({ nodesCount, replicasCount, flags }) => {
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);

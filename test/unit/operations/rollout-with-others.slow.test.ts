@@ -56,7 +56,7 @@ it.each([
   [60_000, 2],
   [60_000, 60],
 ])(
-  "a rolling restart waits for a node that needs %i ms to open its shards, in a cluster with %i unreplicated shards",
+  "a rolling restart waits out a shard startup delay of %i ms (%i shards have no replica)",
   async (openMs, soloCount) => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("logs", 1, 1);
@@ -68,7 +68,7 @@ it.each([
   },
 );
 
-it("a rolling restart fails at a node that never opens its shard copies", async () => {
+it("a rolling restart aborts if a restarted node's shards never start", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   const { rollout } = await rollOutSlowNodes(operated, "--allow-downtime", 10 ** 9);
@@ -87,7 +87,7 @@ it("a rolling restart skips a node that was already degraded", async () => {
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("a manual rolling restart waits for a node that was unreachable at the start", async () => {
+it("a rolling restart does not skip a node that was initially unreachable", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   cluster.cut("n2", "master");

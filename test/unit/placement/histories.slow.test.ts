@@ -162,7 +162,7 @@ function places(state: ClusterState): string[] {
 }
 
 describe("placement under random cluster events", { timeout: 120_000 }, () => {
-  it("breaks no allocation rule and rebalances no copy twice between node changes", () => {
+  it("never breaks an allocation rule", () => {
     let moves = 0;
     for (let seed = 1; seed <= 550; seed += 1) {
       const random = createRandom(seed);

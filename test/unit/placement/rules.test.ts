@@ -79,7 +79,7 @@ describe("the placement rules", () => {
     expect(tests).toEqual([...asked].map(testOf).sort());
   });
 
-  it("leave no supported routing setting unused", () => {
+  it("cover every supported routing setting", () => {
     const used = new Set(Object.values(rules).flatMap(({ settings }) => settings));
     const unused = [...Object.values(clusterSettings), ...Object.values(indexSettings)].filter(
       (row) => row.key.includes(".routing.") && row.isStoredOnly !== true && !used.has(row),
@@ -87,7 +87,7 @@ describe("the placement rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("agree on the definition of each reason code that they share", () => {
+  it("do not define the same rejection code in two different ways", () => {
     for (const { reasons } of Object.values(rules)) {
       for (const [code, reason] of Object.entries(reasons)) {
         expect(reasonOf(code as DeciderCode), code).toEqual(reason);
@@ -156,7 +156,7 @@ const severities: readonly SeverityCase[] = [
 
 describe("the combined verdict of the placement rules", () => {
   it.each(severities)(
-    "is '$verdict' if the list of objections from individual rules is $kinds",
+    "is '$verdict' if the individual verdicts other than 'yes' are $kinds",
     ({ kinds, verdict, codes }) => {
       const question = objectionable(kinds);
       const worst = codes.find((code) =>

@@ -16,7 +16,7 @@ const same = (bytes: Buffer): Buffer => bytes;
 const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
 describe.each(["native", "grpc-js"] as const)(
-  "the gRPC client, when it calls the server implementation named '%s'",
+  "the gRPC client of a %s server",
   (kind) => {
     let service: TestService;
     let client: UnaryClient<number>;
@@ -45,7 +45,7 @@ describe.each(["native", "grpc-js"] as const)(
       return client.call(method, message, { deadlineMs, signal });
     }
 
-    it("gets the matching response to each of 300 concurrent requests of any size", async () => {
+    it("matches 300 concurrent requests to their responses", async () => {
       const messages = Array.from({ length: 300 }, (_, n) =>
         Buffer.alloc((n * 7919) % (n % 20 === 0 ? requestBytesMax : 500), n),
       );

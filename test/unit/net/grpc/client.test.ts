@@ -294,7 +294,7 @@ describe("when the server shuts down", () => {
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
-  it("the client fails queued calls with UNAVAILABLE if every connection gets GOAWAY", async () => {
+  it("queued calls fail after repeated GOAWAY frames", async () => {
     const away = goAwayFrame(0, errorCode.none, "");
     server.greeting = Buffer.concat([settingsFrame([[settingId.streamsCountMax, 0]]), away]);
     const asked = [ask(), ask()];
@@ -331,13 +331,13 @@ describe("after a call times out", () => {
   });
 
   it.each([
-    ["a pending connection attempt until the connect timeout expires", connectMsMax, false],
+    ["a pending connection attempt", connectMsMax, false],
     [
-      "a new connection to a silent server until the timeout for the server's first response expires",
+      "a new connection to a silent server",
       firstResponseMsMax,
       true,
     ],
-  ])("the client does not abandon %s", async (_name, patienceMs, isTaken) => {
+  ])("the client does not abandon %s too early", async (_name, patienceMs, isTaken) => {
     server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];
@@ -351,7 +351,7 @@ describe("after a call times out", () => {
     expect(linksCounts).toEqual([1, 1, 1, 2]);
   });
 
-  it("other calls that wait for the same stalled connection switch to a new one", async () => {
+  it("the client moves waiting calls off the stalled connection", async () => {
     server.isReachable = false;
     const patient = ask("patient", 30_000);
     const brief = ask("brief", connectMsMax);

@@ -79,7 +79,7 @@ async function codeOf(streamId: number): Promise<string | undefined> {
   return client.fields(end?.payload ?? Buffer.alloc(0))["grpc-status"];
 }
 
-it("the server answers identical concurrent calls with one run of the handler", async () => {
+it("the gRPC server handles identical concurrent calls only once", async () => {
   client.send(call(1, "a"), call(3, "a"), call(5, "a"));
   await settled();
   expect(served).toHaveLength(1);
@@ -88,7 +88,7 @@ it("the server answers identical concurrent calls with one run of the handler", 
   for (const id of [1, 3, 5]) expect(await client.body(id)).toBe(body("answer").toString());
 });
 
-it("the server does not merge identical calls that arrive at different times", async () => {
+it("the gRPC server does not deduplicate calls that arrive at different times", async () => {
   client.send(call(1, "a"));
   await settled();
   settlingId += 2;
@@ -102,7 +102,7 @@ it.each<readonly [string, Buffer]>([
   ["different metadata", call(3, "a", [["x-name", "value"]])],
   ["a different method", call(3, "a", [], "One")],
   ["a deadline and the first has none", call(3, "a", [["grpc-timeout", "5S"]])],
-])("the server does not merge two concurrent calls if the second has %s", async (_what, other) => {
+])("the gRPC server does not deduplicate two calls if the second has %s", async (_what, other) => {
   client.send(call(1, "a"), other);
   await settled();
   expect((served[0]?.call as unknown as ServedCall).callsCount).toBe(1);
@@ -112,14 +112,14 @@ it.each<readonly [string, Buffer]>([
   expect(await client.body(3)).toMatch(/[ab]$/);
 });
 
-it("the server runs the handler for each identical call if the requests are large", async () => {
+it("the gRPC server does not deduplicate large requests", async () => {
   const text = "a".repeat(sharedRequestBytesMax);
   client.send(call(1, text), call(3, text));
   await settled();
   expect(served).toHaveLength(2);
 });
 
-it("identical calls share one run of the handler if their deadlines are nearly equal", async () => {
+it("the gRPC server deduplicates concurrent calls with nearly equal deadlines", async () => {
   const timeout = (ms: number): readonly Header[] => [["grpc-timeout", `${String(ms)}m`]];
   client.send(
     call(1, "a", timeout(1000)),
@@ -134,7 +134,7 @@ it("identical calls share one run of the handler if their deadlines are nearly e
   expect(await client.body(3)).toBe(body("in time").toString());
 });
 
-it("a handler that serves several identical calls continues if one is cancelled", async () => {
+it("cancelling one of two deduplicated gRPC calls does not cancel the other", async () => {
   client.send(call(1, "a"), call(3, "a"), resetFrame(1, 8));
   await settled();
   let isOver = false;
@@ -151,13 +151,13 @@ it("a handler that serves several identical calls continues if one is cancelled"
   expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
 });
 
-it("the server runs the handler again for a new call if an identical earlier call was cancelled", async () => {
+it("the gRPC server does not treat a new call as a duplicate of a cancelled call", async () => {
   client.send(call(1, "a"), resetFrame(1, 8), call(3, "a"));
   await settled();
   expect(served).toHaveLength(2);
 });
 
-it("all identical calls fail if their shared handler throws", async () => {
+it("deduplicated gRPC calls all fail if the handler throws", async () => {
   service.handlers.sharedUnary = () => {
     throw new Error("secret");
   };
@@ -166,7 +166,7 @@ it("all identical calls fail if their shared handler throws", async () => {
   expect(await codeOf(3)).toBe(String(status.UNKNOWN));
 });
 
-it("a response shared by identical calls obeys each stream's flow-control window", async () => {
+it("deduplicated gRPC calls each keep their own flow-control window", async () => {
   const small = RawClient.withPreface(service.port, [[settingId.initialWindowBytes, 10]]);
   small.send(call(1, "a"), call(3, "a"));
   await small.find(({ type }) => type === frameType.settings);

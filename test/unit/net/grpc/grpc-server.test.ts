@@ -166,7 +166,7 @@ describe("the grpc-timeout header", () => {
   });
 });
 
-describe("a client", () => {
+describe("a client of the gRPC server", () => {
   it("gets HTTP status 415 and an explanation for a non-gRPC content type", async () => {
     client.send(request(1, true, [["content-type", "application/json"]]));
     expect(await client.body(1)).toContain("gRPC");
@@ -197,7 +197,7 @@ describe("a client", () => {
     expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
   });
 
-  it("receives a small unary response in a single TCP chunk", async () => {
+  it("receives a small unary response in a single socket read", async () => {
     let chunksCount = 0;
     client.send(grpcRequest(1, "Missing"), data(1, framed(nothing), true));
     await endOf(1);

@@ -96,7 +96,7 @@ describe("a client that cancels many calls", () => {
     ["10,000 calls in 30 s", 30, 334],
     ["9000 calls at once", 1, 9000],
     ["2000 calls per second for 10 s", 10, 2000],
-  ])("keeps its other streams if it cancels %s", async (_name, seconds, perSecond) => {
+  ])("is not disconnected for cancelling %s", async (_name, seconds, perSecond) => {
     const client = new MemoryClient();
     await client.send(request(1, true, [], silent));
     let id = 3;

@@ -233,7 +233,7 @@ describe("a slow client", () => {
   });
 });
 
-describe("a client that requests too much at once", () => {
+describe("a client that overloads the server", () => {
   it("gets REFUSED_STREAM for streams above the limit", async () => {
     const client = greeted();
     const { streamsCountMax } = testLimits;

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { ownBytes } from "../../../../src/net/http2/headers.js";
 
-it("a slice of a larger buffer is copied, so that it shares no memory with that buffer", () => {
+it("ownBytes() copies a buffer slice into separate memory", () => {
   const large = Buffer.from("a head, a body");
   const part = large.subarray(2, 6);
   const own = ownBytes(part);

@@ -61,7 +61,7 @@ describe("the codec of Raft messages", () => {
     ["rejects an unsafe integer in the `context` field", { ...good, context: 2 ** 60 }, "context"],
     ["rejects a message without a kind", { ...good, kind: "KIND_UNSPECIFIED" }, "kind"],
     ["rejects an unknown message kind", { ...good, kind: 99 as 0 }, "kind"],
-    ["rejects proposals, which use a separate RPC", { ...good, kind: "KIND_PROPOSE" }, "kind"],
+    ["rejects the message kind KIND_PROPOSE", { ...good, kind: "KIND_PROPOSE" }, "kind"],
     ["rejects a snapshot without metadata", { ...good, kind: "KIND_SNAPSHOT" }, "snapshot"],
     [
       "rejects a snapshot with too many voters",
@@ -69,7 +69,7 @@ describe("the codec of Raft messages", () => {
       "voters",
     ],
     [
-      "rejects a snapshot with the member ID 0",
+      "rejects a snapshot that lists a learner with ID 0",
       { ...good, kind: "KIND_SNAPSHOT", snapshot: { log_index: 1, term: 1, learners: [0] } },
       "learners",
     ],
@@ -127,7 +127,7 @@ describe("proposals forwarded to the leader", () => {
   });
 
   it.each(["from", "epoch", "tag_member", "tag_boot", "tag_sequence"] as const)(
-    "are rejected if the field '%s' is negative or not a safe integer",
+    "are rejected if their protobuf field '%s' is out of range",
     (field) => {
       expect(refusedField(() => decodeForward({ ...request, [field]: 2 ** 60 }))).toBe(field);
       expect(refusedField(() => decodeForward({ ...request, [field]: -1 }))).toBe(field);

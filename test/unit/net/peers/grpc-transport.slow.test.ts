@@ -165,7 +165,7 @@ describe("a Raft member whose address changes with each restart", () => {
     expect(new Set(dialed)).toEqual(new Set(round));
   });
 
-  it("is dialed at all known addresses with a short timeout first, and only then with a longer timeout", async () => {
+  it("is dialed at every known address before the dial timeout grows", async () => {
     const { one } = await afterRestarts(reconnectBackoffMaxMs);
     one.logged.length = 0;
     const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
@@ -344,7 +344,7 @@ describe.each([
     expect(warnings).toEqual([]);
   });
 
-  it("send a peer the reason why they reject its handshake", async () => {
+  it("give a reason when rejecting a peer's handshake", async () => {
     const cluster = await clusterPeersOf(3);
     const two = await listen(2, addressOf(cluster, 1));
     two.transport.join(cluster);
@@ -390,7 +390,7 @@ describe.each([
     );
   });
 
-  it("ignore a member after notifying it of its removal", async () => {
+  it("ignore messages from a removed peer", async () => {
     const { one, two, clusterPeers } = await pair();
     const report = {
       term: 1,
@@ -497,7 +497,7 @@ describe.each([
     expect(two.transport.connectedAt(1)).toBe(first.address);
   });
 
-  it("send messages to a peer that is not in their Raft configuration until that peer disconnects", async () => {
+  it("can reply to a connected peer outside their Raft configuration", async () => {
     const cluster = await clusterPeersOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;

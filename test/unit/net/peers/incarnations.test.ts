@@ -11,7 +11,7 @@ const lineage = { incarnationId: 2 ** 47, firstTerm: 1.8e15, logTerm: 1.8e15 + 1
 const newer = { ...lineage, clusterUuid: "c", memberId: 9, nodeId: "m9", address: "m9:9300" };
 const original = { incarnationId: 0, firstTerm: 0, logTerm: 3 };
 
-it("after a forced quorum recovery, an old master is referred to the new master", async () => {
+it("after a forced quorum recovery, an old master receives the new master's address", async () => {
   const formation = await clusterPeersOf(2);
   const met: Introduction[] = [];
   const learned: Introduction[] = [];
@@ -54,7 +54,7 @@ it("a master sends its log position and identity when it first contacts a peer",
   expect(seen).toMatchObject([sender, newer, { startPosition }]);
 });
 
-it("a master restored from a backup notifies a former member that it was removed", async () => {
+it("after a restore from backup, a former member receives a removal notice", async () => {
   const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 0);
   const old = await listen(1, address);

@@ -135,7 +135,7 @@ describe.each([
     expect(answersCount).toBe(2);
   });
 
-  it("limits its reconnects if no connection responds", async () => {
+  it("opens a bounded number of connections to a silent server", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     relay.on("connection", swallow);
     swallow(passing[0]);

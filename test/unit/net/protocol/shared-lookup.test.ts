@@ -15,7 +15,7 @@ function ask(name: string, all: boolean): Promise<Answer> {
   });
 }
 
-it("callers that share a DNS lookup each get one address or all, as they requested", async () => {
+it("a shared DNS lookup respects each caller's 'all' option", async () => {
   const [everything, first] = await Promise.all([ask("localhost", true), ask("localhost", false)]);
   const [, addresses] = everything;
   expect(addresses).toContainEqual({ address: first[1], family: first[2] });

@@ -143,7 +143,7 @@ describe("planned rebalancing moves", () => {
     }
   });
 
-  it("resume when the delayed_timeout for a lost node has passed", () => {
+  it("stay paused after a node loss until delayed_timeout expires", () => {
     // Only shards whose copies are all active are rebalanced, so `docs` cannot move.
     createIndexOn(made.cluster, "solo", "n1");
     made = new AllocationDriver(made.cluster);
@@ -159,7 +159,7 @@ describe("planned rebalancing moves", () => {
     ]);
   });
 
-  it("are dropped after a node joins or leaves only if they do not improve the balance", () => {
+  it("survive a membership change if they still improve the balance", () => {
     made.setDesiredMoves([move(1)]);
     made.apply(nodeRegister("n5"));
     expect(shardsOf(made.planAndApplyAll())).toEqual([1]);
@@ -170,7 +170,7 @@ describe("planned rebalancing moves", () => {
     expect(other.planAndApplyAll()).toEqual([]);
   });
 
-  it("are checked in bounded batches if there are 20 000 of them", () => {
+  it("are processed in batches of limited size", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
     made.setDesiredMoves(many);
     let rounds = 0;
@@ -249,8 +249,8 @@ describe("shard copies that are planned to move", () => {
   });
 });
 
-describe("role swaps between a primary and its replica", () => {
-  it("all run at once, even while relocations are throttled", () => {
+describe("planned swaps of primary and replica roles", () => {
+  it("are not throttled like relocations", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.setDesiredMoves([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
     const actions = made.planAndApply().map(({ assignment }) => assignment.action);
@@ -272,8 +272,8 @@ describe("role swaps between a primary and its replica", () => {
   });
 });
 
-describe("the target nodes that the planner chose for unassigned copies", () => {
-  it("are used when the copies are assigned", () => {
+describe("precomputed placements of unassigned shards", () => {
+  it("are followed by the allocator", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });
     const fresh = new AllocationDriver(cluster);

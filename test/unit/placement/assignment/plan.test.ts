@@ -28,7 +28,7 @@ describe("placing a new index", () => {
     }
   });
 
-  it("places all primaries of 1000 shards on 4 nodes in one pass, in bounded batches", () => {
+  it("assigns 1000 primaries in at most four batches", () => {
     const cluster = goCluster(4);
     createIndex(cluster, "logs", { numberOfShards: 1000 });
     const life = new AllocationDriver(cluster);
@@ -115,7 +115,7 @@ describe("allocation after a node has left", () => {
     ]);
   });
 
-  it("reassigns a lost primary only when its node reports the copy, never as an empty copy", () => {
+  it("leaves a lost primary unassigned until the returning node reports the shard's data", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));
@@ -226,7 +226,7 @@ describe("balancing", () => {
     expect(countsPerNode(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
   });
 
-  it("evens out the primaries of two nodes that share no shard, by swapping primary and replica roles with a third node", () => {
+  it("evens out primary counts through a chain of replica promotions", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
     place(cluster, 0, ["n1", "n2"]);

@@ -29,7 +29,7 @@ function growUp(life: AllocationDriver, seed: number): void {
 }
 
 describe("the initial placement of copies", () => {
-  it("is balanced without any move, in whatever order the copies start", () => {
+  it("is balanced without any relocation", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const life = new AllocationDriver(StateFixture.withNodes(4));
       life.apply(
@@ -239,7 +239,7 @@ describe("the allocator, with many unassigned replicas", () => {
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(4, 6));
   });
 
-  it("starts the next recovery after a finished recovery without rechecking all replicas", () => {
+  it("does not recheck every replica when one recovery finishes", () => {
     const under = [...life.view.load("n4").incoming][0] ?? "";
     const place = life.view.place(under);
     const copy = place?.shard.copies.find((one) => one.state === "INITIALIZING");

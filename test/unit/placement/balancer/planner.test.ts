@@ -11,7 +11,7 @@ import { carryOut, planToEnd, settle } from "../../../support/placement/random-c
 
 const mebibyte = 1024 * 1024;
 
-describe("copies that must leave their node", () => {
+describe("shard copies that must leave their node", () => {
   it("are ordered with unreplicated copies first, and then largest first", () => {
     const { cluster, planner } = settled(4, [
       ["alone", 3, 0],
@@ -66,9 +66,9 @@ describe("copies that must leave their node", () => {
   });
 
   it.each([
-    ["are not reported as stuck if moving only the small copies frees enough disk space", 40, 2, 0],
+    ["are not reported as stuck if other moves free enough disk space", 40, 2, 0],
     [
-      "are reported as stuck if the disk stays too full without moving a copy that is too large for any other node",
+      "are reported as stuck if they fit on no other node",
       1,
       3,
       1,
@@ -133,7 +133,7 @@ describe("an unassigned copy", () => {
     expect(planToEnd(planner, 1e9).moves).toEqual([]);
   });
 
-  it("avoids the node where it last failed or was rejected, if there is another", () => {
+  it("is retried on the node where it failed only as a last resort", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 1, { replicas: 0 });
@@ -206,7 +206,7 @@ describe("primary roles", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 2, 2]);
   });
 
-  it("are evened out between nodes with no common shard by swaps via a third node", () => {
+  it("are evened out through a chain of replica promotions", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 4);
@@ -230,7 +230,7 @@ describe("primary roles", () => {
 });
 
 describe("balancing", () => {
-  it("gives copies to several new nodes in turn", () => {
+  it("distributes shards to new nodes round-robin", () => {
     const { cluster, planner } = settled(3, [["a", 60, 0]]);
     for (const nodeId of ["x", "y", "z"]) planner.feed(cluster.addNode(nodeId));
     const moves = planToEnd(planner).moves.filter(({ kind }) => kind === "relocate");

@@ -115,7 +115,7 @@ describe.each([
     });
   });
 
-  it("plans the same from incremental updates as from the full state", () => {
+  it("computes the same shard moves incrementally as from scratch", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const random = createRandom(seed + 1);
@@ -218,7 +218,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     });
   });
 
-  it("reassigns a lost node's copies after delayed_timeout with few other moves", () => {
+  it("needs few extra moves to rebalance after a node loss", () => {
     let still = 0;
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));

@@ -6,7 +6,7 @@ import { Model } from "../../../../src/placement/balancer/model.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 
-it("the planner remembers a shard's move only if it is recent and the index still exists", () => {
+it("the balancer prunes expired entries from its history of shard moves", () => {
   const model = new Model();
   const packer = new Packer();
   for (const item of new PlannedCluster().addIndex("logs", 3)) {

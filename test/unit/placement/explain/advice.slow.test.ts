@@ -85,7 +85,7 @@ function changesOf(advice: Advice): readonly Change[] {
 }
 
 describe("the advice for an unassigned shard, in random clusters", () => {
-  it("has the predicted effect when it is followed, for every kind of advice", () => {
+  it("correctly predicts whether the shard can be assigned", () => {
     const kinds = new Map<string, number>();
     const count = (kind: string): void => {
       kinds.set(kind, (kinds.get(kind) ?? 0) + 1);

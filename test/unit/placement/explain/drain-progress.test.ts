@@ -98,7 +98,7 @@ describe("the progress report of a node drain", () => {
     });
   });
 
-  it("does not suggest cancelling the drain, even if a stuck copy has no other remedy", () => {
+  it("does not suggest cancelling the drain to fix a stuck shard", () => {
     const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: [] }));
     world.ok(nodeRegister("n2"));

@@ -125,7 +125,7 @@ describe("a manual allocation command", () => {
     leaderStats: noLeaderStats,
   });
 
-  it("assigns an unassigned copy to the preferred node, or else to the best node", () => {
+  it("chooses a node automatically unless the request names one", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const request = { indexName: "logs", shard: 0, primary: true };

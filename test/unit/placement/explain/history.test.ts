@@ -69,7 +69,7 @@ describe("the allocation history entries of one shard", () => {
     expect(movesOfShard(cluster.state, { indexName: "none", shard: 0 }, 1)).toBeUndefined();
   });
 
-  it("are marked as overwritten if the ring buffer no longer has them", () => {
+  it("are reported as truncated once newer entries have overwritten them", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");

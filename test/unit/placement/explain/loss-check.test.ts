@@ -99,17 +99,17 @@ describe("the simulation of node and zone outages", () => {
         settings: { ...awareness, [`${allocation}.awareness.force.zone.values`]: "a,b" },
       },
     ],
-  ])("reports no risk in a cluster with %s", (_, layout) => {
+  ])("gives no capacity warning for a cluster with %s", (_, layout) => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
-  it("reports lost replicas as information, not as a warning, if every surviving zone has a copy", () => {
+  it("reports unassignable replicas at severity 'info' in a two-zone cluster", () => {
     expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
   });
 
-  it("predicts the right number of unassigned shards if one index has copies in every zone", () => {
+  it("counts unassigned shards correctly for indices with different replica counts", () => {
     const cluster = clusterOf({ percent: 60 });
     for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
     const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
@@ -168,7 +168,7 @@ describe("the simulation of node and zone outages", () => {
     },
   );
 
-  it("counts the free space of a restarting node, but not of one excluded from allocation", () => {
+  it("treats a restarting node as spare capacity, but not a cordoned node", () => {
     const cluster = clusterOf({ percent: 50 });
     cluster.allocator.apply(intentSet("b0", { intent: "restart" }));
     expect(linesOf(cluster)).toEqual([]);
@@ -195,12 +195,12 @@ describe("the simulation of node and zone outages", () => {
 
 describe("the disk usage forecast", () => {
   it.each<[string, number[], number]>([
-    ["continues the daily growth if usage grows steadily", [130, 120, 110, 100], 10],
+    ["extrapolates steady daily growth", [130, 120, 110, 100], 10],
     ["assumes zero growth if the history is just three days long", [120, 110, 100], 0],
     ["does not mistake a single bulk load of data for growth", [200, 150, 100, 100], 0],
     ["leaves a single bulk load of data out of the daily growth rate", [230, 220, 110, 100], 10],
     [
-      "predicts zero growth if a weekly deletion offsets the new data",
+      "predicts zero growth if new data is deleted every week",
       [130, 120, 110, 100, 160, 150, 140, 130],
       0,
     ],
@@ -210,7 +210,7 @@ describe("the disk usage forecast", () => {
     expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
   });
 
-  it("expects usage to rise to the last daily peak, but by no more than the usual daily range", () => {
+  it("allows for the usual daily fluctuation", () => {
     const day = [90, 100];
     expect(trendOf([day, day, day, day], 93).riseBytes).toBe(7);
     expect(trendOf([[40, 100], day, day, day], 40).riseBytes).toBe(10);
@@ -234,7 +234,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
-  it("use four days of disk growth to predict the date from which a zone outage would leave shards unassigned", async () => {
+  it("predict when disks will be too full to absorb a zone outage", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
@@ -259,7 +259,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     expect(watch.checksCount).toBe(1);
   });
 
-  it("keep their warnings after an overload error, but clear them after an unexpected error", async () => {
+  it("keep their previous warnings if the leader is too busy to run them", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
@@ -292,7 +292,7 @@ describe("the metrics of simulated node and zone outages", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("show how many shards an outage would leave unassigned, and in how many days that becomes possible", async () => {
+  it("show how many shards an outage would leave unassigned", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

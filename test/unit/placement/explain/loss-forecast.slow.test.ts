@@ -170,7 +170,7 @@ describe("the early warning about too little disk space to survive an outage", (
   );
 
   it(
-    `appears in at most one of ${clustersCount} random clusters whose usage stays just below the critical level`,
+    `is a false alarm in at most one of ${clustersCount} random clusters with enough space`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);

@@ -72,7 +72,7 @@ describe("a soft-deleted index", () => {
     expect(ask(cluster).nodes[0]?.why).toBe("the node has no active copy");
   });
 
-  it("is mentioned in a node's restart safety check only if no other node has a copy", () => {
+  it("is flagged before a node restart only if that node has the last copy", () => {
     const cluster = withDeleted(["n1", "n2"]);
     expect(ask(cluster).together).toEqual(["n1", "n2"]);
     expect(ask(cluster).nodes[0]?.why).not.toContain(note);
@@ -183,7 +183,7 @@ describe("the largest set of nodes that can restart together", () => {
     expect(unsafe).toBeGreaterThan(20);
   }, 30_000);
 
-  it("has at least 18 of 40 nodes if each node shares a shard with the next node", () => {
+  it("includes almost half of the nodes if shards are replicated in a ring", () => {
     const cluster = StateFixture.withNodes(40);
     for (let n = 1; n <= 40; n += 1) {
       put(cluster, `i${String(n)}`, [`n${String(n)}`, `n${String((n % 40) + 1)}`]);
@@ -282,7 +282,7 @@ describe("the check whether a node is safe to restart", () => {
 });
 
 describe("the search for nodes that can restart together", () => {
-  it("selects as many as possible, but never all nodes of one shard", () => {
+  it("finds the largest set that leaves every shard available", () => {
     expect(largestSet(3, [])).toEqual({ members: [0, 1, 2], isLargest: true });
     expect(largestSet(4, [[0, 1, 2]]).members).toHaveLength(3);
     const pairs = Array.from({ length: 24 }, (_, a) => a).flatMap((a) =>

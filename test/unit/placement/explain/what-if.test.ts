@@ -97,7 +97,7 @@ describe("a what-if allocation plan", () => {
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
     ["balance", "no shard limit forces the moves", {}],
-  ])("labels moves to new nodes with the cause '%s' if %s", (cause, _changes, more) => {
+  ])("reports the relocation cause '%s' if %s", (cause, _changes, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -154,7 +154,7 @@ describe("a what-if allocation plan", () => {
     expect(applyPlan(world.view, plan, () => "x")).toMatchObject({ ok: false, stale: [] });
   });
 
-  it("places all copies despite running recoveries and a new node of unknown disk size", () => {
+  it("places shards on a hypothetical node of unknown disk size", () => {
     const one = { "cluster.routing.allocation.node_concurrent_recoveries": "1" };
     const world = settledWorld(one);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
@@ -213,8 +213,8 @@ describe("applying a what-if allocation plan", () => {
   });
 
   it.each([
-    ["reactivates a returning node's unreplicated primaries", 0, "resume"],
-    ["assigns replicas back to a returning node", 1, "assign"],
+    ["restarts the primaries on a node that has rejoined", 0, "resume"],
+    ["assigns replicas to a node that has rejoined", 1, "assign"],
   ])("%s", (_label, replicas, expected) => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
@@ -238,17 +238,17 @@ describe("applying a what-if allocation plan", () => {
   });
 
   it.each<[string, string, Partial<Hypothetical>]>([
-    ["2", "changes no other setting", {}],
-    ["2", "also changes a cluster setting", { settings: { other: "1" } }],
+    ["2", "as the only change", {}],
+    ["2", "together with a cluster setting", { settings: { other: "1" } }],
     [
       "2",
-      "also changes a cluster setting and drains a node",
+      "together with a cluster setting and a drain",
       { settings: { seen: "1" }, drain: ["n1"] },
     ],
-    ["0", "also drains a node", { drain: ["n1"] }],
-    ["1", "also drains a node", { drain: ["n1"] }],
+    ["0", "together with a drain", { drain: ["n1"] }],
+    ["1", "together with a drain", { drain: ["n1"] }],
   ])(
-    "sets the planned replica count of %s before placing copies, if the plan %s",
+    "can set number_of_replicas to %s %s",
     (replicas, _changes, more) => {
       const world = settledWorld();
       const indexSettings = { logs: { "index.number_of_replicas": replicas } };

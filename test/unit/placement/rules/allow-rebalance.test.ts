@@ -83,7 +83,7 @@ describe("the modes of the setting allow_rebalance", () => {
     expect(answer(setup, "indices_all_active")).toBe(whileAll);
   });
 
-  it("a repeated check of the same cluster state still allows rebalancing", () => {
+  it("the mode indices_primaries_active gives the same verdict when evaluated twice", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     configure(cluster, { [setting]: "indices_primaries_active" });

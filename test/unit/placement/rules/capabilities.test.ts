@@ -19,7 +19,7 @@ function primaryOn(nodeId: string | undefined): StateFixture {
   return cluster;
 }
 
-describe("the placement rule for node capabilities", () => {
+describe("the placement rule that checks for peer recovery support", () => {
   it.each([
     [
       "allows a new primary on a node that does not support peer recovery",
@@ -30,7 +30,7 @@ describe("the placement rule for node capabilities", () => {
     ],
     ["rejects a replica on a node that does not support peer recovery", "n1", "g1", 1, target],
     ["allows a replica if source and target support peer recovery", "n1", "n2", 1, "yes"],
-    ["rejects a replica if the primary's node lacks peer recovery", "g1", "n1", 1, source],
+    ["rejects a replica if the primary's node does not support peer recovery", "g1", "n1", 1, source],
     [
       "rejects moving a primary to a node that does not support peer recovery",
       "n1",
@@ -46,7 +46,7 @@ describe("the placement rule for node capabilities", () => {
       source,
     ],
     ["allows moving a primary if both nodes support peer recovery", "n1", "n2", 0, "yes"],
-    ["does not block a replica whose primary is unassigned", undefined, "n1", 1, "yes"],
+    ["allows a replica that has no recovery source yet", undefined, "n1", 1, "yes"],
   ])("%s", (...[, primary, nodeId, slot, expected]) => {
     const question = nodeQuestion(primaryOn(primary), nodeId, { slot });
     expect(decisionText(decideCapabilities(question))).toBe(expected);

@@ -22,7 +22,7 @@ function cluster(): StateFixture {
   return built;
 }
 
-describe("a new data node that coordination nodes may not reach yet", () => {
+describe("a newly joined data node", () => {
   it.each([
     [
       "must wait before it receives a relocating primary",
@@ -31,7 +31,7 @@ describe("a new data node that coordination nodes may not reach yet", () => {
       "n2",
       `throttle coordination_delay: ${wait} @19501`,
     ],
-    ["does not delay the move of a primary to another node", "logs", 0, "n4", "yes"],
+    ["does not delay relocations between other nodes", "logs", 0, "n4", "yes"],
     ["can receive a relocating replica at once", "logs", 2, "n2", "yes"],
     ["can receive a new replica at once", "new", 1, "n2", "yes"],
     [
@@ -47,8 +47,8 @@ describe("a new data node that coordination nodes may not reach yet", () => {
   });
 
   it.each([
-    ["is not chosen by default", "", "n3", ""],
-    ["can be chosen explicitly, with a warning,", "n2", "n2", wait],
+    ["is not the default target", "", "n3", ""],
+    ["can be named as the target", "n2", "n2", wait],
   ])("%s when an operator promotes a replica to primary", (...[, nodeId, toNode, text]) => {
     const question = copyQuestion(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");

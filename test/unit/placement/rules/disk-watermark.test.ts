@@ -109,7 +109,7 @@ describe("the disk watermark check for incoming shard copies", () => {
     expect(decideDisk(nodeQuestion(cluster, "n3", elsewhere)).code).toBe("disk_low_watermark");
   });
 
-  it("applies the low watermark to a primary that moves", () => {
+  it("rejects relocating a primary to a node above the low watermark", () => {
     expect(comes(primaries(), disks({ n2: 86 }), 0)).toBe(lowNo("86.0"));
   });
 
@@ -169,7 +169,7 @@ function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): st
   return decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", { ...question, leaderStats })));
 }
 
-describe("moving shard copies off a full disk", () => {
+describe("disk-based shard eviction", () => {
   it.each([
     ["copies may stay if disk usage is below the low watermark", 84, "yes"],
     ["copies may stay if disk usage is between the low and the high watermark", 89.9, "yes"],
@@ -179,7 +179,7 @@ describe("moving shard copies off a full disk", () => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("copies must move away until the projected disk usage is below the low watermark", () => {
+  it("copies must move away until the remaining data is below the low watermark", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -208,7 +208,7 @@ describe("moving shard copies off a full disk", () => {
     expect(planned(["logs/0", "logs/1"])).toBe("yes");
   });
 
-  it("copies continue to move away after disk usage has dropped to between the two watermarks", () => {
+  it("copies keep moving away after disk usage drops just below the high watermark", () => {
     const cluster = primaries();
     moving(cluster, 0);
     const relieved = "n1 is moving copies away, but still uses 87.0 % of its 100.0 GiB disk";
@@ -230,7 +230,7 @@ describe("moving shard copies off a full disk", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
   });
 
-  it("another copy must move away if an incoming copy will use up the freed space", () => {
+  it("an incoming copy counts towards the node's disk usage", () => {
     const cluster = primaries();
     createIndex(cluster, "other", { numberOfReplicas: 1 });
     cluster.assign("other", 0, "n3");

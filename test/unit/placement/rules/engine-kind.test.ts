@@ -34,35 +34,35 @@ function settledNodes(world: PlacementCluster): string[] {
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
 }
 
-describe("placement on nodes with and without a search engine", () => {
-  it("a new index uses only nodes with an engine, even if a replica stays unassigned", () => {
+describe("placement on a mix of SQLite and legacy data nodes", () => {
+  it("a new index uses only SQLite nodes by default", () => {
     expect(nodesOfNewIndex(worldWith("n1", "n2", "n3", "e1", "e2"))).toEqual(["e1", "e2"]);
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"))).toEqual(["-", "e1"]);
   });
 
-  it("an allocation filter can direct a new index to nodes that have no engine", () => {
+  it("an allocation filter can direct a new index to legacy nodes", () => {
     const custom = { "index.routing.allocation.include._name": "n*" };
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"), { custom })).toEqual(["n1", "n2"]);
   });
 
   it.each([
     [
-      "a new index uses the other nodes if the only node with an engine is offline",
+      "a new index uses legacy nodes if the only SQLite node is offline",
       nodeOffline("e1"),
       ["n1", "n2"],
     ],
     [
-      "a new index uses the other nodes if the only node with an engine is drained",
+      "a new index uses legacy nodes if the only SQLite node is drained",
       intentSet("e1"),
       ["n1", "n2"],
     ],
     [
-      "a new index uses the other nodes if the only node with an engine is cordoned",
+      "a new index uses legacy nodes if the only SQLite node is cordoned",
       intentSet("e1", { intent: "exclude" }),
       ["n1", "n2"],
     ],
     [
-      "a new index stays unassigned while the only node with an engine is briefly unresponsive",
+      "a new index stays unassigned while the only SQLite node is briefly unresponsive",
       nodeOffline("e1", { status: "unhealthy" }),
       ["-"],
     ],
@@ -72,7 +72,7 @@ describe("placement on nodes with and without a search engine", () => {
     expect(nodesOfNewIndex(world)).toEqual(expected);
   });
 
-  it("the allocator explains why a node that has no engine cannot take a new index", () => {
+  it("the allocator explains why a legacy node cannot take a new index", () => {
     const world = worldWith("n1", "e1");
     world.ok(indexCreate("logs"));
     expect(decisionText(decideEngineKind(nodeQuestion(world.fixture, "n1")))).toBe(
@@ -81,7 +81,7 @@ describe("placement on nodes with and without a search engine", () => {
     );
   });
 
-  it("an index created in an empty cluster is placed as soon as a node with an engine joins", () => {
+  it("an index created in an empty cluster is placed as soon as an SQLite node joins", () => {
     const world = worldWith();
     expect(nodesOfNewIndex(world, { numberOfReplicas: 0 })).toEqual(["-"]);
     add(world, "e1");
@@ -90,7 +90,7 @@ describe("placement on nodes with and without a search engine", () => {
 });
 
 describe("an existing index", () => {
-  it("ignores a preferred tier whose nodes all run a different search engine", () => {
+  it("is not moved to a preferred tier with an incompatible storage engine", () => {
     const world = worldWith("n1");
     const custom = { "index.routing.allocation.include._tier_preference": "fast,hot" };
     nodesOfNewIndex(world, { custom });
@@ -99,7 +99,7 @@ describe("an existing index", () => {
     expect(settledNodes(world)).toEqual(["n1", "n2"]);
   });
 
-  it("cannot move off a draining node to a node with a different search engine", () => {
+  it("cannot move off a draining node to a node with an incompatible storage engine", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(intentSet("e1"));
@@ -109,7 +109,7 @@ describe("an existing index", () => {
     expect(stuck?.decision.text).toContain("all copies of an index stay on one kind of node");
   });
 
-  it("cannot get a forced empty primary on a node with a different search engine", () => {
+  it("cannot get a forced empty primary on a node with an incompatible storage engine", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(nodeOffline("e1"));

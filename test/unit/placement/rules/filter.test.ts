@@ -72,7 +72,7 @@ const include: readonly Row[] = [
     refused(`matches none of [${cluster}.include.colour=*]`, `${cluster}.include.colour`),
   ],
   [
-    "an 'include' filter does not treat the inherited property 'constructor' as a label",
+    "an 'include' filter does not mistake Object.prototype.constructor for a node label",
     { "include.constructor": "*" },
     refused(`matches none of [${cluster}.include.constructor=*]`, `${cluster}.include.constructor`),
   ],
@@ -96,7 +96,7 @@ const require: readonly Row[] = [
     refused(`does not match [${cluster}.require.rack=r-1]`, `${cluster}.require.rack`),
   ],
   [
-    "a 'require' filter rejects a node that matches only one of two values",
+    "a 'require' filter that lists two zones rejects a node in one of them",
     { "require.zone": "z1,z2" },
     refused(`does not match [${cluster}.require.zone=z1,z2]`, `${cluster}.require.zone`),
   ],

@@ -195,7 +195,7 @@ describe("the token that authorizes a Raft peer's raw TCP connection", () => {
     expect(late.received()).toHaveLength(0);
   });
 
-  it("is denied to removed members and members with a rolled-back disk", async () => {
+  it("is not issued to a removed member or to a member with an outdated data directory", async () => {
     const { two, address } = await memberTwo();
     expect((await greet(address, 13)).token).toBeUndefined();
     const { token = "" } = await greet(address);
