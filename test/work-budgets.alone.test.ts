@@ -10,7 +10,7 @@ import { countWork } from "./bench/work/work.js";
 const patienceMs = 300_000;
 
 it(
-  "no API call exceeds its budget of messages, syncs or memory (to reset: npm run bench -- work --update)",
+  "no API call exceeds its budget of messages, disk syncs or memory",
   async () => {
     const verdicts = judgeWork(await countWork(), readBudgets());
     expect(verdicts.length).toBeGreaterThan(0);

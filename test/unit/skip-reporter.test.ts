@@ -44,7 +44,7 @@ it("the CI report of skipped tests omits tests that are marked as optional or sl
   expect(reportedSkips("all")).toEqual(always);
 });
 
-it("the CI report of skipped tests includes slow tests in a long run (TEST_PART=long)", () => {
+it("with TEST_PART=long, CI reports slow tests that were skipped", () => {
   const slow = ["is slow: no reason given", "a slow group > has a test: no reason given"];
   expect(reportedSkips("long")).toEqual([...always, ...slow]);
 });

@@ -51,7 +51,7 @@ async function shrink(stage: Stage): Promise<void> {
 
 export const scenarios: readonly Scenario[] = [
   {
-    name: "1: a spare replaces a lost voter, and the lost member later rejoins as a spare",
+    name: "a lost voter rejoins as a spare after it was replaced",
     votersCount: 3,
     sparesCount: 1,
     script: async (stage) => {
@@ -63,7 +63,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "2: three of five masters are lost one after the other",
+    name: "the cluster survives losing three of five masters one at a time",
     votersCount: 3,
     sparesCount: 2,
     script: async (stage) => {
@@ -74,7 +74,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "3: the initial members return with empty disks, and form no second cluster",
+    name: "no second cluster forms if the initial members return with empty disks",
     votersCount: 3,
     sparesCount: 2,
     script: async (stage) => {
@@ -91,7 +91,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "4: the membership does not change without a majority",
+    name: "the membership does not change without a majority",
     votersCount: 3,
     sparesCount: 2,
     script: async (stage) => {
@@ -108,7 +108,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "5: five voters shrink to three, and grow to five only when both lost members are back",
+    name: "a cluster returns from three voters to five once both lost members are back",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -118,7 +118,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "6: a previously demoted member becomes a voter again when another voter is lost",
+    name: "a previously demoted member becomes a voter again when another voter is lost",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -130,7 +130,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "7: short outages of members do not change the membership",
+    name: "short outages of members do not change the membership",
     votersCount: 3,
     sparesCount: 1,
     script: async (stage) => {
@@ -144,7 +144,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "8: the majority demotes a partitioned minority that includes the leader",
+    name: "the members of a partitioned minority become non-voters",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -164,7 +164,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "9: a master rejoins with an empty disk, and its old disk is then rejected",
+    name: "a master's old disk is rejected after the master has rejoined with an empty disk",
     votersCount: 3,
     sparesCount: 0,
     script: async (stage) => {
@@ -187,7 +187,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "10: a member that an operator replaces is not replaced a second time",
+    name: "a member that an operator replaces is not replaced a second time",
     votersCount: 3,
     sparesCount: 1,
     hasUnusedMachine: true,
@@ -200,7 +200,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "11: a removed member exits on restart, even if all voters that it knew are gone",
+    name: "a removed member exits on restart, even if all voters that it knew are gone",
     votersCount: 3,
     sparesCount: 2,
     hasUnusedMachine: true,

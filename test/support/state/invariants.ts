@@ -122,7 +122,7 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   const expectedCount = Math.min(addedCount, limits.moveRecordsCountMax);
   problems.push(
     ...unless(addedCount >= 0, "the ring of moves", "went back"),
-    ...unless(moveChanges.length === expectedCount, "the ring of moves", "changed unseen"),
+    ...unless(moveChanges.length === expectedCount, "the ring of moves", "has unlisted changes"),
   );
   for (const [name, index] of after.indices.entries()) {
     const earlier = before.indices.get(name);
@@ -236,7 +236,7 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 /**
  * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
  * After the first start, a primary initializes only if an operator forced it. `former` is then the
- * lost primary. It must stay in-sync until the forced one has started ("gave up too early").
+ * lost primary. It must stay in-sync until the forced one has started.
  */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
@@ -252,9 +252,13 @@ function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string
   const isAlone = shard.copies.every((other) => other === copy || other.state === "UNASSIGNED");
   return [
     ...unless(source !== "peer", where, "has a primary that copies from a peer"),
-    ...unless(isForced === shard.everStarted, where, "has a primary that forgot another"),
+    ...unless(isForced === shard.everStarted, where, "has a wrong former primary"),
     ...unless(isForced || source === "empty", where, "has files before it was started"),
-    ...unless(!isForced || shard.inSync.includes(former.allocationId), where, "gave up too early"),
+    ...unless(
+      !isForced || shard.inSync.includes(former.allocationId),
+      where,
+      "has a former primary that is not in-sync",
+    ),
     ...unless(!isForced || isAlone, where, "has a forced primary beside other copies"),
   ];
 }
@@ -290,7 +294,7 @@ function checkNodeOfCopy(where: string, copy: ShardCopy, state: ClusterState): s
   ];
 }
 
-/** An intent is a request such as a drain. Its two start counts are both -1 until "noted". */
+/** An intent is a request such as a drain. Its two start counts are both -1 until recorded. */
 function checkIntent(key: string, intent: NodeIntent): string[] {
   const where = `intent ${key}`;
   const { kind, nodeId, replacementId, copiesAtStart, bytesAtStart } = intent;
@@ -300,7 +304,7 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
     ...unless(key === intentKey(kind, nodeId), where, "is under another key"),
     ...unless((kind === "replace") === (replacementId !== ""), where, "has a wrong replacement"),
     ...unless(replacementId !== nodeId, where, "is replaced by itself"),
-    ...unless(hasStartCounts || lacksStartCounts, where, "is noted by half"),
+    ...unless(hasStartCounts || lacksStartCounts, where, "has only one start count"),
   ];
 }
 
@@ -325,7 +329,7 @@ function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined):
       ...unless(isInRange, where, "is not among the newest"),
       ...unless(move.previous < move.seq, where, "follows a later one"),
       ...unless(move.version <= state.version, where, "is newer than the state"),
-      ...unless(move.reason.length <= limits.moveReasonLengthMax, where, "says too much"),
+      ...unless(move.reason.length <= limits.moveReasonLengthMax, where, "has an overlong reason"),
     );
   }
   return [...problems, ...checkChains(state, isAppended ? valid : undefined)];
@@ -344,8 +348,11 @@ function checkChains(state: ClusterState, valid: ClusterState | undefined): stri
 
 function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord): string[] {
   const where = `the moves of ${index.name}/${String(shard.number)}`;
-  // "are none yet": the shard refers to a future record.
-  const problems = unless(shard.lastMoveSeq <= state.lastMoveSeq, where, "are none yet");
+  const problems = unless(
+    shard.lastMoveSeq <= state.lastMoveSeq,
+    where,
+    "refer to a future record",
+  );
   let seq = shard.lastMoveSeq; // Follows the links from the shard's newest record to its oldest.
   let move = state.moves.get(moveKey(seq));
   while (seq !== 0 && move?.seq === seq) {

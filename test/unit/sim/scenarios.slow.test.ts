@@ -10,7 +10,7 @@ const seedsCount = casesCount({ fast: 1, all: 2, long: 4 });
 
 describe("the simulation of Raft membership after master failures", () => {
   it.each(scenarios.map((scenario, at) => [scenario.name, scenario, at] as const))(
-    "passes scenario %s",
+    "shows that %s",
     async (_, scenario, firstSeed) => {
       for (let seed = firstSeed; seed < firstSeed + seedsCount; seed += 1) {
         const { violation, counts } = await simulateScenario(seed, scenario);
@@ -22,12 +22,12 @@ describe("the simulation of Raft membership after master failures", () => {
   );
 });
 
-describe("a simulator scenario that scripts the expected Raft membership", () => {
+describe("a simulated Raft membership scenario", () => {
   const first: Scenario = assertDefined(scenarios[0], "there are scenarios");
   it.each<readonly [string, Script]>([
     ["an unexpected membership change happens", (stage) => stage.becomes(10_000, "134 | 2x")],
     ["the expected membership change comes too late", (stage) => stage.becomes(1000, "124 | 3x")],
-    ["the actual membership is not as scripted", (stage) => stage.stays(10_000, "124 | 3x")],
+    ["the membership differs from the expected one", (stage) => stage.stays(10_000, "124 | 3x")],
   ])("fails if %s", async (_, step) => {
     const script: Script = (stage) => {
       stage.stop(3);

@@ -16,7 +16,7 @@ const runs = modeNames.flatMap((name) =>
 
 describe("the simulator", () => {
   it.each(runs)(
-    "is deterministic and finds no violation under random faults (--mode $name --seed $seed)",
+    "reproducibly passes a run with random faults (--mode $name --seed $seed)",
     async ({ name, seed }) => {
       const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
       expect(report.violation).toBeUndefined();
@@ -26,7 +26,7 @@ describe("the simulator", () => {
   );
 
   it.each(["move", "disaster"] as const)(
-    "covers migrations of the cluster state between Raft and Kubernetes storage (--mode %s)",
+    "migrates the cluster state from Raft to Kubernetes storage and back (--mode %s)",
     async (name) => {
       const seen = new Set<string>();
       for (const seed of [1, 2, 3, 5, 6, 8]) {
@@ -51,23 +51,23 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("finds no violation if a node creates a replica after the master has marked it as failed (seed 410126569)", async () => {
+  it("passes a run in which a node creates a replica that is already marked as failed (seed 410126569)", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("finds no violation if a node creates a replica after the master has cancelled its allocation (seed 424)", async () => {
+  it("passes a run in which a node creates a replica whose allocation was cancelled (seed 424)", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
   it.each([
     ["a node creates a shard copy after the index was deleted", "raft", 435269507],
-    ["a re-registered node creates a shard copy that has already failed", "raft", 435269292],
-    ["a leader is re-elected between two checks for lost masters", "lost-masters", 51180654],
-    ["a lagging master rewrites the Kubernetes log after an etcd restore", "disaster", 142826166],
+    ["a rejoined node acts on an outdated shard assignment", "raft", 435269292],
+    ["a leader is re-elected between two health checks of the masters", "lost-masters", 51180654],
+    ["a lagging master rebuilds the stored cluster state after an etcd restore", "disaster", 142826166],
     ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
-    ["a migration to Kubernetes crashes after overwriting an old log there", "move", 471230514],
+    ["a master crashes while migrating the cluster state to Kubernetes", "move", 471230514],
   ] as const)(
-    "finds no violation if %s (--mode %s --seed %i)",
+    "passes a run in which %s (--mode %s --seed %i)",
     async (_, name, seed) => {
       expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
     },
@@ -75,7 +75,7 @@ describe("the simulator", () => {
   );
 
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
-  it.each([971, 983])("finds no violation if masters are lost (seed %i)", async (seed) => {
+  it.each([971, 983])("passes a run in which masters are lost (seed %i)", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());
     expect(violation).toBeUndefined();
   });
@@ -89,13 +89,13 @@ describe("the simulator", () => {
 });
 
 describe("the simulator's plan of faults and requests", () => {
-  it("numbers its items consecutively from 1", () => {
+  it("numbers its steps consecutively from 1", () => {
     const numbers = numbersOf(drawPlan(3, drawConfig(3)));
     expect(numbers).toEqual(numbers.map((_, at) => at + 1));
     expect(numbers.length).toBeGreaterThan(20);
   });
 
-  it("keeps the other items unchanged if some items are dropped", () => {
+  it("can drop steps without changing the remaining steps", () => {
     const plan = drawPlan(3, drawConfig(3));
     const rest = without(plan, new Set([1, 5]));
     expect(numbersOf(rest)).toEqual(numbersOf(plan).filter((no) => no !== 1 && no !== 5));

@@ -146,7 +146,7 @@ describe("the simulator's guard against nondeterminism", () => {
     expect(touch()).toBeDefined();
   });
 
-  it("includes the timer callback's error in the report about a forbidden real timer", async () => {
+  it("reports the error that a real timer's callback throws", async () => {
     const touched: string[] = [];
     await isolated(
       async () => {

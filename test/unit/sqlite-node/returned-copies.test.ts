@@ -25,18 +25,18 @@ function copiesIn(scene: Scene): ReturnedCopies {
 }
 
 it.each<[string, Scene]>([
-  ["is already active on that node", { activeIds: ["n1"] }],
+  ["the node has already recovered", { activeIds: ["n1"] }],
   ["now has all its copies on other nodes", { activeIds: ["n2", "n3"] }],
   ["has no active copy on any node", { activeIds: [] }],
-  ["belongs to an index that was deleted and recreated", { activeIds: ["n2"], uuid: "later" }],
+  ["is left over from a deleted index", { activeIds: ["n2"], uuid: "later" }],
 ])(
-  "a restarted node reports readiness without waiting for a shard that %s",
+  "a restarted node's readiness does not wait for a shard that %s",
   async (_title, scene) => {
     expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
   },
 );
 
-it("a restarted node reports readiness permanently once it has been healthy with all its shards active", async () => {
+it("a restarted node stays ready once it has become ready", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

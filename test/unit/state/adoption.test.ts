@@ -60,7 +60,7 @@ describe("importing a dangling index", () => {
     ]);
   });
 
-  it("fails for a used name or UUID, an unknown or non-data node, or a wrong shard count", () => {
+  it("fails if the request does not fit the cluster's indices and nodes", () => {
     const cluster = begin();
     cluster.ok(indexCreate("books"));
     const { uuid } = cluster.index("books");

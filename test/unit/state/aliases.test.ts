@@ -92,7 +92,7 @@ describe("index aliases", () => {
   it.each<readonly [string, readonly AliasAction[], string, string]>([
     ["an unknown index", [aliasAdd("none", "x")], "index_not_found", "index not found: none"],
     [
-      "both the deletion of an index and a new alias for that index",
+      "an alias for an index that it also deletes",
       [{ action: "removeIndex", indexName: "b" }, aliasAdd("b", "x")],
       ...(["index_not_found", "b"] as const),
     ],
@@ -133,7 +133,7 @@ describe("index aliases", () => {
       [aliasAdd("a", "x", { indexRouting: "" })],
       ...(["invalid_argument", "index routing must not be empty"] as const),
     ],
-  ])("are all left unchanged if an update request contains %s", (_, actions, code, text) => {
+  ])("an update is rejected as a whole if it contains %s", (_, actions, code, text) => {
     const cluster = withIndices("a", "b");
     const command = indexAliases(
       ...(actions.length === 0 ? [] : [aliasAdd("b", "fine")]),

@@ -112,7 +112,7 @@ it.each([
       custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
     },
   ],
-])("a new index uses the first storage tier in %s with a healthy node", (_label, tiers) => {
+])("a new index skips storage tiers that have no healthy node (setting: %s)", (_label, tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

@@ -395,7 +395,7 @@ describe("index.unassigned.node_left.delayed_timeout", () => {
     ["5m", 300_000],
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
-  ])("stores the value %s as %i ms", (text, delayedTimeoutMs) => {
+  ])("converts the string %j to %i milliseconds", (text, delayedTimeoutMs) => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };

@@ -61,7 +61,7 @@ describe("the command that records a completed backup in the cluster state", () 
 });
 
 describe("the list of backups in the serialized cluster state", () => {
-  it("survives a round trip as a single key-value pair", () => {
+  it("is read back unchanged", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));

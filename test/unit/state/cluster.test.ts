@@ -80,7 +80,7 @@ describe("migrating the cluster state between Raft and Kubernetes storage", () =
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
-  it("is not needed if the cluster was created on Kubernetes storage", () => {
+  it("a cluster that is created on Kubernetes storage stays there", () => {
     const cluster = new StateFixture();
     cluster.backend = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
@@ -133,7 +133,7 @@ describe("feature versions, which enable new features after an upgrade", () => {
     },
   );
 
-  it("the error for a feature version of an unreleased build explains how to upgrade", () => {
+  it("the error about an obsolete feature version explains how to upgrade", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
@@ -151,7 +151,7 @@ describe("feature versions, which enable new features after an upgrade", () => {
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("a master cannot decode a command that sets the feature version of a later release", () => {
+  it("a master cannot decode a command with a feature version that is too new", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

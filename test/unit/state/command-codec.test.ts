@@ -107,14 +107,14 @@ const rows = commands.map((command) => {
 });
 
 describe("the codec of cluster state commands", () => {
-  it.each(rows)("round-trips the command %s, in any key order", (_, command) => {
+  it.each(rows)("encodes and decodes a command of type %s without loss", (_, command) => {
     const text = encodeCommand(command);
     expect(decodeCommand(text)).toEqual(command);
     const reversed = Object.fromEntries(Object.entries(command).reverse()) as unknown as Command;
     expect(encodeCommand(reversed)).toBe(text);
   });
 
-  it.each(rows)("rejects a missing, extra or mistyped field in the command %s", (_, command) => {
+  it.each(rows)("rejects invalid fields in a command of type %s", (_, command) => {
     const optional = new Set(["expectedVersion", "expectedUuid"]);
     if (command.kind === "node.unregister") optional.add("processUuid");
     for (const key of Object.keys(command)) {
@@ -174,7 +174,7 @@ describe("encoding a cluster state command for the Raft log", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
   it.each(kinds)(
-    "leaves the leader and its followers with identical commands (command type: %s)",
+    "is lossless for random commands of type %s",
     (_, arbitrary) => {
       fc.assert(
         fc.property(arbitrary, (command) => {

@@ -32,7 +32,7 @@ function waitMs({ state, nowMs }: StateFixture, nodeId = "e1"): number {
   return Math.max(0, primariesAllowedAtMs(state, nodeId) - nowMs);
 }
 
-describe("the delay before primaries may move to a node that has joined or rejoined", () => {
+describe("the delay before a newly joined node receives primaries", () => {
   it("is 35 s after each start of the node's process", () => {
     const cluster = called();
     cluster.ok(register());
@@ -44,7 +44,7 @@ describe("the delay before primaries may move to a node that has joined or rejoi
   });
 
   it.each(["lost", "stopped"])(
-    "is long enough for gRPC clients to reconnect after the node was %s",
+    "outlasts gRPC's reconnect backoff if the node had been %s",
     (cause) => {
       // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
       let shortestAbsenceMs = 0;
@@ -63,7 +63,7 @@ describe("the delay before primaries may move to a node that has joined or rejoi
     },
   );
 
-  it("applies only if a coordinating node was active within the last day", () => {
+  it("is skipped if no coordinating node has been active for a day", () => {
     const cluster = called();
     call(cluster);
     const { version } = cluster.state;
@@ -88,7 +88,7 @@ describe("the delay before primaries may move to a node that has joined or rejoi
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("applies during a rolling upgrade without changing the format of the cluster state", () => {
+  it("also applies during a rolling upgrade", () => {
     const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
@@ -114,7 +114,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("stays until a coordinating node sends a request to the new address", () => {
+  it("is cleared once a coordinating node uses the new address", () => {
     const cluster = moved();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });
     cluster.ok(register({ bindAddr: "10.0.0.2" }));
@@ -126,7 +126,7 @@ describe("the warning that a data node has changed its address", () => {
     expect(textsOf(cluster)).toEqual([]);
   });
 
-  it("stays if a coordinating node has reached the data node only at an earlier address", () => {
+  it("is not cleared by a request to an old address", () => {
     const cluster = moved();
     cluster.ok(register({ bindAddr: "10.0.0.3" }));
     const stale = { epoch: 1, nodeId: "e1", incarnation: 1, ageMs: 0 };
@@ -136,7 +136,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("is cleared in three cases: a day passes, the old address returns, or a setting disables the warning", () => {
+  it("is cleared once it is obsolete or disabled", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

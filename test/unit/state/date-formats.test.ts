@@ -15,13 +15,13 @@ describe("the validation of date formats in index mappings", () => {
     return [JSON.parse(text) as string, result] as const;
   });
 
-  it.each(rows.filter(([, result]) => result === "ok"))("accepts %j", (format) => {
+  it.each(rows.filter(([, result]) => result === "ok"))("accepts the date pattern %j", (format) => {
     for (const mapping of mappingsWith(format)) {
       expect(JSON.parse(runToEnd(parseMapping(mapping)))).toEqual(mapping);
     }
   });
 
-  it.each(rows.filter(([, result]) => result !== "ok"))("rejects %j", (format, result) => {
+  it.each(rows.filter(([, result]) => result !== "ok"))("rejects the date pattern %j", (format, result) => {
     for (const mapping of mappingsWith(format)) {
       expect(() => runToEnd(parseMapping(mapping))).toThrow(result.slice(1));
     }

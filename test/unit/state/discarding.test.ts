@@ -46,7 +46,7 @@ describe("the command that deletes dangling shards", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("rejects a copy in use, an unknown shard or node, and a node that cannot delete files", () => {
+  it("is rejected if a listed copy cannot be deleted", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.ok(nodeRegister("g1", { capabilities: [] }));

@@ -89,7 +89,7 @@ const early: readonly (readonly [string, number, string, Command])[] = [
   ].map(
     (command) =>
       [
-        `preserving the trailing zero of a JSON number, command type ${command.kind}`,
+        `using the JSON number 1.0 in a command of type ${command.kind}`,
         7,
         "the number 1.0",
         command,
@@ -113,7 +113,7 @@ function replacing(): Command {
 
 describe("during a rolling upgrade", () => {
   it.each(early)(
-    "the master rejects a command that the old release does not support (%s)",
+    "%s is not yet allowed",
     (_label, needed, what, command) => {
       const cluster = new StateFixture();
       const featureVersion = needed === 6 ? 1 : needed - 1;

@@ -54,7 +54,7 @@ describe("creating an index with a target node for each shard copy", () => {
     ]);
   });
 
-  it("leaves a replica unassigned if its node does not support creating empty replicas", () => {
+  it("leaves a replica unassigned if its own node requires peer recovery", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("n1", "old");
@@ -62,7 +62,7 @@ describe("creating an index with a target node for each shard copy", () => {
     expect(cluster.copy("logs", 1).state).toBe("UNASSIGNED");
   });
 
-  it("leaves a replica unassigned if the primary's node does not support creating empty replicas", () => {
+  it("leaves a replica unassigned if the primary's node requires peer recovery", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("old", "n1");
@@ -72,14 +72,14 @@ describe("creating an index with a target node for each shard copy", () => {
 });
 
 describe("replicas that are created empty, without peer recovery", () => {
-  it("become in-sync in the log entry that starts their primary", () => {
+  it("become in-sync together with their primary", () => {
     const cluster = placed("n1", "n2");
     cluster.ok(started(cluster, 0, 1));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1", "1 replica STARTED n2"]);
     expect(cluster.shard("logs").inSync).toEqual(["id0", "id1"]);
   });
 
-  it("are cancelled if the primary is reported as started before they are", () => {
+  it("are cancelled if the primary starts first", () => {
     const cluster = placed("n1", "n2");
     const late = started(cluster, 1);
     cluster.ok(started(cluster, 0));
@@ -96,7 +96,7 @@ describe("replicas that are created empty, without peer recovery", () => {
     cluster.rejects(started(cluster, 1), "wrong_state");
   });
 
-  it("cannot be assigned after the primary has started", () => {
+  it("are not allowed once the primary has started", () => {
     const cluster = placed("n1", "n2");
     cluster.ok(started(cluster, 0));
     const place = { slot: 1, nodeId: "n3", allocationId: "id9" } as const;

@@ -33,7 +33,7 @@ function assignment(nodeId: string, slot = 0): PartialAssignment {
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
 
-describe("the storage engine that a data node reports when it registers", () => {
+describe("a data node that registers with a storage engine", () => {
   it("is rejected until the cluster's rolling upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
@@ -53,7 +53,7 @@ describe("the storage engine that a data node reports when it registers", () => 
     expect(message).toContain("engine_kind");
   });
 
-  it("must stay the same, or the node's shard copies become unassigned", () => {
+  it("loses its shard copies if it had another engine before", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -63,7 +63,7 @@ describe("the storage engine that a data node reports when it registers", () => 
     ]);
   });
 
-  it("must match an index's engine before the node can restart a shard of that index", () => {
+  it("cannot reopen shards that another engine wrote", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -112,7 +112,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.index("logs").engineKind).toBe(kind);
   });
 
-  it("is copied from the first registered node among the target nodes of the create-index command", () => {
+  it("is taken from the first known node that the create request names", () => {
     const cluster = mixed();
     const places = ["gone", "e1", "n1", "e2"].map((nodeId, shard) => ({
       shard,
@@ -126,7 +126,7 @@ describe("the storage engine of an index", () => {
     expect(shards.map(({ copies }) => copies[0]?.nodeId)).toEqual(["", "e1", "", "e2"]);
   });
 
-  it("can change if no shard copy has ever started and none is assigned", () => {
+  it("can still change before any shard has started", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "e1");
@@ -163,7 +163,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.index("logs").engineKind).toBe("sqlite-1");
   });
 
-  it("is enforced when a deleted index is restored: copies on nodes with another engine become unassigned", () => {
+  it("keeps a restored index off nodes with another engine", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");
@@ -173,7 +173,7 @@ describe("the storage engine of an index", () => {
     expect(cluster.copies("logs")).toContain("0 replica UNASSIGNED n1 copy_missing");
   });
 
-  it("is named in a warning if the new index has more copies per shard than there are nodes with that engine", () => {
+  it("causes a warning at index creation if too few nodes have that engine", () => {
     const [warning] = newIndexWarnings(mixed().state, indexCreate("logs", { numberOfReplicas: 2 }));
     expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
   });
@@ -200,7 +200,7 @@ describe("the storage engine of an index", () => {
 });
 
 describe("creating an index when only some nodes report a storage engine", () => {
-  it("defaults to one replica even if the nodes with an engine are not in the index's preferred data tier", () => {
+  it("defaults to one replica if those nodes are in a fallback data tier", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
@@ -213,7 +213,7 @@ describe("creating an index when only some nodes report a storage engine", () =>
     expect(newIndexWarnings(cluster.state, index)).toEqual([]);
   });
 
-  it("fails if all nodes with an engine have dangling shards under the new index's name", () => {
+  it("fails if all those nodes hold a dangling index of the same name", () => {
     const { state } = mixed();
     const withOldFiles = (...nodeIds: string[]): typeof state => {
       const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];

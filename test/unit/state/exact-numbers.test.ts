@@ -42,7 +42,7 @@ describe("JSON numbers that JavaScript would round or reformat", () => {
     }
   });
 
-  it("are accepted in alias filters even before a rolling upgrade is finished", () => {
+  it("are kept unchanged in alias filters, even during a rolling upgrade", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 6 });
     cluster.ok(indexCreate("a", {}, { aliases: { x: `{"id":${id}}` } }));

@@ -39,7 +39,7 @@ function refusal(cluster: StateFixture, decision: PartialAssignment): string {
 describe.each(["stalePrimary", "emptyPrimary"] as const)(
   "force-allocating a primary (allocation action: %s)",
   (action) => {
-    it("keeps the lost primary in the in-sync set until the new primary has started", () => {
+    it("keeps the old primary in the in-sync set until the new one starts", () => {
       const cluster = lost();
       const { allocationId } = cluster.copy("logs", 1);
       cluster.ok(cluster.assignCommand("logs", force(action)));
@@ -68,7 +68,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)(
         (cluster: StateFixture): Command =>
           cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
       ],
-    ])("is undone, so that the old primary can still return, if %s", (_, command) => {
+    ])("is undone if %s", (_, command) => {
       const cluster = lost();
       const before = cluster.copy("logs", 1);
       cluster.ok(cluster.assignCommand("logs", force(action)));
@@ -107,7 +107,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)(
       expect(message).toContain("acceptDataLoss");
     });
 
-    it("is rejected unless the target is the unassigned primary of a shard with no active copy", () => {
+    it("is allowed only if the shard's primary is unassigned", () => {
       const cluster = StateFixture.withNodes(4);
       cluster.startedIndex("logs", 1);
       const text = "its copy on node [n1] is active";
@@ -146,7 +146,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)(
       cluster.ok(cluster.assignCommand("logs", force(action)));
     });
 
-    it("is rejected for an unknown, offline or non-data node, or a used allocation ID", () => {
+    it("is rejected for an unusable node or a duplicate allocation ID", () => {
       const cluster = lost();
       const { allocationId } = cluster.copy("logs", 1);
       const decide = (overrides: Partial<PartialAssignment>): Command =>
@@ -218,7 +218,7 @@ describe("forcibly replacing an active primary with a stale copy", () => {
     expect(cluster.copies("logs")[0]).toBe("0 primary STARTED n1");
   });
 
-  it("is refused if the target node already holds an active copy of the shard", () => {
+  it("is refused on a node that holds an active replica", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -256,7 +256,7 @@ describe("force-allocating a stale primary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("marks no files for deletion if the target node also held the previous primary", () => {
+  it("on the old primary's node deletes no shard files", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
@@ -289,7 +289,7 @@ describe("force-allocating an empty primary", () => {
 });
 
 describe("a normal (not forced) shard allocation", () => {
-  it("cannot create a primary or a replica from stale shard files", () => {
+  it("is rejected if it asks to reuse stale shard files", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const stale = (slot: number): PartialAssignment => {

@@ -62,7 +62,7 @@ it("the Raft state machine validates settings exactly as earlier releases do", (
   expect(Object.keys(validatedSettings), advice).toHaveLength(16);
 });
 
-it("the settings that can block cluster operations have the same names as in earlier releases", () => {
+it("the settings for cluster blocks and the shard limit keep their names across releases", () => {
   expect([...rows.cluster.keys()].filter(isProtectiveKey), advice).toEqual([
     "cluster.blocks.read_only",
     "cluster.blocks.read_only_allow_delete",

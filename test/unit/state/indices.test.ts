@@ -262,7 +262,7 @@ describe("closing or opening an index", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("still allows failover, recovery, setting changes and deletion for the closed index", () => {
+  it("a closed index still fails over and recovers its shards", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));

@@ -37,7 +37,7 @@ describe("a node maintenance request (such as drain or replace)", () => {
     });
   });
 
-  it("emits one cluster state change when it is added or removed", () => {
+  it("is created or deleted in a single cluster state change", () => {
     const cluster = StateFixture.withNodes(1);
     const first = cluster.apply(intentSet("n1")).changes;
     const before = cluster.state.intents.get("drain/n1");
@@ -63,7 +63,7 @@ describe("a node maintenance request (such as drain or replace)", () => {
     });
   });
 
-  it("gets a new start time if renewed after expiry or given another replacement node", () => {
+  it("gets a new start time if it is renewed after it has expired", () => {
     const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));
@@ -86,7 +86,7 @@ describe("a node maintenance request (such as drain or replace)", () => {
   });
 
   it.each(["drain", "replace"] as const)(
-    "cannot name a replacement node that has its own %s request",
+    "cannot move shards to a node that has a pending %j request",
     (intent) => {
       const cluster = StateFixture.withNodes(3);
       const expiresAtMs = cluster.nowMs + 100;
@@ -163,8 +163,8 @@ describe("clearing a node maintenance request (such as a drain)", () => {
   });
 });
 
-describe("the progress baseline of a node drain", () => {
-  it("records the node's initial number of shard copies and bytes only once", () => {
+describe("a node drain", () => {
+  it("never overwrites its record of the node's initial shard count and size", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));
@@ -219,7 +219,7 @@ describe("the validation of node maintenance requests (such as drain or replace)
     expect(problem(intentSet("n1", overrides))).toContain(text);
   });
 
-  it("rejects invalid fields in commands that clear a request or record a drain's size", () => {
+  it("rejects invalid fields in commands that update or delete a request", () => {
     expect(problem(noted("n1", -1, 0))).toContain("copies");
     expect(problem(noted("n1", 0, 0.5))).toContain("bytes");
     expect(problem(noted("", 0, 0))).toContain("node id");

@@ -187,8 +187,8 @@ describe("the invariant checker for cluster states", () => {
       "has unsorted dangling shards",
       (c) => withNode(c, { dangling: [dangling("b"), dangling("a")] }),
     ],
-    ["an index tombstone with no node left to clean", "has no holder", (c) => withTombstone(c, {})],
-    ["a tombstone with unsorted shards", "is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
+    ["an index tombstone that lists no nodes", "has no holder", (c) => withTombstone(c, {})],
+    ["an index tombstone whose shard list is unsorted", "is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
     ["a tombstone for an existing index", "is deleted too", (c) => withTombstone(c, { n1: [0] })],
   ];
   it.each(broken)("reports %s", (_, text, breakIt) => {
@@ -202,7 +202,7 @@ describe("the invariant checker for cluster states", () => {
       (c) => ({ ...c.state, moves: c.state.moves.delete("1") }),
     ],
     [
-      "a shard allocation history whose last sequence number is too high for its number of records",
+      "an allocation history with fewer records than its counter shows",
       "has a wrong size",
       (c) => ({ ...c.state, lastMoveSeq: 9 }),
     ],
@@ -222,18 +222,18 @@ describe("the invariant checker for cluster states", () => {
       (c) => withMove(c, 2, { previous: 2 }),
     ],
     [
-      "an allocation history record that is newer than the cluster state",
+      "an allocation history record with a future cluster state version",
       "is newer than the state",
       (c) => withMove(c, 2, { version: c.state.version + 1 }),
     ],
     [
       "an allocation history record whose reason text is too long",
-      "says too much",
+      "has an overlong reason",
       (c) => withMove(c, 2, { reason: "x".repeat(257) }),
     ],
     [
-      "a shard that refers to an allocation history record that does not exist yet",
-      "are none yet",
+      "a shard that points past the end of the allocation history",
+      "refer to a future record",
       (c) => withShard(c, { lastMoveSeq: 4 }),
     ],
     [
@@ -263,13 +263,13 @@ describe("the invariant checker for cluster states", () => {
       (c) => withIntent(c, { kind: "replace" }),
     ],
     [
-      "a request to replace a node with itself",
+      "a node that is recorded as its own replacement",
       "is replaced by itself",
       (c) => withIntent(c, { replacementId: "n1" }),
     ],
     [
       "a node drain that records its initial shard count but not its initial bytes",
-      "is noted by half",
+      "has only one start count",
       (c) => withIntent(c, { copiesAtStart: 3 }),
     ],
     [
@@ -295,17 +295,17 @@ describe("the invariant checker for cluster states", () => {
     ],
     [
       "has no record of the lost primary that it replaces",
-      "has a primary that forgot another",
+      "has a wrong former primary",
       (c) => withShard(c, { copies: unforced(c) }),
     ],
     [
-      "claims to replace a lost primary although the shard never started",
-      "has a primary that forgot another",
+      "has a predecessor in a shard that never started",
+      "has a wrong former primary",
       (c) => withShard(c, { everStarted: false }),
     ],
     [
       "is in-sync before it has started",
-      "gave up too early",
+      "has a former primary that is not in-sync",
       (c) => withShard(c, { inSync: ["forced"] }),
     ],
     [
@@ -325,7 +325,7 @@ describe("the invariant checker for cluster states", () => {
     expect(checkState(breakIt(cluster)).join("; ")).toContain(text);
   });
 
-  it("reports a primary that recovers from stale files although its shard never started", () => {
+  it("reports a new shard that recovers from existing files", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -392,7 +392,7 @@ describe("the invariant checker for cluster state transitions", () => {
     const after = { ...state, version: state.version + 1, lastMoveSeq: state.lastMoveSeq + 1 };
     const changes = [{ kind: "cluster" }] as const;
     expect(checkDelta({ before: state, after, changes })).toEqual([
-      "the ring of moves changed unseen",
+      "the ring of moves has unlisted changes",
     ]);
     const back = { ...state, version: state.version + 1, lastMoveSeq: 0 };
     expect(checkDelta({ before: state, after: back, changes }).join()).toContain("went back");
@@ -415,7 +415,7 @@ describe("the invariant checker for cluster state transitions", () => {
     expect(step(cluster, { copies: ordered.copies, primaryTerm: 9 })).toBe("");
   });
 
-  it("reports a state version that does not rise by exactly 1 if there are changes", () => {
+  it("requires each change to raise the state version by exactly 1", () => {
     const { state } = sound();
     const after = { ...state, version: state.version + 2 };
     const change = { kind: "cluster" } as const;

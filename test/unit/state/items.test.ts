@@ -119,7 +119,7 @@ describe("encoding the cluster state as key-value items", () => {
 });
 
 describe("saving the cluster state incrementally to a key-value store", () => {
-  it("writes only the moved shard, a record of the move and the global metadata after a shard relocation", () => {
+  it("does not rewrite other shards when one shard relocates", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {

@@ -105,7 +105,7 @@ describe("index mappings", () => {
       "[parts] cannot be changed from type [nested] to [object]",
     ],
     [
-      "change a field's type through its dotted name",
+      "change the type of a field that it names by a dotted path",
       { "author.name": { type: "long" } },
       "[author.name] cannot be changed from type [keyword]",
     ],
@@ -210,7 +210,7 @@ describe("index mappings", () => {
     ["a field type that is not a string", '{"properties":{"a":{"type":1}}}', "must be a string"],
     ["an empty field name", '{"properties":{"":{"type":"text"}}}', "field name must not be empty"],
     [
-      "multi-fields in an array",
+      "a `fields` parameter that is an array",
       '{"properties":{"a":{"fields":[],"type":"text"}}}',
       "in an object",
     ],

@@ -30,7 +30,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
   }
 }
 
-describe("the history of shard moves", () => {
+describe("the shard allocation history", () => {
   it("records which copy was relocated, between which nodes, when, why and by whom", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
@@ -73,21 +73,21 @@ describe("the history of shard moves", () => {
     (c: StateFixture) => Command,
   ])[] = [
     [
-      "a replica is lost because its node goes offline",
+      "a replica's node goes offline",
       "lost",
       "node n2 is offline: no answer",
       "leader",
       (): Command => nodeOffline("n2"),
     ],
     [
-      "a replica is lost because its node goes offline without an error message",
+      "a replica's node goes offline for an unknown reason",
       "lost",
       "node n2 is offline",
       "leader",
       (): Command => nodeOffline("n2", { reason: "" }),
     ],
     [
-      "a replica is lost because its node unregisters",
+      "a replica's node unregisters",
       "lost",
       "node n2 unregistered",
       "node n2",
@@ -101,7 +101,7 @@ describe("the history of shard moves", () => {
       (c): Command => failure(c, { reason: "copy_missing" }),
     ],
     [
-      "a replica fails because a write from the primary failed",
+      "the primary cannot write to a replica",
       "failed",
       "the primary could not write to the copy",
       "primary",
@@ -129,7 +129,7 @@ describe("the history of shard moves", () => {
     expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
   });
 
-  it("records the loss of a primary and the resulting promotion with the same reason", () => {
+  it("records a failover as a lost primary and a promoted replica", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));

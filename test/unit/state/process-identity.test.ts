@@ -35,8 +35,8 @@ function failed(cluster: StateFixture, process: ReportingProcess): ShardFailed {
   return { kind: "shard.failed", epoch: 0, items: [{ ...item, reason: "allocation_failed" }] };
 }
 
-describe("data node processes that share a node ID", () => {
-  it("each registration replaces the node's stored process UUID", () => {
+describe("if two processes use the same data node ID", () => {
+  it("the master remembers the process that registered last", () => {
     const cluster = creating();
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("first");
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
@@ -58,7 +58,7 @@ describe("data node processes that share a node ID", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("a shard-started report without a process UUID is accepted", () => {
+  it("a shard-started report that names no process is accepted", () => {
     const cluster = creating();
     cluster.ok(started(cluster));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);

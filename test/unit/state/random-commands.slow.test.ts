@@ -460,7 +460,7 @@ describe("random sequences of cluster state commands", () => {
     expect(missing).toEqual([]);
   });
 
-  it("include accepted and rejected alias, mapping, template, token and index commands", () => {
+  it("cover both the success and the rejection of metadata commands", () => {
     const kinds = ["index.aliases", "index.mappings", "template.set", "template.delete"] as const;
     for (const kind of [
       ...kinds,

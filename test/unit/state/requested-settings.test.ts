@@ -185,7 +185,7 @@ describe("validation of settings", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("an unused %s setting named %j is accepted with a warning", (scope, name) => {
+  ] as const)("the %s setting %j, which the master ignores, is accepted with a warning", (scope, name) => {
     expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
   });
 });
@@ -283,11 +283,11 @@ it.each([
   ["index.mapping.field_name_length.limit", "5", "without", false],
   ["index.mapping.nested_objects.limit", "5", "with", true],
   ["hidden", "true", "with", true],
-])("the index setting %s=%s is accepted %s a 'no effect' warning", (name, value, _, warned) => {
+])("the index setting %s=%s is accepted %s a warning", (name, value, _, warned) => {
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 
-it("an allocation dry run rejects the setting index.tiering.default_tier, and the error suggests _tier_preference", () => {
+it("an allocation dry run rejects a setting that it cannot simulate", () => {
   const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>

@@ -65,7 +65,7 @@ describe("a cluster setting with an expiry time", () => {
     expect(cluster.state.settingsHistory.records.at(-1)).toMatchObject({ cause: "expiry" });
   });
 
-  it("returns to its original value when the second of two temporary values expires", () => {
+  it("returns to its original value even after two temporary changes in a row", () => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: "primaries" }, 3 * hourMs));
@@ -76,7 +76,7 @@ describe("a cluster setting with an expiry time", () => {
   });
 
   it.each(["none", "primaries"])(
-    "no longer expires if it is set again without an expiry (new setting value: %j)",
+    "becomes permanent if set again without an expiry (cluster.routing.allocation.enable=%s)",
     (value) => {
       const cluster = upgraded();
       cluster.ok(set({ [enable]: "none" }, hourMs));

@@ -41,7 +41,7 @@ describe("the fast-path decoder for stored shard records", () => {
     expect(readAgain(three)).toEqual(three);
   });
 
-  it("skips a shard that has no copies, or a relocating, stale or to-be-deleted copy", () => {
+  it("leaves shards that are not in a steady state to the general decoder", () => {
     const [a, b] = [started(0, "primary", "a"), started(1, "replica", "b")];
     const others: readonly ShardRecord[] = [
       shardOf([a, b], { inSync: ["a"] }),

@@ -197,8 +197,8 @@ describe("assigning a shard copy to a node", () => {
   });
 });
 
-describe("restarting a shard copy from the files on its previous node", () => {
-  it("starts the last in-sync copy in a new primary term after that node has rejoined", () => {
+describe("reopening a shard copy from its existing files", () => {
+  it("begins a new primary term", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -209,7 +209,7 @@ describe("restarting a shard copy from the files on its previous node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is rejected if the copy is stale or assigned, or the node is unregistered", () => {
+  it("requires an unassigned in-sync copy on a registered node", () => {
     const cluster = started();
     cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
     cluster.rejects(

@@ -48,7 +48,7 @@ describe("a node's shard-started report", () => {
     return { kind: "shard.started", items: [item] };
   };
 
-  it("starts a new primary even if the report has no primary term", () => {
+  it("is accepted for a new primary even without a primary term", () => {
     for (const primaryTerm of [0, 1]) {
       const cluster = StateFixture.withNodes(1);
       cluster.ok(indexCreate("logs"));
@@ -130,7 +130,7 @@ describe("a report that a shard copy failed to initialize", () => {
     });
   });
 
-  it("is rejected if the copy is started or unknown, or the leader has changed", () => {
+  it("is rejected if the copy is not initializing", () => {
     const cluster = started();
     cluster.rejects(failure(cluster, 0), "wrong_state");
     const item = failedItem(cluster.ref("logs"), "other");
@@ -163,7 +163,7 @@ describe("a report that a shard copy is missing from its node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("changes the unassigned reason to 'copy missing' if the copy is already unassigned", () => {
+  it("updates the reason of a copy that is already unassigned", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -214,7 +214,7 @@ describe("a primary's report that a replica has failed", () => {
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("is rejected if the sender is no longer primary, even for an unknown replica", () => {
+  it("is rejected if the sender is no longer the primary", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);
@@ -238,7 +238,7 @@ describe("a primary's report that a replica has failed", () => {
   });
 });
 
-describe("the loss of a data node", () => {
+describe("when a data node is lost, the master", () => {
   it("promotes the first active in-sync replica, in a new primary term", () => {
     const cluster = started(2);
     const lost = cluster.copy("logs", 0).allocationId;
@@ -262,7 +262,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 1, inSync });
   });
 
-  it("keeps its shard copy in the in-sync set if all other copies were lost earlier", () => {
+  it("keeps a shard's last copy in the in-sync set", () => {
     const cluster = started(1);
     const survivor = cluster.copy("logs", 1).allocationId;
     cluster.ok(nodeOffline("n1"));
@@ -294,7 +294,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId: lost }]);
   });
 
-  it("promotes a replica instead of the relocation target if the node's primary was relocating", () => {
+  it("replaces a relocating primary with a replica, not with the relocation target", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n1"));

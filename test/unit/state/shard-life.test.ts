@@ -232,12 +232,12 @@ shard_not_found: assign 2, start 2, cancel 2, resume 2, move 2, swap 2, fail 2, 
 };
 
 describe("shard state transitions", () => {
-  it("this test file lists expected results for every starting state of a shard", () => {
+  it("are tested from every starting state", () => {
     expect(Object.keys(life)).toEqual(Object.keys(situations));
   });
 
   it.each(Object.entries(life))(
-    "node failures, allocation commands and index updates change a shard as the transition table specifies (starting state: %j)",
+    "from the state %j match the recorded results for every event",
     (situation, expected) => {
       const lines = describeTransitions(situation).split("\n");
       expect(lines).toEqual(

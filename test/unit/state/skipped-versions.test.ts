@@ -23,7 +23,7 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("switching from Kubernetes storage back to Raft with data loss avoids reusing state versions by adding the Unix time in microseconds", () => {
+it("a forced return to Raft storage adds the current time to the cluster state version", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
@@ -33,13 +33,13 @@ it.each([
   ["past", 2000],
   ["future", 9e15],
 ])(
-  "switching from Kubernetes storage back to Raft with data loss raises the state version by a fixed amount if the clock is implausibly far in the %s",
+  "a forced return to Raft storage skips a billion state versions if the clock is far in the %s",
   (_label, atMs) => {
     expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
   },
 );
 
-it("the state version does not jump on a switch back to Raft storage if no data loss is accepted or an upgrade is unfinished", () => {
+it("a normal return to Raft storage raises the cluster state version by only 1", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

@@ -104,7 +104,7 @@ describe("templates", () => {
       "[priority] must be",
     ],
     [
-      "an object as a name in composed_of",
+      "a composed_of entry that is not a string",
       "index",
       "x",
       { index_patterns: ["a"], composed_of: [{}] },

@@ -38,7 +38,7 @@ describe("access tokens", () => {
   it.each<readonly [string, Partial<TokenSet>, number | undefined]>([
     ["stays valid for the requested grace period", { formerUntilMs: 5_000 }, 5_000],
     [
-      "expires at the original time even if the requested grace period is longer",
+      "never gets a later expiry than it had before",
       { formerUntilMs: 9_000 },
       8_000,
     ],
@@ -56,7 +56,7 @@ describe("access tokens", () => {
     expect(token(cluster, "ci")).toMatchObject({ hash: c, former: { hash: b } });
   });
 
-  it("a rotation cannot change a token's role if the old secret stays valid", () => {
+  it("a rotation with a grace period cannot change a token's role", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     const raised = tokenSet("ci", "b", { role: "admin", formerUntilMs: 60_000 });
@@ -93,11 +93,11 @@ describe("access tokens", () => {
     ["an empty name", { name: "" }, "empty"],
     ["a space in its name", { name: "a b" }, "must consist of"],
     ["an overlong name", { name: "x".repeat(256) }, "at most 255"],
-    ["a plain secret in place of the secret's hash", { hash: "qm_secret" }, "must be a SHA-256"],
-    ["uppercase letters in its secret's hash", { hash: "A".repeat(64) }, "must be a SHA-256"],
+    ["an unhashed secret", { hash: "qm_secret" }, "must be a SHA-256"],
+    ["an uppercase hash", { hash: "A".repeat(64) }, "must be a SHA-256"],
     ["an expiry in the past", { expiresAtMs: 3 }, "expiry of token [ci] is in the past"],
     ["an overlong creator name", { createdBy: "x".repeat(129) }, "creator"],
-  ])("a token with %s is rejected without revealing a secret", (_, overrides, text) => {
+  ])("a token with %s is rejected", (_, overrides, text) => {
     const cluster = upgraded();
     const { message } = cluster.rejects(tokenSet("ci", "a", overrides), "invalid_argument");
     expect(message).toContain(text);

@@ -74,7 +74,7 @@ describe("transient and persistent settings", () => {
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("an update that overrides a transient value removes that value and stores the new one as persistent", () => {
+  it("a persistent update can also clear the setting's transient value", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

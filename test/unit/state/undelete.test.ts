@@ -77,12 +77,12 @@ describe("a deleted index", () => {
       ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "all copies unassigned if their nodes went offline after the deletion (replica first)",
+      "no active copy if the replica's node and then the primary's node went offline",
       ["n2", "n1"],
       ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "all copies unassigned if their nodes went offline after the deletion (primary first)",
+      "no active copy if the primary's node and then the replica's node went offline",
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
@@ -95,7 +95,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
-  it("is restored with its primary on an offline node rather than on an unregistered node", () => {
+  it("is restored with its replica as primary if the primary's node has left the cluster", () => {
     const cluster = withLogs();
     const { allocationId } = cluster.copy("logs", 1);
     const { indexUuid } = cluster.ok(remove);
@@ -115,7 +115,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);
   });
 
-  it("cannot be restored until a newer index of the same name is deleted and removed from disk", () => {
+  it("cannot be restored while another index of the same name is on disk", () => {
     const cluster = withLogs();
     const first = cluster.ok(remove).indexUuid;
     cluster.startedIndex("logs", 0);
@@ -138,7 +138,7 @@ describe("a deleted index", () => {
       "wrong_state",
     ],
   ] as const)(
-    "fails to restore, unless the request omits aliases, if its alias %s",
+    "can be restored only without aliases if its alias %s",
     (_, conflict, code) => {
       const cluster = withLogs();
       const { indexUuid } = cluster.ok(remove);

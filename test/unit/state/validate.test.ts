@@ -27,7 +27,7 @@ function keys(count: number): Record<string, string> {
 describe("validation of index names", () => {
   /** Describes a name in a test title. A long name consists of one repeated character. */
   function labelOf(name: string): string {
-    if (name.length < 100) return `the name ${JSON.stringify(name)}`;
+    if (name.length < 100) return `the name ${JSON.stringify(name).replace("\u0085", "\\u0085")}`;
     const character = String.fromCodePoint(name.codePointAt(0) ?? 0);
     return `a name of ${String(Buffer.byteLength(name))} bytes ("${character}" repeated)`;
   }
@@ -89,7 +89,7 @@ describe("validation of index names", () => {
     expect(validateCommand(withAlias, 1)?.message).toContain("lowercase; use [logs]");
   });
 
-  it("checks only the length of the name when an index is deleted", () => {
+  it("allows invalid characters in a request to delete an index", () => {
     expect(problem({ kind: "index.delete", name: "Not A Name" })).toBeUndefined();
     expect(problem({ kind: "index.delete", name: "" })).toContain("empty");
     expect(problem({ kind: "index.delete", name: "x".repeat(2_000) })).toContain("2000");
@@ -110,7 +110,7 @@ describe("validation of commands that create, update or delete an index", () => 
       "a newline in a setting value",
       { custom: { "index.routing.allocation.require.zone": "a\nb" } },
     ],
-    ["an empty codec with compression level -1", { compression: { codec: "", level: -1 } }],
+    ["an empty compression codec name", { compression: { codec: "", level: -1 } }],
   ];
   it.each(good)("accepts %s", (_label, settings) => {
     expect(problem(indexCreate("logs", settings))).toBeUndefined();
@@ -131,7 +131,7 @@ describe("validation of commands that create, update or delete an index", () => 
     ],
     ["an overlong refresh_interval", { refreshInterval: "x".repeat(256) }, "refresh_interval"],
     [
-      "a control character in the codec",
+      "a control character in the compression codec name",
       { compression: { codec: "a\u0001", level: 0 } },
       "compression codec",
     ],

@@ -104,7 +104,7 @@ describe("a Raft member's storage", () => {
   });
 
   it(
-    "keeps its durable data if the process is killed and power fails after the restart",
+    "keeps its durable data through a kill, a restart and then a power cut",
     { timeout: 300_000 },
     async () => {
       let pointCount = 0;

@@ -49,7 +49,7 @@ function refusal(work: () => unknown): FatalError {
 }
 
 describe("the data directory", () => {
-  it("returns the member identity and the initial cluster membership only once they are written", () => {
+  it("stores the member identity and the initial cluster membership", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readIdentity(disk, directory)).toBeUndefined();
@@ -190,7 +190,7 @@ describe("the data directory", () => {
   });
 
   it.each(["ENOSPC", "EDQUOT", "EIO"])(
-    "makes startup exit with the 'temporary failure' status if mkdir fails with the error %s",
+    "the mkdir error %s counts as a temporary failure",
     (code) => {
       const disk = new MemoryDisk();
       disk.makeDirectory = () => {
@@ -203,7 +203,7 @@ describe("the data directory", () => {
     },
   );
 
-  it("makes startup exit with the 'configuration error' status if the path cannot be used", () => {
+  it("an unusable path counts as a configuration error", () => {
     const file = "/proc/version";
     const error = refusal(() => {
       prepareDataDirectory(createDisk(), join(file, "data"));
@@ -254,7 +254,7 @@ describe("the lock on the data directory", () => {
     },
   );
 
-  it("is recreated as an exclusive lock if a power cut left its files empty", async () => {
+  it("still works after a power cut has emptied a lock file", async () => {
     const lock = join(scratchDirectory(), "lock");
     await (await acquireProcessLock(lock, openLevel)).release();
     const empty = (): void => {

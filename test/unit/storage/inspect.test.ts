@@ -109,7 +109,7 @@ describe("inspecting a write-ahead log", () => {
     ["term", 80],
     ["commit position", 96],
     ["truncation point", 120],
-  ])("reports a segment header with a valid checksum but an impossible %s", (_, at) => {
+  ])("reports a segment header whose %s field is out of range", (_, at) => {
     const disk = writtenDisk();
     const path = segmentPath(disk, 0);
     disk.damage(path, (bytes) => {
@@ -270,7 +270,7 @@ describe("inspecting a snapshot", () => {
     expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
   });
 
-  it("reports a wrong log position in the file name, but accepts a name without a position", async () => {
+  it("detects a file name that does not match the snapshot's log index", async () => {
     const { disk, file } = await taken();
     const other = `${place}/${snapshotId({ term: 4, logIndex: 71 })}.snap`;
     disk.rename(file, other);

@@ -57,7 +57,7 @@ describe("LevelDB", () => {
 });
 
 describe.each(engines)("the key-value store (%s)", (_name, engine) => {
-  it("holds the latest values without deleted keys, in key order", async () => {
+  it("reflects all puts and deletes when it is read back", async () => {
     const { open, directory } = engine();
     const store = await open(directory, "create");
     await put(store, [

@@ -251,7 +251,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "reports lost entries if a damaged last batch was already applied",
+    name: "reports data loss if already applied entries at the end are corrupt",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const lastLogIndex = openSmallLog(disk).recovered.lastLogIndex + 3;

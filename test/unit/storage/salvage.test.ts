@@ -69,23 +69,23 @@ describe("salvaging a damaged Raft log", () => {
   const cases: readonly Damaged[] = [
     {
       ...covered,
-      when: "keeps entries after the damage if the damaged entry and a later entry were already applied",
+      when: "keeps the entries that follow a corrupt entry if some were already applied",
       base: [3, 1],
     },
     {
       ...covered,
-      when: "keeps entries after the damage if the damaged entry is the last applied entry",
+      when: "keeps the entries that follow a corrupt but already applied entry",
       base: [2, 1],
     },
     {
       ...covered,
-      when: "drops entries after the damage if the damaged entry was not applied yet",
+      when: "drops the entries that follow a corrupt, unapplied entry",
       base: [0, 0],
       last: [1, 1],
       leftOut: [4, 1],
     },
     {
-      when: "drops entries after the damage if a new term begins there",
+      when: "drops the entries that follow a corrupt entry if they begin a new term",
       terms: [1, 1, 2, 2],
       lost: 1,
       base: [2, 1],
@@ -93,7 +93,7 @@ describe("salvaging a damaged Raft log", () => {
       leftOut: [4, 2],
     },
     {
-      when: "drops entries after the damage if their term is newer than the last applied term",
+      when: "drops the entries that follow a corrupt entry if their term exceeds the last applied term",
       terms: [1, 1, 3, 3],
       lost: 0,
       base: [2, 2],
@@ -102,7 +102,7 @@ describe("salvaging a damaged Raft log", () => {
     },
     {
       ...covered,
-      when: "drops entries after the damage if their term is older than the last applied term",
+      when: "drops the entries that follow a corrupt entry if their term is outdated",
       base: [3, 2],
       last: [3, 2],
       leftOut: [4, 1],
@@ -117,7 +117,7 @@ describe("salvaging a damaged Raft log", () => {
     expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
   });
 
-  it("drops entries that a later leader overwrote, even if damage lies before the new entries", () => {
+  it("does not bring back entries that a later leader overwrote", () => {
     const replacing = { seq: 5, entries: entriesOf(3, 3, { term: 3 }) };
     const disk = writtenDisk([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 3 });
@@ -129,7 +129,7 @@ describe("salvaging a damaged Raft log", () => {
     });
   });
 
-  it("uses the later-written of two entries at one position, even if its term is older", () => {
+  it("keeps the last entry written at a log index, even if its term is older", () => {
     const at = (term: number, commit: number): WalBatch["hardState"] => ({ term, vote: 0, commit });
     // The leader of term 6 has entries of term 3 where this log had one of term 5.
     const disk = writtenDisk([
@@ -160,14 +160,14 @@ describe("salvaging a damaged Raft log", () => {
     });
   });
 
-  it("keeps entries after the damage if they overlap the intact entries before the damage", () => {
+  it("continues past a corrupt record if no log index is missing", () => {
     const again = { seq: 4, entries: entriesOf(3, 3, { term: 2 }) };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
     destroy(disk, 3);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 2 });
   });
 
-  it("keeps entries of a new term after the damage if the earlier entries are known to be committed", () => {
+  it("continues into a new term if the corrupt entry is known to be committed", () => {
     const hardState = { term: 2, vote: 0, commit: 2 };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
     destroy(disk, 1);
@@ -215,8 +215,8 @@ function firstIn(path: string): number {
   return Number.parseInt(path.slice(-20, -4), 16);
 }
 
-describe("salvaging a Raft log with a missing segment file", () => {
-  it("stops at the gap, unless the missing entries were already applied", () => {
+describe("salvaging a Raft log with missing segment files", () => {
+  it("continues past the gap only if the missing entries were already applied", () => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     disk.deleteFile(second);
@@ -227,7 +227,7 @@ describe("salvaging a Raft log with a missing segment file", () => {
     expect(salvaged(disk, base).last).toEqual({ logIndex: 30, term: 1 });
   });
 
-  it("returns only the last applied position if all segments are missing", () => {
+  it("returns no entries if no segment is left", () => {
     expect(salvaged(new MemoryDisk(), { logIndex: 7, term: 2 })).toEqual({
       entries: [],
       last: { logIndex: 7, term: 2 },
@@ -254,23 +254,23 @@ describe("salvaging a Raft log", () => {
   });
 });
 
-describe("salvaging a Raft log whose file ends with entries from an older version of the log", () => {
+describe("salvaging a Raft log file with leftover entries at its end", () => {
   it.each([
     {
-      name: "keeps those entries if their term equals the log's last term",
+      name: "keeps them if they continue the latest term",
       older: [1, 1, 1, 1, 1],
       present: [1, 1],
       last: [5, 1],
     },
     {
-      name: "drops those entries if their term is older than the log's last term",
+      name: "drops them if their term is outdated",
       older: [1, 1, 1, 1, 1],
       present: [1, 2],
       last: [2, 2],
       leftOut: [5, 1],
     },
     {
-      name: "drops all of those entries even if only the first has an outdated term",
+      name: "drops them all if the first has an outdated term",
       older: [1, 1, 1, 3, 3],
       present: [1, 2],
       last: [2, 2],

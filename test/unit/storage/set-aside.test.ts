@@ -97,8 +97,8 @@ function expectAllOf(disk: MemoryDisk, base: string): void {
   expect(readSuspicion(disk, base)?.reason).toBe("suspect-tail");
 }
 
-describe("giving a Raft member a new identity", () => {
-  it("moves all of its old data into the folder set-aside/", () => {
+describe("the replacement of a Raft member's identity", () => {
+  it("moves all old data into the folder set-aside/", () => {
     const disk = grown();
     expect(replaceIdentity(disk, directory, plan)).toBe(place);
     expectAllOf(disk, place);
@@ -168,7 +168,7 @@ describe("giving a Raft member a new identity", () => {
     }
   });
 
-  it("creates a uniquely named folder for the old data, up to a maximum number of folders", () => {
+  it("is refused once too many folders of old data exist", () => {
     const disk = grown();
     replaceIdentity(disk, directory, plan);
     for (let next = 2; next <= setAsideCountMax; next += 1) {
@@ -195,7 +195,7 @@ describe("giving a Raft member a new identity", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("does not resume after a crash if the file that describes the change is damaged", () => {
+  it("does not resume after a crash if its saved plan is corrupt", () => {
     const disk = grown();
     disk.crashAt = disk.mutations + 6;
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(DiskCrash);
@@ -215,7 +215,7 @@ describe("giving a Raft member a new identity", () => {
     }
   });
 
-  it("fails while the old log folder cannot be moved, and resumes once it can", () => {
+  it("can be retried after a failure to archive the old log", () => {
     const disk = grown();
     const unmountLog = mountLog(disk);
     const error = thrownBy(() => replaceIdentity(disk, directory, plan));
@@ -226,7 +226,7 @@ describe("giving a Raft member a new identity", () => {
     expectAllOf(disk, place);
   });
 
-  it("fails if the log folder is a mount point, and resumes once an operator has moved the log files", () => {
+  it("needs an operator to archive the old log if the log folder is a mount point", () => {
     const disk = grown();
     mountLog(disk);
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);
@@ -243,7 +243,7 @@ describe("giving a Raft member a new identity", () => {
 });
 
 describe("the file that marks a data directory as untrusted", () => {
-  it("keeps the first recorded reason, and counts as damaged if any byte changes", () => {
+  it("is not overwritten when the directory is marked again", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readSuspicion(disk, directory)).toBeUndefined();

@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("that were downloaded but never installed do not count toward the retention limit of two", async () => {
+  it("do not count toward the retention limit of two if downloaded but never installed", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -222,7 +222,7 @@ describe("snapshots", () => {
     expect(target.list().map((file) => file.logIndex)).toEqual([100, 90]);
   });
 
-  it("that a process finds after a crash and restart also survive a later power cut", async () => {
+  it("survive a power cut once a restarted process has listed them", async () => {
     for (let crashAt = 1; ; crashAt += 1) {
       const disk = new MemoryDisk();
       disk.crashAt = crashAt;

@@ -302,8 +302,8 @@ describe("the on-disk store of the cluster state", () => {
   });
 });
 
-describe("the kernel's boot ID", () => {
-  it("is the same on each reading", () => {
+describe("reading the kernel's boot ID", () => {
+  it("returns the same UUID each time", () => {
     expect(readBootId(disk)).toMatch(/^[0-9a-f-]{36}$/);
     expect(readBootId(disk)).toBe(readBootId(disk));
   });
@@ -376,7 +376,7 @@ function flipByte(directory: string, ending: string, place: number): void {
 }
 
 describe("a cluster state change that is written to disk in parts", () => {
-  it("yields to the event loop between the pieces of a long value", async () => {
+  it("does not block the event loop while a large value is encoded", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
     const after = manyItems(4, 90);
@@ -398,7 +398,7 @@ describe("a cluster state change that is written to disk in parts", () => {
   });
 
   it.each([0, 1, 2, 3, 4])(
-    "is never read half-applied if writing stops early (parts written: %i)",
+    "is loaded completely or not at all if writing stops after %i of 4 parts",
     async (count) => {
       const directory = join(scratchDirectory(), "state");
       const before = manyItems(4);

@@ -53,8 +53,8 @@ function refusalOf(disk: MemoryDisk, witnesses: readonly LogWitness[] = []): Fat
   return thrown;
 }
 
-describe("the decision table of WAL recovery", () => {
-  it("has exactly one row for each combination of detected problems", () => {
+describe("the rules that decide whether a WAL may be opened", () => {
+  it("give exactly one result for each combination of damage", () => {
     const combinations = 2 ** recoveryFacts.length;
     for (let bits = 0; bits < combinations; bits += 1) {
       const facts = Object.fromEntries(
@@ -64,7 +64,7 @@ describe("the decision table of WAL recovery", () => {
     }
   });
 
-  it("agrees with a reference implementation in every row", () => {
+  it("agree with a reference implementation", () => {
     const reached = new Set<string>();
     for (let bits = 0; bits < 2 ** recoveryFacts.length; bits += 1) {
       const holding = recoveryFacts.filter((_, n) => (bits & (1 << n)) !== 0);
@@ -169,7 +169,7 @@ describe("a cleanly closed write-ahead log", () => {
 describe("WAL recovery after a crash in mid-append", () => {
   it.each([
     {
-      name: "adds entries without overwriting any",
+      name: "only extends the log",
       first: 3,
       commit: 9,
       expected: [4, 6, 8, 9, 9],
@@ -188,7 +188,7 @@ describe("WAL recovery after a crash in mid-append", () => {
     },
     { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
   ])(
-    "restores a commit index within the written entries if the append $name",
+    "never commits past the last written entry if the append $name",
     ({ first, snapshot, commit, expected }) => {
       const count = 2 * expected.length;
       const batch: WalBatch = {
@@ -478,7 +478,7 @@ describe("opening the log on a full disk", () => {
     expectNothingLeft(writtenDisk(), smallSegmentBytes - 1);
   });
 
-  it("leaves no partial file if saving a copy of a partly written last batch fails", () => {
+  it("leaves no partial file if the backup of a torn write fails", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
@@ -500,7 +500,7 @@ describe("a torn write at the end of the log", () => {
     return { disk, start, end: writtenEnd(disk.bytesOf(lastSegment(disk))) };
   }
 
-  it("is moved from the log to a separate file, whichever of its sectors are missing", () => {
+  it("is moved to a separate file when the log is opened", () => {
     const { disk, start, end } = diskWithWideTail();
     const sectors = (end - start) / sector;
     expect(sectors).toBeGreaterThanOrEqual(4);
@@ -550,7 +550,7 @@ describe("a torn write at the end of the log", () => {
     expect(error.details).toMatchObject({ row: "claimBeyondLast", decision: "suspect" });
   });
 
-  it("is saved to a separate file, and the oldest such files are deleted", () => {
+  it("is kept in one of a limited number of backup files", () => {
     const disk = new MemoryDisk();
     openSmallLog(disk).writer.close();
     const offsets: number[] = [];
@@ -575,7 +575,7 @@ describe("a torn write at the end of the log", () => {
     expect(found.sort((a, b) => a - b)).toEqual(newest.sort((a, b) => a - b));
   });
 
-  it("counts as damage if a valid batch turns out to follow it", () => {
+  it("is not assumed if valid data follows the damage", () => {
     const { disk, start } = diskWithWideTail();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 3, entries: entriesOf(9, 1) }]);
@@ -668,7 +668,7 @@ describe("the log under power cuts", () => {
     }
   });
 
-  it("does not lose entries that were recovered at a restart, even if their original fsync failed", () => {
+  it("keeps entries that a restart recovered after a failed fsync", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -38,7 +38,7 @@ describe("the demo's command line", () => {
     expect(parseDemoArguments(["--restart", "3"], "/")).toMatchObject({ restartMs: 3000 });
   });
 
-  it("returns undefined for --help", () => {
+  it("yields no options if --help is given", () => {
     expect(parseDemoArguments(["--help"], "/")).toBeUndefined();
   });
 
@@ -48,7 +48,7 @@ describe("the demo's command line", () => {
     ["a number with a leading zero", ["--nodes", "03"], "--nodes '03'"],
     ["an unknown mode", ["--mode", "etcd"], "--mode 'etcd'"],
     ["--restart 0", ["--restart", "0"], "--restart '0'"],
-    ["a --restart value with a unit", ["--restart", "3s"], "--restart '3s'"],
+    ["--restart 3s, which is not a plain number", ["--restart", "3s"], "--restart '3s'"],
     ["an unknown flag", ["--twice"], "--twice"],
     ["an unexpected argument", ["extra"], "extra"],
   ])("rejects %s", (_, args, text) => {

@@ -84,7 +84,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
-  it("counts as another program's if it is unreadable or has files but no demo configuration", async () => {
+  it("counts as occupied if it holds unrelated files", async () => {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
     onTestFinished(() => {
       rmSync(directory, { recursive: true });
@@ -97,7 +97,7 @@ describe("the folder of a demo", () => {
       expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
-  it("is not assigned if the requested folder and all its numbered alternatives hold unrelated files", async () => {
+  it("cannot be chosen if every candidate folder holds unrelated files", async () => {
     const foreign = (): Promise<FolderContent> => Promise.resolve({ kind: "foreign" });
     expect(await placeDemo(wanted, portsWith([]), foreign)).toBeUndefined();
   });
@@ -115,7 +115,7 @@ describe("the saved configuration of a demo cluster", () => {
     ["has no list of nodes", { masters: [] }],
     ["has a master without ports", { masters: [{ id: "m1" }], nodes: [] }],
     ["has a port above 65535", { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] }],
-    ["has a port as text", { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] }],
+    ["has a port that is a string", { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] }],
     ["has a numeric node ID", { masters: [], nodes: [{ id: 1, grpcPort: 7 }] }],
   ])("is rejected if it %s", (_, value) => {
     expect(parsePlan(value)).toBeUndefined();

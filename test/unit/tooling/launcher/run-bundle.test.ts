@@ -38,7 +38,7 @@ it.each([
   ["storage/wal/worker", "quidditch-master"],
   ["cli/main", "quidditch-admin"],
   ["devnode/main", "quidditch-devnode"],
-])("V8 accepts the code cache of %s.bundle.js with the Node.js flags of %s", (name, program) => {
+])("the V8 code cache of %s.bundle.js is valid for the program %s", (name, program) => {
   const path = `dist/${name}.bundle.js`;
   const look = `
     const bundle = require("node:fs").readFileSync("${path}");
