@@ -135,7 +135,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("an interrupted restore", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "keeps the master from starting if the restore had not yet written the path '<data directory>/set-aside%s'",
+    "must be repeated before the master can start (interruption point %#)",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -204,7 +204,7 @@ describe("a cluster with a backup", { timeout }, () => {
     expect(names(members, 2)).toEqual(["first", "second", "third"]);
   });
 
-  it("is not rolled back by a restore while a master with newer data is reachable", async () => {
+  it("does not restart from the backup while a master with newer data is reachable", async () => {
     const members = await formed();
     await backUp(members, 0);
     await createIndexAt(members, 0, "later");
@@ -258,7 +258,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
   }
 
   it.each([1, 3])(
-    "makes the masters of the original %i-master cluster exit if they return",
+    "forces every returning master of the original cluster to exit (cluster size %i)",
     async (size) => {
       const members = await formed(size);
       await backUp(members, 0);
@@ -279,7 +279,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     },
   );
 
-  it("reports a returning master of the original cluster, even one on an old release", async () => {
+  it("lists a leftover master in its status even if that master runs an old release", async () => {
     const members = await formed(3);
     const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
     await backUp(members, 0);
@@ -291,7 +291,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     ]);
   });
 
-  it("shuts down when it contacts a second cluster that was restored later from the same backup", async () => {
+  it("shuts down on contact with a more recently restored copy of itself", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);

@@ -25,11 +25,11 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
-describe("write access to the cluster's log, which is stored in Raft or in Kubernetes", () => {
+describe("log storage modes", () => {
   it.each([
     // Columns: title; backend of the state, last leader, writer; may write first entry, command
     [
-      "a master configured for Raft may write if the log is stored in Raft",
+      "a master in Raft mode may write to a cluster in the same mode",
       "raft",
       "raft",
       "raft",
@@ -37,7 +37,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       true,
     ],
     [
-      "a master configured for Kubernetes may not write if the log is stored in Raft",
+      "a master in Kubernetes mode may not write to a cluster in Raft mode",
       "raft",
       "raft",
       "kubernetes",
@@ -45,7 +45,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       false,
     ],
     [
-      "a master configured for Raft may keep writing during a migration to Kubernetes",
+      "a master in Raft mode may keep writing during a migration to Kubernetes",
       "kubernetes",
       "raft",
       "raft",
@@ -53,7 +53,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       true,
     ],
     [
-      "a master configured for Kubernetes must first record itself as the leader during a migration to Kubernetes",
+      "a master in Kubernetes mode must become leader before it writes to a migrated cluster",
       "kubernetes",
       "raft",
       "kubernetes",
@@ -61,7 +61,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       false,
     ],
     [
-      "a master configured for Kubernetes may write if the log is stored in Kubernetes",
+      "a master in Kubernetes mode may write to a cluster in the same mode",
       "kubernetes",
       "kubernetes",
       "kubernetes",
@@ -69,7 +69,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       true,
     ],
     [
-      "a master configured for Raft may not write if the log is stored in Kubernetes",
+      "a master in Raft mode may not write to a cluster in Kubernetes mode",
       "kubernetes",
       "kubernetes",
       "raft",
@@ -77,7 +77,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       false,
     ],
     [
-      "a master configured for Kubernetes may keep writing during a migration to Raft",
+      "a master in Kubernetes mode may keep writing during a migration to Raft",
       "raft",
       "kubernetes",
       "kubernetes",
@@ -85,7 +85,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
       true,
     ],
     [
-      "a master configured for Raft must first record itself as the leader during a migration to Raft",
+      "a master in Raft mode must become leader before it writes to a migrated cluster",
       "raft",
       "kubernetes",
       "raft",
@@ -100,7 +100,7 @@ describe("write access to the cluster's log, which is stored in Raft or in Kuber
     expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
   });
 
-  it("the first entry of a new log must record a leader", () => {
+  it("in both modes, a new log accepts no command until it has a leader", () => {
     for (const home of homes) {
       const none = { cluster: initialState(), leader: noEpochLeader };
       expect(mayWrite(none, home, "epoch")).toBe(true);
@@ -123,7 +123,7 @@ describe("a migration from Kubernetes storage to Raft storage", () => {
       ...more,
     });
 
-  it("is signalled by the log entry that records a new Raft leader, and by no other entry", () => {
+  it("is detected from the first log entry of a Raft leader", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...backendField("kubernetes") };

@@ -39,7 +39,7 @@ describe("the time budget of a call", () => {
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("returns the first result to a waiting caller if two results arrive before the deadline", async () => {
+  it("lets a wait finish only once, with the first result", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     let announce: ((value: number) => void) | undefined;
@@ -57,7 +57,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("returns a result to a waiting caller even if the result is delivered synchronously", async () => {
+  it("lets a wait finish at once if the result is already available", async () => {
     let stopped = 0;
     const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {

@@ -37,7 +37,7 @@ describe("the time limit that an operator sets for a node's restart", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 
-  it("is not shortened by an earlier jump of the leader's clock", async () => {
+  it("is not shortened after the leader's clock jumps forward and back", async () => {
     cluster = await SimCluster.formed({ size: 1 });
     const plane = cluster.plane(0);
     const options = { origin: "test", budgetMs: 8000 };

@@ -66,7 +66,7 @@ describe("a log entry's envelope (header and payload)", () => {
     );
   });
 
-  it("is never silently repaired by the decoder if a header byte is changed", () => {
+  it("is either rejected or decoded exactly as stored if a header byte is corrupted", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(headBytes - 1), fc.nat(255), (envelope, at, value) => {
         const bytes = encodeEnvelope(envelope);

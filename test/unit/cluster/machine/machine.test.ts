@@ -113,7 +113,7 @@ describe("the state machine", () => {
     ["a rejected command", indexCreate("a")],
     ["a node registration", nodeRegister("n1")],
   ])(
-    "applies %s identically with and without precomputing the outcome before the commit",
+    "gives the same result for %s with and without speculative execution",
     (_, prepared) => {
       const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
       const next = entry(2, command(prepared));
@@ -140,7 +140,7 @@ describe("the state machine", () => {
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
   ])(
-    "computes the same outcome for the command $kind in several steps as in a single step",
+    "gives the same result for the command $kind if execution is paused and resumed",
     (long) => {
       const next = entry(existing.length + 1, command(long));
       const other = machineWith(...existing);
@@ -159,7 +159,7 @@ describe("the state machine", () => {
     },
   );
 
-  it("discards the partly precomputed outcome of a command when the whole state is replaced", () => {
+  it("abandons a speculative execution when its state is reloaded", () => {
     const machine = machineWith(indexCreate("a"));
     const next = entry(2, command(indexCreate("b")));
     for (let at = 0; at < 3; at += 1) machine.compute(next, () => true);
@@ -167,7 +167,7 @@ describe("the state machine", () => {
     expect(machine.applyEntry(next).result?.ok).toBe(false);
   });
 
-  it("discards the precomputed outcome of an entry that a new leader has overwritten", () => {
+  it("discards a speculative result if a new leader overwrites the log entry", () => {
     const machine = machineWith(indexCreate("a"));
     machine.prepare(entry(2, command(indexCreate("lost"))));
     machine.applyEntry(entry(2, command(indexCreate("b")), 5));
@@ -182,7 +182,7 @@ describe("the state machine", () => {
     expect(machine.state).toMatchObject({ leader, timeMs: 200, cluster: { version: 1 } });
   });
 
-  it("changes only the log position for an empty Raft entry", () => {
+  it("applies an empty Raft entry by advancing only its log position", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     machine.applyEntry(entry(2, new Uint8Array()));
@@ -211,16 +211,16 @@ describe("the state machine", () => {
     ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
     ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
     [
-      "metadata whose requester name is not a string",
+      "a client name that is not a string",
       membershipEntry(1, "update", 1, { origin: 7 }),
     ],
     [
-      "an incomplete member update",
+      "a member record with missing fields",
       membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" }),
     ],
     ["metadata that is not JSON", membershipEntry(1, "update", 1, "{")],
     ["the removal of the last voter", membershipEntry(1, "remove", 1, { origin: "" })],
-  ])("exits with status 79 if a membership entry contains %s", (_, change) => {
+  ])("throws a fatal error if a membership change contains %s", (_, change) => {
     const machine = new Machine(emptyMachineState(founders.slice(0, 1)), hashText);
     const before = machine.state;
     let thrown: unknown;
@@ -241,7 +241,7 @@ describe("the state machine", () => {
     expect(() => machine.applyEntry(again)).toThrow("member 3 was removed before");
   });
 
-  it("keeps its latest timestamp if a later entry has an earlier one", () => {
+  it("does not move its clock back for an entry with an old timestamp", () => {
     const machine = machineWith(indexCreate("a"));
     machine.applyEntry(entry(2, command(indexCreate("b"), 40)));
     expect(machine.state.timeMs).toBe(100);
@@ -259,10 +259,10 @@ describe("the state machine", () => {
     ],
     ["an unknown command", envelope('{"kind":"index.fly"}')],
     ["a truncated command", envelope('{"kind":"index.cre')],
-    ["a leader-change entry without an epoch number", envelope("{}", { kind: "epoch" })],
-    ["a leader-change entry that is not a JSON object", envelope("7", { kind: "epoch" })],
-    ["a truncated leader-change entry", envelope("{", { kind: "epoch" })],
-  ])("exits with status 79 instead of applying %s", (_, data) => {
+    ["a leader announcement that has no fields", envelope("{}", { kind: "epoch" })],
+    ["a leader announcement that is not a JSON object", envelope("7", { kind: "epoch" })],
+    ["a truncated leader announcement", envelope("{", { kind: "epoch" })],
+  ])("throws a fatal error instead of applying %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     let thrown: unknown;
@@ -286,10 +286,10 @@ describe("the state machine", () => {
   });
 });
 
-describe("the on-disk format of the cluster state", () => {
+describe("loading the cluster state from disk", () => {
   const meta = metaOf({ ...emptyMachineState(founders), leader }, "c");
 
-  it("round-trips the state's metadata unchanged", () => {
+  it("returns the saved metadata unchanged", () => {
     expect(decodeMeta(encodeMeta(meta), founders)).toEqual(meta);
   });
 
@@ -308,7 +308,7 @@ describe("the on-disk format of the cluster state", () => {
     }
   });
 
-  it("assumes the initial members if old metadata has no member list", () => {
+  it("falls back to the initial member list if old metadata has none", () => {
     const { directory, ...old } = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     expect(directory).toBeDefined();
     expect(decodeMeta(JSON.stringify(old), founders)).toEqual(meta);
@@ -316,7 +316,7 @@ describe("the on-disk format of the cluster state", () => {
     expect(decodeMeta(JSON.stringify(old), others)).toBeUndefined();
   });
 
-  it("is loaded only if its key-value pairs match the stored hash", async () => {
+  it("succeeds only if the key-value pairs match the stored hash", async () => {
     const { state } = machineWith(indexCreate("a"), nodeRegister("n"));
     const own = metaOf(state, "c");
     const items = [...itemsOf(state.cluster)];
@@ -333,7 +333,7 @@ describe("the on-disk format of the cluster state", () => {
     expect(fewer).toContain("the items hash to");
   });
 
-  it("accepts only well-formed text lines as key-value pairs", () => {
+  it("rejects a malformed key-value pair", () => {
     expect(decodeItemLine(encodeItemLine(["k\n", "v\u2028"]).trimEnd())).toEqual([
       "k\n",
       "v\u2028",

@@ -169,7 +169,7 @@ describe("the incremental hash of the cluster state", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("can be read for an old state that a snapshot has replaced", () => {
+  it("stays correct for an earlier state after a snapshot is installed", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

@@ -41,8 +41,8 @@ describe("a new watch on the cluster state", () => {
     ["the missed changes if it starts at an earlier version", 3, ["3>4", "4>5", "5>6"]],
     ["all changes if it starts at version 1", 1, ["1>2", "2>3", "3>4", "4>5", "5>6"]],
     ["a snapshot, then changes, if it starts at version 0", 0, ["=5", "5>6"]],
-    ["nothing yet if it starts one version in the future", 6, []],
-    ["nothing yet if it starts many versions in the future", 100, []],
+    ["nothing yet if its start version is just ahead of the current version", 6, []],
+    ["nothing yet if its start version is far ahead of the current version", 100, []],
   ])("receives %s", (_, from, expected) => {
     const { hub, publish } = hubAt(5);
     const sink = new RecordingSink();
@@ -51,7 +51,7 @@ describe("a new watch on the cluster state", () => {
     expect(sink.got).toEqual(expected);
   });
 
-  it("receives only the changes after its start version if that version is in the future", () => {
+  it("begins to receive changes once the state passes its start version", () => {
     const { hub, publish } = hubAt(2);
     const sink = new RecordingSink();
     hub.subscribe(4, sink);
@@ -111,8 +111,8 @@ function churnMappings(hub: WatchHub, count: number): void {
   }
 }
 
-describe("the memory limit of the change history for watches", () => {
-  it("counts the size of index mappings", () => {
+describe("the watch history", () => {
+  it("counts index mappings toward its memory limit", () => {
     const hub = new WatchHub(at(0));
     churnMappings(hub, 400);
     const sink = new RecordingSink();
@@ -132,7 +132,7 @@ describe("the memory limit of the change history for watches", () => {
     ],
     ["aliases", (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) }))],
   ])(
-    "counts the size of the old values when %s change",
+    "counts overwritten %s toward its memory limit",
     (_, commandOf) => {
       const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
       const aliases = Object.fromEntries(
@@ -158,7 +158,7 @@ describe("the memory limit of the change history for watches", () => {
     30_000,
   );
 
-  it("lets the changes of dropped versions be garbage collected", async () => {
+  it("frees the memory of the changes that it evicts", async () => {
     const hub = new WatchHub(at(0));
     const heavy = (): StateDelta["changes"] =>
       Array.from({ length: 40_000 }, () => ({ kind: "cluster" }) as const);
@@ -189,7 +189,7 @@ describe("the change history for watches", () => {
 });
 
 describe("replacing the whole cluster state", () => {
-  it("sends a snapshot only to watchers that are behind the new version", () => {
+  it("sends a snapshot to all watches except those that start at the new version or later", () => {
     const { hub } = hubAt(5);
     const sinks = [undefined, 8, 20].map((from) => {
       const sink = new RecordingSink();
@@ -201,7 +201,7 @@ describe("replacing the whole cluster state", () => {
     expect(sinks.map((sink) => sink.got)).toEqual([["=8", "8>9"], ["8>9"], []]);
   });
 
-  it("makes a watch that resumes from an earlier version get a snapshot", () => {
+  it("sends a snapshot to a watch that later resumes from an older version", () => {
     const { hub } = hubAt(5);
     hub.replace(at(8));
     const sink = new RecordingSink();

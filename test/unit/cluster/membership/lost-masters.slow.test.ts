@@ -98,7 +98,7 @@ describe("a voter that goes offline", () => {
     await propose(indexCreate("after"));
   });
 
-  it("keeps its vote if it returns before the replacement timeout", async () => {
+  it("remains a voter if it returns before the replacement timeout", async () => {
     const members = await formed();
     await addSpare(3);
     const leader = await members.leader();
@@ -110,7 +110,7 @@ describe("a voter that goes offline", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("keeps its vote if all other masters were paused for most of its downtime", async () => {
+  it("remains a voter if the rest of the cluster was frozen for most of the outage", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -157,7 +157,7 @@ describe("a master with an erased disk", () => {
     await running().restart(at);
   }
 
-  it("replaces its old member ID once that ID has been offline long enough", async () => {
+  it("rejoins under a new member ID after a timeout", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [lost = 0] = members.others(leader);
@@ -234,7 +234,7 @@ describe("a master with an erased disk", () => {
     expect(members.admin(leader).known()?.removed).toHaveLength(1);
   });
 
-  it("does not count toward the majority that lets a damaged member discard its data", async () => {
+  it("does not count as a healthy voter during another member's repair", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [erased = 0, damaged = 0] = members.others(leader);
@@ -290,7 +290,7 @@ describe("a master with an erased disk", () => {
     );
   });
 
-  it("rejoins its cluster even if all three initial members were erased", async () => {
+  it("rejoins the surviving masters even if all three initial members were erased", async () => {
     const members = await formed();
     for (const at of [3, 4]) await addSpare(at);
     for (const at of members.members) {
@@ -327,7 +327,7 @@ describe("a spare (non-voting standby master)", () => {
     expect(spare).toMatchObject({ spare: true, promotes: false, zone: "z" });
   });
 
-  it("can join a full cluster of nine members by evicting the spare that has been offline longest", async () => {
+  it("evicts the longest-offline spare in order to join a full cluster", async () => {
     const members = await formed();
     for (const at of [3, 4, 5, 6, 7, 8]) await addSpare(at);
     await expect(addSpare(9)).rejects.toThrow("the cluster already has 9 members, the maximum");

@@ -6,7 +6,7 @@ import { MemberFinder } from "../../../../src/cluster/raft-backend/membership/me
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-it("a member keeps probing a configured peer address at which a removed member responds", async () => {
+it("peer discovery keeps probing a configured address even if a removed member responds there", async () => {
   const clock = new VirtualClock();
   const probed: string[] = [];
   const finder = new MemberFinder({
@@ -51,7 +51,7 @@ it("a member keeps probing a configured peer address at which a removed member r
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("a member marks a former peer's address as unused unless a current member or a configured peer has that address", () => {
+it("peer discovery treats an old address as obsolete only if no peer still uses it", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

@@ -47,12 +47,12 @@ describe("a learner", () => {
     ["is not ready for promotion if it is too far behind", () => behind, -1],
     ["is not ready for promotion if it does not respond", () => silent, -1],
     [
-      "must wait longer for promotion if it briefly falls behind",
+      "restarts its wait for promotion if it briefly falls behind",
       (check) => (check === 3 ? behind : {}),
       9,
     ],
     [
-      "must wait longer for promotion if it briefly stops responding",
+      "restarts its wait for promotion if it briefly stops responding",
       (check) => (check === 4 ? silent : {}),
       10,
     ],
@@ -67,7 +67,7 @@ describe("a learner", () => {
       -1,
     ],
     [
-      "must wait longer for promotion if its first log entries arrive late",
+      "begins its wait for promotion only when it receives its first log entries",
       (check) => (check < 3 ? 0 : 40 + check),
       8,
     ],
@@ -92,7 +92,7 @@ describe("the leader's periodic health check of members", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("raises the downtime counter of an unreachable member, and lowers that of a caught-up member", () => {
+  it("lets a member's recorded downtime decay only while the member is caught up", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -103,9 +103,9 @@ describe("the leader's periodic health check of members", () => {
   });
 
   it.each([
-    ["an absent member", silent],
+    ["an unreachable member", silent],
     ["a healthy member", {}],
-  ])("resets the uptime and downtime counters of %s when the leader is reelected", (_, state) => {
+  ])("discards the history of %s after a new election", (_, state) => {
     const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
     for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
     for (const watch of [reelected, fresh])
@@ -116,17 +116,17 @@ describe("the leader's periodic health check of members", () => {
 
   it.each([
     [
-      "cuts a returning member's downtime counter from a full day to the threshold for automatic replacement",
+      "caps a member's recorded downtime when the member returns after a day",
       86_400,
       [9, 8, 7],
     ],
     [
-      "lowers a returning member's downtime counter even if the counter had reached the threshold for automatic replacement",
+      "lets recorded downtime decay even after a member was considered lost",
       10,
       [9, 8, 7],
     ],
     [
-      "lowers a member's downtime counter gradually, not at once, after a short outage",
+      "lets recorded downtime decay gradually once a short outage ends",
       9,
       [8, 7, 6],
     ],
@@ -142,7 +142,7 @@ describe("the leader's periodic health check of members", () => {
     expect(absences).toEqual(expected);
   });
 
-  it("resets a member's downtime counter when the set of voters changes", () => {
+  it("resets a member's recorded downtime when the set of voters changes", () => {
     const watch = new MemberWatch();
     for (const at of [1, 2, 3]) {
       watch.check([observe(4, silent)], leader);
@@ -153,7 +153,7 @@ describe("the leader's periodic health check of members", () => {
     expect(watch.checksSinceChange).toBe(0);
   });
 
-  it("counts a member's healthy checks from zero after an explicit reset", () => {
+  it("counts a member's uptime from zero after the health history is cleared", () => {
     const watch = new MemberWatch();
     for (let check = 0; check < 9; check += 1) watch.check([observe(4)], leader);
     watch.forget();
@@ -161,7 +161,7 @@ describe("the leader's periodic health check of members", () => {
     expect(seen(watch)).toMatchObject({ steadyChecks: 0 });
   });
 
-  it("counts how long a new learner has waited for promotion, whatever its lag", () => {
+  it("measures how long a new learner has waited for promotion", () => {
     const watch = new MemberWatch();
     const joining = [0, 5, 4, 4, 0].map((lagEntriesCount, check) => {
       watch.check([observe(4, { lagEntriesCount, isJoining: check > 0 })], leader);

@@ -162,7 +162,7 @@ describe("a joining master", () => {
       "supports feature versions up to 8, but this cluster has 9",
     ],
     [
-      "an existing member is recorded at a loopback address",
+      "an existing member is reachable only at a loopback address",
       after(three, planUpdate(three, newcomer(2), { ...moveSecond, peerAddress: "[::1]:9300" })),
       newcomer(4),
       "h4:1",
@@ -188,7 +188,7 @@ describe("a joining master", () => {
     expect(refusal(plan)).toContain("`quidditch-admin member remove m2`");
   });
 
-  it("needs --join unless it has the name and address of the member that it replaces", () => {
+  it("may omit the --join flag only to replace a member with the same name and address", () => {
     const returned = newcomer(4, { nodeId: "m3", joining: false });
     const request = { ...replaceThird, peerAddress: "h3:1" };
     expect(planReplace(three, returned, request).kind).toBe("change");
@@ -208,7 +208,7 @@ describe("a joining master", () => {
     expect(refusal(second)).toContain("wrong_state: m4 already replaces m3");
   });
 
-  it("takes over the pending promotion of a learner that it replaces", () => {
+  it("is queued for promotion if it replaces a learner that was queued for promotion", () => {
     const request = { kind: "replace", memberId: 4, peerAddress: "h5:1" } as const;
     const { directory } = after(replacing, planReplace(replacing, newcomer(5), request));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [5] });
@@ -240,7 +240,7 @@ describe("a member that rejoins with a new ID", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("has its first new ID removed if it rejoins again with a second new ID", () => {
+  it("leaves no stale learner behind if it rejoins a second time", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -248,7 +248,7 @@ describe("a member that rejoins with a new ID", () => {
     expect(directory.members.at(-1)?.replaces).toBe(3);
   });
 
-  describe("because two masters were restored from the same backup", () => {
+  describe("after a restore from a backup", () => {
     const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
     const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
     const placeOf = (name: string): number =>
@@ -261,7 +261,7 @@ describe("a member that rejoins with a new ID", () => {
       expect(directory.removed).toContain(placeOf("m3"));
     });
 
-    it("is refused if the leader has the same node name", () => {
+    it("is refused if it has the leader's node name", () => {
       const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
       expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
     });
@@ -297,7 +297,7 @@ describe("a member that rejoins with a new ID", () => {
       "was removed",
     ],
     [
-      "another master has already joined as its replacement",
+      "it already has a replacement",
       replacing,
       back,
       {},
@@ -407,14 +407,14 @@ describe("the quorum check of a membership change", () => {
       "replacing m3 by m4 requires the current voters m1, m2, m3: 2 of 3 are required, only m1 is reachable",
     ],
     [
-      "allows adding a learner without a reachable quorum",
+      "allows adding a learner even if most voters are unreachable",
       three,
       planAdd(three, newcomer(4), addFourth),
       [1],
       undefined,
     ],
     [
-      "allows removing a learner without a reachable quorum",
+      "allows removing a learner even if most voters are unreachable",
       withFourth,
       planRemove(withFourth, 4),
       [1],
@@ -427,7 +427,7 @@ describe("the quorum check of a membership change", () => {
   });
 });
 
-describe("inferring the outcome of a `member` command from the member list after a lost response", () => {
+describe("after a lost response", () => {
   function described(...members: Partial<MemberView>[]): MembersDescription {
     const nobody: MemberView = {
       memberId: 1,
@@ -460,115 +460,115 @@ describe("inferring the outcome of a `member` command from the member list after
     { memberId: 7, peerAddress: "h7:1" },
   );
   it.each([
-    ["`add` took effect if the new member is listed", { ...addFourth }, there, true, 4],
-    ["`add` had no effect if the new member is missing", { ...addFourth }, described(), false, 0],
+    ["`member add` counts as done if the new member is listed", { ...addFourth }, there, true, 4],
+    ["`member add` does not count as done if the new member is not listed", { ...addFourth }, described(), false, 0],
     [
-      "`add` had no effect if the member at the requested address was already there before the command",
+      "`member add` does not count as done if the address belongs to a pre-existing member",
       { ...addFourth, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "`replace` took effect if the new member is listed as the replacement",
+      "`member replace` counts as done if the new member is listed as the replacement",
       { ...replaceThird, memberId: 2 },
       there,
       true,
       4,
     ],
     [
-      "`replace` took effect if the old member is already removed",
+      "`member replace` counts as done if the old member is listed as removed",
       { ...replaceThird },
       there,
       true,
       4,
     ],
     [
-      "`replace` had no effect if the new member is listed as the replacement for a member that the command did not name",
+      "`member replace` does not count as done if the new member replaces the wrong member",
       { ...replaceThird, memberId: 5 },
       there,
       false,
       4,
     ],
     [
-      "`replace` had no effect if the member at the requested address was already there before the command",
+      "`member replace` does not count as done if the address belongs to a pre-existing member",
       { ...replaceThird, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "`replace` took effect if the replacement is listed at the old member's address",
+      "`member replace` counts as done even if the old and new members share an address",
       { ...replaceThird, memberId: 7, peerAddress: "h7:1" },
       sameHost,
       true,
       4,
     ],
     [
-      "`remove` took effect if the ID is listed as removed",
+      "`member remove` counts as done if the member is listed as removed",
       { kind: "remove", memberId: 3 } as const,
       there,
       true,
       3,
     ],
     [
-      "`remove` had no effect if the member is still listed",
+      "`member remove` does not count as done if the member is still listed",
       { kind: "remove", memberId: 4 } as const,
       there,
       false,
       4,
     ],
     [
-      "`promote` took effect if the member is a voter",
+      "`member promote` counts as done if the learner has become a voter",
       { kind: "promote", memberId: 4 } as const,
       there,
       true,
       4,
     ],
     [
-      "`promote` took effect if the learner is marked for promotion",
+      "`member promote` counts as done if the promotion is queued",
       { kind: "promote", memberId: 4 } as const,
       wished,
       true,
       4,
     ],
     [
-      "`promote` had no effect if the learner is not marked for promotion",
+      "`member promote` does not count as done if no promotion is queued",
       { kind: "promote", memberId: 4 } as const,
       learner,
       false,
       4,
     ],
     [
-      "`promote` had no effect if the member remains a non-voting standby",
+      "`member promote` does not count as done if the member remains a non-voting standby",
       { kind: "promote", memberId: 4 } as const,
       formerVoter,
       false,
       4,
     ],
     [
-      "`transfer` took effect if the target is the leader",
+      "a leadership transfer counts as done if the target is the leader",
       { kind: "transfer", memberId: 4 } as const,
       there,
       true,
       4,
     ],
     [
-      "`transfer` had no effect if a different member is the leader",
+      "a leadership transfer does not count as done if the target is not the leader",
       { kind: "transfer", memberId: 2 } as const,
       there,
       false,
       4,
     ],
     [
-      "a leadership `transfer` to any member took effect if the leader has changed",
+      "a leadership transfer without a target counts as done if the leader has changed",
       { kind: "transfer", memberId: 0 } as const,
       there,
       true,
       4,
     ],
     [
-      "a leadership `transfer` to any member had no effect if there is no leader",
+      "a leadership transfer without a target does not count as done if there is no leader",
       { kind: "transfer", memberId: 0 } as const,
       learner,
       false,
@@ -599,11 +599,11 @@ describe("a removed member", () => {
   const fourth = { ...withFourth, selfId: 1 };
 
   it.each([
-    ["stops once the only other voter rejects its connection", founders(2), [2]],
-    ["stops once 1 of 2 remaining voters rejects its connection", founders(3), [2]],
-    ["stops once 2 of 3 remaining voters reject its connection", founders(4), [2, 3]],
+    ["shuts down when the only remaining voter confirms the removal", founders(2), [2]],
+    ["shuts down when one of two remaining voters confirms the removal", founders(3), [2]],
+    ["shuts down when two of three remaining voters confirm the removal", founders(4), [2, 3]],
     [
-      "stops once it is refused a connection by a master that joined after the removal",
+      "shuts down when a newly added master confirms the removal",
       founders(5),
       [77],
     ],
@@ -612,14 +612,14 @@ describe("a removed member", () => {
   });
 
   it.each([
-    ["keeps running if only 1 of 3 remaining voters rejects its connection", founders(4), [2]],
-    ["keeps running if only 1 of 4 remaining voters rejects its connection", founders(5), [2]],
-    ["keeps running if no member rejects its connection", founders(3), []],
+    ["keeps running if only one of three voters confirms the removal", founders(4), [2]],
+    ["keeps running if only one of four voters confirms the removal", founders(5), [2]],
+    ["keeps running while no peer has confirmed the removal", founders(3), []],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });
 
-  it("keeps running if its connection is rejected by a learner but by no voter", () => {
+  it("keeps running if only a learner confirms the removal", () => {
     expect(canStop(fourth, new Set([4]))).toBe(false);
     expect(canStop(fourth, new Set([4, 2]))).toBe(true);
   });

@@ -83,7 +83,7 @@ describe("a member with a new address", () => {
     expect(members.plane(0).local().state.indices.has("before")).toBe(true);
   });
 
-  it("forms a quorum with the leader again if it is the only running follower", async () => {
+  it("forms a quorum with the leader while the third member is down", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [moved = 0, dead = 0] = members.others(leader);
@@ -136,7 +136,7 @@ describe("a member with a new address", () => {
 });
 
 describe("the host name of a member", () => {
-  it("is replaced in the member list by an IP address if it resolves to the wrong host", async () => {
+  it("is replaced by the member's IP address if DNS points to the wrong host", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
@@ -150,7 +150,7 @@ describe("the host name of a member", () => {
     await members.waitForAgreement();
   });
 
-  it("stays in the member list if it resolves correctly, even if the member announces an IP", async () => {
+  it("is not replaced by the member's IP address while DNS is correct", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();

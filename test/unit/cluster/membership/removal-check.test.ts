@@ -69,13 +69,13 @@ function removedMember(
 }
 
 describe("a member that was removed from the cluster while offline", () => {
-  it("shuts down at once if a known voter rejects its connection", async () => {
+  it("shuts down at once if a voter from its own member list confirms the removal", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
   });
 
-  it("shuts down once a majority of the current voters has rejected its connections", async () => {
+  it("shuts down when a majority of the current voters confirms the removal", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 4, 5]));
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
@@ -83,14 +83,14 @@ describe("a member that was removed from the cluster while offline", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("keeps running if its connections are rejected by learners but by no voter", async () => {
+  it("keeps running if only learners confirm the removal", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 3]));
     await check.onRejected(4, "h4:1");
     await check.onRejected(5, "h5:1");
     expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
   });
 
-  it("shuts down if its connection is rejected by a voter that joined in the meantime", async () => {
+  it("shuts down if a newly added voter confirms the removal", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
     await check.onRejected(4, "h4:1");
     expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });
@@ -121,10 +121,10 @@ describe("a member that was removed from the cluster while offline", () => {
   });
 
   it.each<readonly [string, PeerProbeResponse]>([
-    ["a peer other than the probed one", answerOf(9, [4])],
-    ["a peer that does not know of the removal", { ...answerOf(4, [4]), removed: [] }],
-    ["a peer that lists no voters", answerOf(4, [])],
-  ])("ignores a probe response from %s", async (_, answer) => {
+    ["comes from the wrong peer", answerOf(9, [4])],
+    ["does not mention the removal", { ...answerOf(4, [4]), removed: [] }],
+    ["lists no voters", answerOf(4, [])],
+  ])("keeps running if the reply to its membership query %s", async (_, answer) => {
     const [check, observed] = removedMember(() => answer);
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);

@@ -128,7 +128,7 @@ describe("automatic replacement of lost masters", () => {
     expect(model.text).toBe("134 | 2x 5");
   });
 
-  it("shrinks five voters to three until both lost voters have returned", () => {
+  it("demotes two lost voters of five and promotes them again when both are back", () => {
     expectSteps(prepared([1, 2, 3, 4, 5]), [
       [stop(5), "12345x"],
       [stop(), "12345x"],
@@ -138,7 +138,7 @@ describe("automatic replacement of lost masters", () => {
     ]);
   });
 
-  it("promotes a demoted master that is back online when another voter is lost", () => {
+  it("replaces a lost voter with a previously demoted master", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expectSteps(model, [
       [stop(4, 5), "123 | d4x d5x"],
@@ -160,7 +160,7 @@ describe("automatic replacement of lost masters", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("shrinks five voters to three while the former leader and another voter are down", () => {
+  it("demotes two lost voters of five even if one was the leader", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expect(model.leader).toBe(1);
     expectSteps(model, [
@@ -296,8 +296,8 @@ describe("replacing a lost voter with a standby master", () => {
   });
 });
 
-describe("automatic membership changes", () => {
-  it("still promote returning voters, but demote none, if replacement of lost masters is off", () => {
+describe("automatic membership management", () => {
+  it("still promotes previously demoted masters if automatic replacement is off", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;
@@ -307,7 +307,7 @@ describe("automatic membership changes", () => {
     ]);
   });
 
-  it("replace at most one lost voter per replacement timeout", () => {
+  it("replaces at most one lost voter per replacement timeout", () => {
     const model = prepared([1, 2, 3, 4, 5], [6, 7]);
     stop(4, 5)(model);
     model.advanceSeconds(10);
@@ -316,7 +316,7 @@ describe("automatic membership changes", () => {
     expect((second?.atSecond ?? 0) - (first?.atSecond ?? 0)).toBeGreaterThanOrEqual(lost);
   });
 
-  it("promote a new standby master in place of a lost voter that was already demoted", () => {
+  it("promotes a new standby master in place of a lost voter that was already demoted", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     for (const memberId of [6, 7]) add(model, memberId, { promotes: false, spare: true });
@@ -328,7 +328,7 @@ describe("automatic membership changes", () => {
     ["one member's data", revivedDirectory],
     ["a backup", restoredDirectory],
   ])(
-    "promote standby masters in place of lost voters after the cluster is restored from %s",
+    "replaces lost voters with standby masters after a restore from %s",
     (_, restart) => {
       const model = prepared([1, 2, 3], [4, 5]);
       const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };

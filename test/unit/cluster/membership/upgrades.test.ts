@@ -67,7 +67,7 @@ function versions(members: SimCluster): number[] {
   return members.members.map((at) => members.plane(at).local().state.featureVersion);
 }
 
-describe("the cluster's feature version", () => {
+describe("the cluster version (which gates new features)", () => {
   it("is raised on all members by one upgrade request to a follower", async () => {
     const members = await named();
     const follower = members.others(await members.leader())[0] ?? 0;
@@ -116,7 +116,7 @@ describe("the cluster's feature version", () => {
     expect(members.fatal).toEqual([]);
   });
 
-  it("keeps a master with too old a release from joining", async () => {
+  it("must be supported by a joining master", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -132,7 +132,7 @@ describe("the cluster's feature version", () => {
     );
   });
 
-  it("remains the minimum for new masters even if a later upgrade request names a lower version", async () => {
+  it("is still required of joining masters after a request for a lower version", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);
@@ -149,7 +149,7 @@ describe("the cluster's feature version", () => {
     }
   });
 
-  it("enables no new feature until the log entry that raises it is applied", async () => {
+  it("takes effect only after the upgrade's log entry is applied", async () => {
     const members = await named();
     const leader = await members.leader();
     await members.startJoining(3);
@@ -172,7 +172,7 @@ describe("the cluster's feature version", () => {
     });
   });
 
-  it("makes a member exit with an explanation if it restarts with too old a release", async () => {
+  it("must be supported by a restarting member, or that member exits", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -224,7 +224,7 @@ describe("a new cluster", () => {
     expect(versions(members)).toEqual([expected, expected, expected]);
   });
 
-  it("accepts commands that use new features even if they race with its initialization", async () => {
+  it("accepts commands for version-gated features while it is still initializing", async () => {
     const members = await formed();
     const leader = await members.leader();
     const changes = members.members.map((at) =>

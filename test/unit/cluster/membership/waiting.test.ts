@@ -33,7 +33,7 @@ async function refusalOf(members: SimCluster, at: number): Promise<string> {
 }
 
 describe("the error of a failed member list request", () => {
-  it("suggests `member add` if the queried master waits to be added", async () => {
+  it("suggests `member add` if the queried master is not yet a cluster member", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);
     expect(await refusalOf(cluster, 3)).toContain(
@@ -74,7 +74,7 @@ describe("the error of a failed member list request", () => {
   });
 });
 
-it("reads and writes on a member without a cluster time out with an explanation", async () => {
+it("a member that has no cluster yet explains why reads and writes time out", async () => {
   cluster = SimCluster.create({ size: 3 });
   await cluster.restart(0);
   const reason = "this member is in no cluster yet: no response from 10.0.0.2:9300, 10.0.0.3:9300";

@@ -73,7 +73,7 @@ describe("a member that restarts frequently", () => {
 });
 
 describe("a member that is behind the leader's compacted log", () => {
-  it("sends its watchers one snapshot, then changes, when it catches up", async () => {
+  it("sends its watchers a single snapshot when it catches up", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     await write(members, cut, names("both", 3));
@@ -168,7 +168,7 @@ describe("a member that is behind the leader's compacted log", () => {
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
-  it("answers each pending write with success or a lost-leader error", async () => {
+  it("answers all waiting client writes when it catches up", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -188,7 +188,7 @@ describe("a member that is behind the leader's compacted log", () => {
     }
   });
 
-  it("answers a pending write with a lost-leader error if the committed write reaches the member only in a snapshot", async () => {
+  it("returns a lost-leader error for a client write that was compacted into a snapshot", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");

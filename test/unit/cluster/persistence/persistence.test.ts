@@ -113,12 +113,12 @@ describe("Raft snapshots", () => {
 
   it.each([
     {
-      name: "keep the configured number of trailing log entries if the entries are small",
+      name: "normally leave the configured number of recent entries in the log",
       bytes: 100,
       compactedTo: 5,
     },
     {
-      name: "keep fewer trailing log entries than configured if the entries are large",
+      name: "leave fewer recent entries in the log if the entries are large",
       bytes: 2 ** 20,
       compactedTo: 13,
     },

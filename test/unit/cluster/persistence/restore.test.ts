@@ -106,7 +106,7 @@ describe("restoring a member's state at startup", () => {
       { applied: 9, base: 9, entries: 0, commit: 9 },
     ],
     [
-      "raises a stored commit index that is below the applied index",
+      "advances an outdated commit index to the applied index",
       states(savedAt(7, 2)),
       logOf(0, 9, { commit: 2 }),
       { applied: 7, base: 0, entries: 9, commit: 7 },

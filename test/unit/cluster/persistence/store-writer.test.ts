@@ -112,7 +112,7 @@ describe("the writer of the state database", () => {
     expect(writes).toHaveLength(3);
   });
 
-  it("writes a batch even for a log entry that changed no keys", async () => {
+  it("saves the log position even if an entry changed no keys", async () => {
     const { clock, writer, writes } = harness();
     writer.onApplied();
     clock.advanceSync(storeFlushDelayMs);
@@ -156,7 +156,7 @@ describe("the writer of the state database", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("stays paused after installing a snapshot if a second snapshot arrived meanwhile", async () => {
+  it("writes nothing between two back-to-back snapshot installations", async () => {
     const { clock, writer, writes, apply } = harness();
     const ends: (() => void)[] = [];
     const replace = (): Promise<void> =>

@@ -76,22 +76,22 @@ describe("a member's counter of process starts", () => {
   });
 });
 
-describe("the check for a peer's rolled-back disk", () => {
+describe("disk rollback detection (by counting each peer's restarts)", () => {
   it.each([
-    ["admits a peer that connects for the first time", [[5, 1]], true],
-    ["admits a peer process that reconnects without a restart", [[5, 1], [5, 1]], true], // prettier-ignore
-    ["admits a peer whose restart count has risen by one", [[5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["admits a peer that has restarted several times since its last connection", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
-    ["admits a peer that has restarted too often since its last connection for its history to be verified", [[5, 1], [9, 4, 3]], true], // prettier-ignore
+    ["accepts a peer that connects for the first time", [[5, 1]], true],
+    ["accepts a peer that reconnects without a restart", [[5, 1], [5, 1]], true], // prettier-ignore
+    ["accepts a peer that has restarted once", [[5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["accepts a peer that has restarted several times since its last connection", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
+    ["accepts a peer that has had too many restarts to verify", [[5, 1], [9, 4, 3]], true], // prettier-ignore
     ["rejects a peer whose restart count has decreased", [[5, 1], [4, 2]], false], // prettier-ignore
-    ["rejects a peer's earlier process after its later process has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
-    ["rejects a new peer process whose restart count has not risen", [[5, 1], [5, 2]], false], // prettier-ignore
-    ["keeps rejecting a rolled-back peer after another restart has raised its restart count", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["rejects a peer whose disk has no record of the run in which the peer last connected", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["rejects a connection from a peer's previous process", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
+    ["rejects a restarted peer whose restart count is unchanged", [[5, 1], [5, 2]], false], // prettier-ignore
+    ["still rejects a rolled-back peer that restarts once more", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
+    ["rejects a peer that has forgotten one of its restarts", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
     ["does not mistake a delayed handshake from a peer's previous process for a rollback", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["does not mistake a delayed handshake for a rollback when the peer restarts again", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
-    ["admits a peer that sends no restart count", [[5, 1], [0, 2]], true], // prettier-ignore
-    ["admits a peer that sends a restart count for the first time", [[0, 1], [1, 2]], true], // prettier-ignore
+    ["accepts a restarted peer despite a delayed handshake from its old process", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
+    ["accepts a peer that reports no restart count", [[5, 1], [0, 2]], true], // prettier-ignore
+    ["accepts a peer that reports its restart count for the first time", [[0, 1], [1, 2]], true], // prettier-ignore
   ] as const)("%s", async (_, starts, admitted) => {
     const disk = empty();
     const ledger = open(disk);
@@ -119,7 +119,7 @@ describe("the check for a peer's rolled-back disk", () => {
     expect(ledger.admits(9, { count: 0, nonces: [2] })).toBe(true);
   });
 
-  it("discards its record of the oldest peer when the number of tracked peers exceeds the limit", async () => {
+  it("forgets the first peer that it recorded when it tracks too many peers", async () => {
     const disk = empty();
     const ledger = open(disk);
     for (let member = 1; member <= bootPeersMax + 1; member += 1) {
@@ -131,7 +131,7 @@ describe("the check for a peer's rolled-back disk", () => {
     expect(next.admits(bootPeersMax + 1, { count: 1, nonces: [2] })).toBe(false);
   });
 
-  it("makes the local master exit with status 75 if the number of a peer's restarts cannot be saved to disk", async () => {
+  it("reports a fatal error if it cannot save a restart count", async () => {
     const disk = empty();
     const ledger = open(disk);
     disk.failure = { mutation: disk.mutations + 2, code: "EIO" };

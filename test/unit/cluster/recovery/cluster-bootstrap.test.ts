@@ -90,7 +90,7 @@ describe("a master that starts in order to join a cluster", () => {
       "wait",
     ],
     [
-      "does not join through a master outside its peer list if that master and the listed peers are in different clusters",
+      "does not join through an unlisted master of another cluster",
       "another",
       9,
       "wait",
@@ -114,7 +114,7 @@ describe("a master that starts in order to join a cluster", () => {
       "no member of a cluster responds at a:1, b:1",
     ],
     [
-      "all peers are former members",
+      "its peer list contains no current cluster member",
       probes(undefined),
       "list a current member of the cluster in peers",
     ],
@@ -139,7 +139,7 @@ describe("a master that starts in order to join a cluster", () => {
       probes(answer(7, { bootstrapRecord, members: [{ ...other, address: "a:1" }] })),
       "add it with `quidditch-admin member replace m7 a:1`",
     ],
-  ])("waits and gives the reason if %s", (_, probed, why) => {
+  ])("reports why it is waiting if %s", (_, probed, why) => {
     const step = decideBootstrap(probed, joiner);
     expect(step).toMatchObject({ kind: "wait", why: expect.stringContaining(why) as unknown });
   });
@@ -155,7 +155,7 @@ describe("a master that starts in order to join a cluster", () => {
     }
   });
 
-  it("exits if already listed as a voter, unless it is an initial member", () => {
+  it("exits if the cluster already counts it as a voter", () => {
     const voter = answer(7, { bootstrapRecord, members: [current("voter")] });
     expect(decideBootstrap(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
     const founders = formationOf(1, 7);
@@ -182,14 +182,14 @@ describe("a master that starts in order to join a cluster", () => {
       "but this member belongs to ours",
     ],
     ["the operator forgot the --join flag", theirs, self, 79, "start it with --join"],
-  ])("exits with status 79 if %s", (...row) => {
+  ])("exits with a fatal error if %s", (...row) => {
     const [, more, seeker, exit, text] = row;
     const step = decideBootstrap(probes(answer(7, more)), seeker);
     expect(step).toMatchObject({ kind: "refuse", exit });
     expect(step.kind === "refuse" ? step.text : "").toContain(text);
   });
 
-  it("exits with status 78 if the peers belong to two clusters", () => {
+  it("exits with a configuration error if the peers belong to two clusters", () => {
     const other = { ...theirs, bootstrapRecord: { ...bootstrapRecord, clusterUuid: "others" } };
     const step = decideBootstrap(probes(answer(7, theirs), answer(8, other)), joiner);
     expect(step).toMatchObject({ kind: "refuse", exit: 78 });
@@ -237,7 +237,7 @@ describe("a master that starts with an empty disk", () => {
       probes(answer(1), answer(2, { joining: true, replaces: former }), answer(3)),
       "b:1 belongs to an existing cluster: start this member with --join",
     ],
-  ])("waits and gives the reason if %s", (_, probed, why) => {
+  ])("reports why it is waiting if %s", (_, probed, why) => {
     expect(decideBootstrap(probed, self)).toEqual({ kind: "wait", why });
   });
 
@@ -269,7 +269,7 @@ describe("a master that starts with an empty disk", () => {
     expect(decideBootstrap(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("creates the cluster itself if the peer with the lowest ID, which normally does so, was started with --join", () => {
+  it("creates the cluster if the only peer with a lower ID was started with --join", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideBootstrap(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
@@ -279,7 +279,7 @@ describe("a master that starts with an empty disk", () => {
     expect(step.kind === "found" && step.members.map((one) => one.memberId)).toEqual([1, 2, 3]);
   });
 
-  it("invites a peer to give up that peer's empty single-member cluster once all other peers are ready to form a new cluster", () => {
+  it("invites a standalone master without data to form a cluster only when all other peers are ready", () => {
     const alone = answer(3, { bootstrapRecord: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideBootstrap(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
@@ -347,12 +347,12 @@ describe("a master that starts with an empty disk", () => {
   });
 
   it.each([
-    ["the responses of all peers", probes(answer(1), running, answer(3))],
+    ["all peers respond", probes(answer(1), running, answer(3))],
     [
-      "the response of a single peer",
+      "only one peer responds",
       probes(undefined, undefined, { ...running, bootstrapRecord: formationOf(2), removed: [9] }),
     ],
-  ])("refuses to join a cluster that has not added it, based on %s", (_, probed) => {
+  ])("refuses to join a cluster that has not added it (%s)", (_, probed) => {
     const step = decideBootstrap(probed, self);
     expect(step).toMatchObject({ kind: "refuse" });
     expect(step.kind === "refuse" && step.text).toContain("member replace");
@@ -362,7 +362,7 @@ describe("a master that starts with an empty disk", () => {
   it.each([
     ["lists only the initial members", [current("voter", 7)]],
     ["lists no members yet", []],
-  ])("waits instead of failing if a lagging peer %s", (_, members) => {
+  ])("waits for an up-to-date member list if a lagging peer %s", (_, members) => {
     for (const bootstrapRecord of [formationOf(7), formationOf(7, 8, 9)]) {
       const probed = probes(undefined, answer(2, { bootstrapRecord, members }), undefined);
       expect(decideBootstrap(probed, self)).toEqual({
@@ -388,7 +388,7 @@ describe("a master that starts with an empty disk", () => {
     }
   });
 
-  it("requests to replace its old member ID if at least one peer reports that wiped masters may rejoin automatically", () => {
+  it("requests to replace its old member ID if any peer allows automatic rejoining", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const bootstrapRecord = formationOf(2, 3, 9);
@@ -535,7 +535,7 @@ describe("a new master that searches for its cluster", () => {
     expect((await outcome).members).toHaveLength(3);
   });
 
-  it("requests to join as a non-voting standby once its peer has finished starting", async () => {
+  it("waits for the cluster to start, then requests to join as a non-voting standby", async () => {
     const clock = new VirtualClock();
     const stopper = new AbortController();
     const bootstrapRecord = formationOf(2);
@@ -594,7 +594,7 @@ describe("a new master that searches for its cluster", () => {
     expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * bootstrapProbeIntervalMs);
   });
 
-  it("exits with status 79 if its peers' cluster does not list it", async () => {
+  it("exits with a fatal error if the cluster does not list it as a member", async () => {
     const theirs = { bootstrapRecord: formationOf(2, 3, 9), members: [current("voter", 2)] };
     const { outcome } = form([probes(answer(1), answer(2, theirs), undefined)]);
     const thrown: unknown = await outcome.catch((error: unknown) => error);

@@ -31,7 +31,7 @@ describe("two members with the same node ID", () => {
   });
 
   it.each([3, 4])(
-    "do not prevent member %i from starting while member 4 is replacing member 3",
+    "may each start while one is replacing the other (member ID %i)",
     (memberId) => {
       expect(() => {
         start(memberId, [1, 2, 3]);

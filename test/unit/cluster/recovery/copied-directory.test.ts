@@ -63,7 +63,7 @@ it.each([
   },
 );
 
-it("a master that starts on a copy of another running master's data directory exits, even if the copy is marked as outdated", async () => {
+it("a master refuses a cloned data directory even if a disk rollback was already detected there", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);

@@ -155,7 +155,7 @@ describe("opening a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("resets a damaged restart counter if the member has no peers", () => {
+  it("recreates a corrupt restart-count file if the member has no peers", () => {
     const disk = formed(members.slice(0, 1));
     const alone = { ...options, peers: [] };
     take(disk, alone);
@@ -165,7 +165,7 @@ describe("opening a data directory", () => {
     expect(take(disk, alone).boot.count).toBe(2);
   });
 
-  it("fails without marking it as untrusted if its restart counter has a newer format", () => {
+  it("fails if a newer release wrote the restart-count file", () => {
     const disk = formed();
     take(disk);
     const boots = disk.bytesOf(paths.boots);
@@ -179,7 +179,7 @@ describe("opening a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("marks a directory with a damaged restart counter as untrusted, wherever a crash interrupts the first attempt", () => {
+  it("detects a corrupt restart-count file even if the previous startup crashed midway", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -202,7 +202,7 @@ describe("opening a data directory", () => {
     }
   });
 
-  it("resets a damaged restart counter if disaster recovery of the cluster is pending", () => {
+  it("recreates a corrupt restart-count file during a disaster recovery", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(dataDir);
     writeIdentity(disk, dataDir, { memberId: 9, nodeId: "m1", createdMs: 0, revives: "old" });
@@ -211,7 +211,7 @@ describe("opening a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("still trusts the directory after a log error that is unrelated to the log's tail", () => {
+  it("schedules no automatic repair for errors other than a damaged log tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });
@@ -221,7 +221,7 @@ describe("opening a data directory", () => {
   });
 });
 
-describe("resetting an untrusted data directory", () => {
+describe("resetting a possibly damaged data directory", () => {
   it("switches to a new member ID atomically, wherever a crash occurs", async () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
@@ -266,7 +266,7 @@ describe("resetting an untrusted data directory", () => {
     expect(Math.min(found.old, found.reborn)).toBeGreaterThan(0);
   });
 
-  it("records the original member ID as the one to replace, even after two resets", async () => {
+  it("remembers the original member ID even after a second reset", async () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     await heal(disk, take(disk));

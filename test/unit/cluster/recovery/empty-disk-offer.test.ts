@@ -4,13 +4,13 @@ import { expect, it, onTestFinished } from "vitest";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
-  ["lets wiped masters rejoin automatically if its members run a recent enough release", 11, true],
+  ["is enabled in a cluster created with a recent release", 11, true],
   [
-    "does not let wiped masters rejoin automatically if its members run too old a release",
+    "is disabled in a cluster created with an old release",
     8,
     false,
   ],
-])("a new cluster %s", async (_, featureVersion, isOffered) => {
+])("automatic rejoining of wiped masters %s", async (_, featureVersion, isOffered) => {
   const members = SimCluster.create({ size: 3 });
   onTestFinished(() => members.close());
   for (const at of members.members) await members.restart(at, { featureVersion });

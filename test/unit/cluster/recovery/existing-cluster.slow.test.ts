@@ -55,14 +55,14 @@ async function reinstallFounders(members: SimCluster): Promise<(number | undefin
   return exits;
 }
 
-describe("a cluster's initial members that restart with empty disks", () => {
-  it("create no second cluster while two voters that joined later are running", async () => {
+describe("wiped initial members", () => {
+  it("form no second cluster while other voters are still running", async () => {
     const members = await fiveVoters();
     for (const at of members.members) await members.stop(at);
     expect(await reinstallFounders(members)).toEqual([79, 79, 79]);
   });
 
-  it("create no second cluster even if they were all removed from the original cluster", async () => {
+  it("form no second cluster after their removal from the first", async () => {
     const members = await fiveVoters();
     for (const at of members.members) {
       const memberId = members.idOf(at);
@@ -84,11 +84,11 @@ const slowStarts: Readonly<Record<string, (members: SimCluster) => Promise<void>
     };
     await members.restart(0, {}, { openWal });
   },
-  "waits with damaged data": async (members) => {
+  "has damaged data": async (members) => {
     damageTail(members.paths(0));
     await members.restart(0);
   },
-  "restores the original cluster": async (members) => {
+  "performs a disaster recovery": async (members) => {
     const disk = createDisk();
     const { directory } = members.paths(0);
     const remains = readOfflineMemberData(disk, directory);
@@ -107,9 +107,9 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
   });
 }
 
-describe("two wiped masters that list only each other as peers", () => {
+describe("two wiped masters out of three", () => {
   it.each(Object.entries(slowStarts))(
-    "form no cluster while the third master %s",
+    "form no new cluster when the third master %s",
     async (_, start) => {
       cluster = await SimCluster.formed({ size: 3 });
       const members = cluster;

@@ -49,7 +49,7 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
   expect(events.map(({ at }) => Number(at)).sort()).toEqual(gaveWay);
 }
 
-describe("an empty single-member cluster", () => {
+describe("a single-member cluster without data", () => {
   it("is replaced by a three-master cluster when two new masters list the existing master in `peers`", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
@@ -61,7 +61,7 @@ describe("an empty single-member cluster", () => {
     ]);
   });
 
-  it("is discarded as soon as its member is restarted with `peers` set", async () => {
+  it("is replaced by a three-master cluster when its master restarts with peers configured", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -69,7 +69,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0]);
   });
 
-  it("merges with two other such clusters if one master restarts with all three in `peers`", async () => {
+  it("merges with two other such clusters when one master lists all three masters as peers", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);
@@ -77,7 +77,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("keeps accepting writes while only one of the two new masters that would replace it is running", async () => {
+  it("keeps accepting writes while an expansion to three masters is incomplete", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -86,7 +86,7 @@ describe("an empty single-member cluster", () => {
     expect(members.member(1).waitsBecause).toContain("no response from 10.0.0.3:9300");
   });
 
-  it("is not recreated if its master gives it up to join peers and then restarts without the `peers` setting", async () => {
+  it("is not recreated once its master has left to join other masters", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -145,7 +145,7 @@ describe("a single-member cluster with data", () => {
     },
   );
 
-  it("survives a restart of its master with `peers` set, even after its only index was deleted", async () => {
+  it("is not discarded as unused after its only index is deleted", async () => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "gone");

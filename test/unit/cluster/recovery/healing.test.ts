@@ -47,7 +47,7 @@ function silent(address: string): ProbedAddress {
 }
 
 describe("a member with possibly damaged data", () => {
-  it("copies the leader's data if a majority of the voters is intact", () => {
+  it("copies the leader's data if a majority of the voters is healthy", () => {
     const probed = [at("m3:1"), at("m2:1", { leaderEpoch: 4 })];
     const addresses = ["m1:1", "m2:1", "m3:1"];
     const processes = [102, 103];
@@ -67,14 +67,14 @@ describe("a member with possibly damaged data", () => {
       "belongs to another cluster",
       [leader, at("m3:1", { bootstrapRecord: { clusterUuid: "d", members } })],
     ],
-    ["has an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
-    ["is really this member itself", [leader, at("m1:1")]],
+    ["is not in the member list", [leader, at("m3:1", { memberId: 9 })]],
+    ["reports this member's own ID", [leader, at("m1:1")]],
     [
-      "turns out to be the leader under a second address",
+      "duplicates the leader's ID",
       [leader, { ...leader, address: "master-2:1" }],
     ],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
-  ])("postpones copying the leader's data if the only peer besides the leader %s", (_, probed) => {
+  ])("does not count a peer as a healthy voter if that peer %s", (_, probed) => {
     const step = decideHealing(probed, old);
     expect(step.kind === "wait" && step.why).toMatch(
       /is the leader, but 1 more voter with intact data must respond/,
@@ -115,7 +115,7 @@ describe("a member with possibly damaged data", () => {
     await healing;
   });
 
-  it("copies the data of the leader that a majority supports if two peers claim leadership", () => {
+  it("chooses the majority's leader when two peers claim leadership", () => {
     const five = [1, 2, 3, 4, 5].map((memberId) => ({
       memberId,
       nodeId: `m${String(memberId)}`,

@@ -74,7 +74,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("leave every master with the data of the earlier recovery if the later one ran on a host whose clock was behind", async () => {
+  it("are resolved in favor of the higher timestamp, even if one clock is wrong", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -85,7 +85,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
 });
 
 describe(
-  "a majority of old masters that is still running after a disaster recovery",
+  "an old cluster that outlives a disaster recovery",
   { timeout: 60_000 },
   () => {
     async function split(size: number): Promise<void> {
@@ -96,7 +96,7 @@ describe(
       await createIndexAt(members, await members.leader(members.others(0)), "old-side");
     }
 
-    it("joins the recovered cluster when the network partition heals", async () => {
+    it("joins the recovered cluster once the two can communicate", async () => {
       await split(3);
       members.network.heal();
       const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
@@ -112,7 +112,7 @@ describe(
       expect(oldMasters()).toEqual([]);
     });
 
-    it("stops serving permanently once the recovered cluster contacts any of its members", async () => {
+    it("stops serving permanently once one old master learns of the recovery", async () => {
       await split(5);
       const { lineage, memberId } = members.transport(0).handlers.describe();
       const { clusterUuid } = members.member(0);
@@ -137,7 +137,7 @@ describe(
       }
     });
 
-    it("keeps its data if an operator runs a second recovery on one of these masters, even with the clock set back", async () => {
+    it("can be the source of a second recovery, even with the clock set back", async () => {
       await split(3);
       members.network.heal();
       await members.until("m2 has stopped", () => members.member(1).isSuspect);
@@ -152,10 +152,10 @@ describe(
 );
 
 describe(
-  "a disaster recovery that uses the data of a member that is being replaced",
+  "a disaster recovery",
   { timeout: 60_000 },
   () => {
-    it("drops the learner that was to replace the member", async () => {
+    it("cancels a pending replacement of the surviving member", async () => {
       members = await SimCluster.formed({ size: 1 });
       await createIndexAt(members, 0, "first");
       await members.startJoining(1, { nodeId: "m1" });
@@ -170,8 +170,8 @@ describe(
   },
 );
 
-describe("a master from before a disaster recovery", { timeout: 60_000 }, () => {
-  it("rejoins under a new ID even if it had never received a log entry", async () => {
+describe("after a disaster recovery, an old master", { timeout: 60_000 }, () => {
+  it("rejoins under a new ID even if its log is empty", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
     members.network.drops = () => true;
@@ -201,7 +201,7 @@ describe("a master from before a disaster recovery", { timeout: 60_000 }, () => 
 });
 
 describe(
-  "the report of masters that are left over from before a disaster recovery",
+  "the status warning about leftover masters on old releases",
   { timeout: 60_000 },
   () => {
     async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
@@ -217,7 +217,7 @@ describe(
       return assertDefined(learner, "a revival keeps the other masters as learners");
     }
 
-    it("includes a removed master on an old release that never joined the recovered cluster", async () => {
+    it("includes a removed master that missed a disaster recovery", async () => {
       const old = await reviveWithLearner();
       await remove(old, 0);
       expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
@@ -226,7 +226,7 @@ describe(
       ]);
     });
 
-    it("omits a removed master on an old release that had already connected to the recovered cluster", async () => {
+    it("omits a removed master that had reconnected after a disaster recovery", async () => {
       const old = await reviveWithLearner();
       expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
       await remove(old, 0);
@@ -234,7 +234,7 @@ describe(
       expect(members.status(0).selfCheck.oldMasters).toEqual([]);
     });
 
-    it("omits a removed master on an old release if the cluster was never recovered", async () => {
+    it("omits a removed master if there was no disaster recovery", async () => {
       members = await SimCluster.formed({ size: 3 });
       const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
       await members.stop(2);

@@ -8,7 +8,7 @@ import { openLog } from "../../../../src/storage/wal/recovery.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 describe("the log of a cluster that starts from a snapshot", () => {
-  it("begins at the snapshot's position, so that a lost snapshot is noticed", async () => {
+  it("begins at the snapshot's log position", async () => {
     const disk = new MemoryDisk();
     const paths = dataPaths("/data");
     const identity = { memberId: 1, clusterUuid: "c" };

@@ -8,7 +8,7 @@ import {
 
 it.each([
   {
-    name: "a member keeps old state hashes for comparison with peers if small log entries keep the memory cost low",
+    name: "a member keeps old state hashes as long as they cost little memory",
     entryBytes: 500,
     reportedLogIndex: 1,
   },

@@ -18,12 +18,12 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
 
 describe("the first Raft term after a disaster recovery (derived from the wall clock)", () => {
   it.each([
-    ["at zero", 0],
+    ["reset to 1970", 0],
     ["months behind", nowMs - 1e10],
     ["correct", nowMs],
     ["months ahead", nowMs + 1e10],
     ["millennia ahead", 9e15],
-  ])("exceeds all known terms when the clock is %s", (_, wallMs) => {
+  ])("is a safe integer above the old cluster's terms if the clock is %s", (_, wallMs) => {
     for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
       const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
       expect(Number.isSafeInteger(first + 1e15)).toBe(true);
@@ -43,7 +43,7 @@ describe("the first Raft term after a disaster recovery (derived from the wall c
     expect(later).toBeGreaterThan(highestKnown);
   });
 
-  it("differs widely between recoveries from the same data if the clock is unset", () => {
+  it("differs between recoveries even if the clock is stuck in 1970", () => {
     const firsts = Array.from({ length: 20 }, () =>
       firstNumberOf({ highestKnown: 20, wallMs: 60_000, random: draw() }),
     ).sort((a, b) => a - b);
@@ -52,32 +52,32 @@ describe("the first Raft term after a disaster recovery (derived from the wall c
   });
 });
 
-describe("deciding which of two masters is outdated after a disaster recovery", () => {
+describe("deciding whose data wins after a disaster recovery", () => {
   const first = nowMs * 1000;
 
   it.each([
     [
-      "a master of the original cluster is outdated compared with a master of the recovered cluster",
+      "the recovered cluster wins over the original cluster",
       lineageOf(undefined, 7),
       recorded(5, first),
     ],
     [
-      "the master whose recovery began at the lower Raft term is outdated",
+      "of two recoveries, the one that began at the higher Raft term wins",
       recorded(9, first, first + 50),
       recorded(5, first + 1),
     ],
     [
-      "the master with the lower recovery ID is outdated if both recoveries began at the same Raft term",
+      "of two recoveries at the same Raft term, the one with the higher ID wins",
       recorded(5, first),
       recorded(9, first),
     ],
     [
-      "a master of the original cluster is outdated even if an older release performed the recovery",
+      "the recovered cluster wins even if an old software release performed the recovery",
       lineageOf(undefined, 7),
       lineageOf(undefined, 1e9 + 5),
     ],
     [
-      "a master is outdated if the other master's much higher Raft term implies a later recovery",
+      "a much higher Raft term wins because it implies a later recovery",
       recorded(5, first),
       lineageOf(undefined, first + 1e7),
     ],
@@ -106,7 +106,7 @@ describe("deciding which of two masters is outdated after a disaster recovery", 
       lineageOf(undefined, 0),
       recorded(5, first),
     ],
-  ])("neither master is outdated if %s", (_, one, other) => {
+  ])("neither of two masters wins if %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

@@ -115,7 +115,7 @@ describe("a member with a damaged log tail", () => {
   });
 
   it.each([false, true])(
-    "recovers if the damage is in its last acknowledged write (after an unclean host reboot: %s)",
+    "recovers from damage to its last acknowledged write (host crashed: %s)",
     async (isRestarted) => {
       const members = await formed();
       await members.waitForAgreement();
@@ -129,7 +129,7 @@ describe("a member with a damaged log tail", () => {
     },
   );
 
-  it("recovers even if its peers know it by a host name that it has not configured", async () => {
+  it("recovers in a cluster that addresses its members by host name", async () => {
     const members = await formed({ named: true });
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -164,11 +164,11 @@ describe("a member with a damaged log tail", () => {
   });
 
   it.each([
-    { what: "the end of the log is damaged", named: false, harm: damageTail },
-    { what: "the cluster uses host names instead of IP addresses", named: true, harm: damageTail },
-    { what: "the last acknowledged write is damaged", named: false, harm: damageLastBatch },
+    { what: "with an IP address", named: false, harm: damageTail },
+    { what: "with a host name", named: true, harm: damageTail },
+    { what: "with a damaged acknowledged write", named: false, harm: damageLastBatch },
   ])(
-    "exits and keeps its files in a single-member cluster (case: $what)",
+    "exits without deleting files if it is the only member ($what)",
     async ({ named, harm }) => {
       const members = await formed({ size: 1, named });
       await members.stop(0);
@@ -184,7 +184,7 @@ describe("a member with a damaged log tail", () => {
     },
   );
 
-  it("recovers with the help of its peers even if it originally created the cluster without peers", async () => {
+  it("recovers from its peers even if it was once the only member", async () => {
     const members = await formed({ size: 1 });
     const oldId = members.idOf(0);
     for (const at of [1, 2]) {
@@ -289,7 +289,7 @@ describe("a member with a suspected rollback of its data directory", () => {
     await votesAgain(members, 1);
   });
 
-  it("is rejected at each start, even if an operator deletes the file that marks the data as untrusted", async () => {
+  it("is still rejected by its peers after an operator deletes the rollback marker file", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -323,7 +323,7 @@ describe("a member with a suspected rollback of its data directory", () => {
     expect(setAside(members, 1)[0]).toMatch(/boots-damaged$/);
   });
 
-  it("exits with status 79 if it cannot mark the directory as untrusted", async () => {
+  it("exits with a fatal error if it cannot record the suspicion on disk", async () => {
     const members = await formed();
     const { suspect } = members.paths(2);
     mkdirSync(`${suspect}.tmp`);

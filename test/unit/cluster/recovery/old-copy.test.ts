@@ -21,7 +21,7 @@ function at(term: number, logIndex: number, more: Partial<DurablePosition> = {})
   return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
 }
 
-describe("a member that checks whether a restarted peer has lost data", () => {
+describe("the check for data loss on a restarted peer", () => {
   const route = { from: 2, to: 1, term: 4 };
   const hints = { hintLogIndex: 0, hintTerm: 0 };
   const acknowledged: Message = {
@@ -60,7 +60,7 @@ describe("a member that checks whether a restarted peer has lost data", () => {
     ["finds a loss if the peer lacks an acknowledged entry", acknowledged, at(4, 8), false],
     ["finds a loss if the peer's Raft term has decreased", acknowledged, at(3, 20), false],
     ["finds a loss if the peer has forgotten its vote", voted, at(4, 9), false],
-    ["finds no loss if the peer still has its vote on record", voted, at(4, 0, { vote: 1 }), true],
+    ["finds no loss if the peer remembers the vote that it cast", voted, at(4, 0, { vote: 1 }), true],
     [
       "finds a loss if the peer's log is longer but ends in an earlier term",
       at(4, 9),
@@ -116,7 +116,7 @@ describe("a member that checks whether a restarted peer has lost data", () => {
   });
 
   it.each(["ENOSPC", "EMFILE"] as const)(
-    "keeps running if saving the peers' log positions fails with %s",
+    "tolerates the local file system error %s",
     async (code) => {
       const disk = new MemoryDisk();
       const clock = new VirtualClock();
@@ -147,7 +147,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     return { members, a, b, c };
   }
 
-  it("exits instead of helping to elect an outdated leader if its own disk was rolled back", async () => {
+  it("with a rolled-back disk exits instead of voting for an outdated candidate", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);

@@ -136,10 +136,10 @@ describe("a member that fails to start", () => {
 
 describe("a member whose disk fills up during startup or shutdown", () => {
   it.each([
-    ["new", (): MemoryDisk => new MemoryDisk()],
-    ["existing", formed],
+    ["its first run", (): MemoryDisk => new MemoryDisk()],
+    ["a later run", formed],
   ] as const)(
-    "exits with an error and can start again later (%s data directory)",
+    "exits with a retryable error on %s",
     async (_, prepare) => {
       const before = await prepare();
       const whole = before.restart();

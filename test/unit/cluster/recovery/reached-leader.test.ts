@@ -27,7 +27,7 @@ it("a master stops reporting that it waits for a leader once it has joined the c
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master that waits to rejoin after a disaster recovery does not name the former leader in its status", async () => {
+it("a master stops reporting the old cluster's leader after a disaster recovery", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   await add(1);

@@ -239,8 +239,8 @@ describe("disaster recovery after most members' logs are damaged", { timeout }, 
   });
 });
 
-describe("a cluster that restarts from one master's data", { timeout }, () => {
-  it("reconciles its state with the data nodes before it elects a leader", async () => {
+describe("a master that performs a disaster recovery", { timeout }, () => {
+  it("reconciles the cluster state with the data nodes before it becomes leader", async () => {
     const members = await formed();
     await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
@@ -344,7 +344,7 @@ describe("disaster recovery of a single member with a damaged log", { timeout },
   it.each([
     ["a snapshot", 20],
     ["the state database", 1000],
-  ])("loses nothing if %s has the damaged entries", async (holder, entriesCount) => {
+  ])("loses nothing if the affected entries were already saved in %s", async (holder, entriesCount) => {
     const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
     for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
     await members.stop(0);
@@ -407,10 +407,10 @@ describe("a member that starts a disaster recovery from its own data", { timeout
   });
 
   it.each([
-    ["present", "that"],
-    ["absent", "no"],
+    ["have", "that"],
+    ["lack", "no"],
   ])(
-    "prevents peers with empty disks from forming a new cluster if the setting cluster_uuid is %s",
+    "stops wiped peers from forming a new cluster (all masters %s the setting cluster_uuid)",
     async (_, named) => {
       const members = await formed();
       await initWithoutSpares(members);
@@ -478,7 +478,7 @@ describe("a member that probes its peers before a disaster recovery", () => {
 
   it.each([
     ["starts the recovery if no peer responds", [silent], "begin"],
-    ["starts the recovery if too few peers respond to elect a leader", [at(2), silent], "begin"],
+    ["starts the recovery if the reachable peers are not a majority", [at(2), silent], "begin"],
     ["waits if the responding peers could elect a leader", [at(2), at(3)], "wait"],
     [
       "rejoins instead if there is a leader with a majority",
@@ -497,7 +497,7 @@ describe("a member that probes its peers before a disaster recovery", () => {
       "wait",
     ],
     [
-      "rejoins a working cluster even if another member attempts a recovery",
+      "prefers rejoining a working cluster to waiting for a peer's recovery",
       [
         at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
@@ -506,7 +506,7 @@ describe("a member that probes its peers before a disaster recovery", () => {
       "rejoin",
     ],
     [
-      "starts the recovery if the only response comes from the member itself",
+      "does not mistake itself for a competing peer",
       [at(9, { bootstrapRecord: undefined, joining: true, replaces }), silent],
       "begin",
     ],

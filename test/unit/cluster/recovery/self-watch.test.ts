@@ -142,7 +142,7 @@ describe("a member's status report to its peers", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("contains a follower's state hash for the log index in the leader's latest report", () => {
+  it("contains the state hash at the log index that the leader chose", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -170,7 +170,7 @@ describe("a member's status report to its peers", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("contains the leader's state hash for its last applied log index", () => {
+  it("contains the newest state hash if the member is the leader", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -199,7 +199,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(detail).toContain(comparableHash(stateAt(5)));
   });
 
-  it("still trusts its own state if two peers disagree with it at different log indices", () => {
+  it("does not combine mismatches from different log indices into a majority", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5, wrong);
@@ -237,7 +237,7 @@ describe("a member that compares state hashes with its peers", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(2);
   });
 
-  it("logs only persistent mismatches if no hash has a majority", () => {
+  it("logs an unresolved mismatch only if the mismatch persists", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);

@@ -48,7 +48,7 @@ function setAsideCount(members: SimCluster, at: number): number {
 }
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "two damaged members of three keep their data until an intact majority exists (seed %i)",
+  "two damaged members of three keep their data until an operator repairs one of them (seed %i)",
   async (seed) => {
     const random = createRandom(seed);
     cluster = await SimCluster.formed({ size: 3, seed });

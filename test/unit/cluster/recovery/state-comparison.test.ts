@@ -23,7 +23,7 @@ describe("a member's comparison of state hashes", () => {
     ["finds no mismatch if all hashes are equal", three, "1a 2a 3a", { kind: "equal" }],
     ["finds no mismatch if the only known peer hash is equal", three, "1a 2a", { kind: "equal" }],
     [
-      "finds the local state wrong if both peers agree on another hash",
+      "reports the local state as diverged if both peers agree on another hash",
       three,
       "1a 2b 3b",
       { kind: "selfDiffers", majority: [2, 3] },
@@ -35,7 +35,7 @@ describe("a member's comparison of state hashes", () => {
       { kind: "peersDiffer", members: [3] },
     ],
     [
-      "is undecided if the only known peer hash differs",
+      "is undecided if the only peer to respond disagrees",
       three,
       "1a 2b",
       { kind: "undecided", members: [2] },
@@ -59,7 +59,7 @@ describe("a member's comparison of state hashes", () => {
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "finds the local state wrong if 3 of 5 voters share a hash that differs from the local one",
+      "reports the local state as diverged if 3 of 5 voters agree on another hash",
       five,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
@@ -83,13 +83,13 @@ describe("a member's comparison of state hashes", () => {
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "finds the local state wrong if both halves of a joint configuration agree on another hash",
+      "reports the local state as diverged if outvoted in a joint configuration",
       joint,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "finds a learner's own state wrong if all voters agree on another hash",
+      "detects divergence on a learner that disagrees with all voters",
       { voters: [2, 3], votersOutgoing: [] },
       "1a 2b 3b",
       { kind: "selfDiffers", majority: [2, 3] },
@@ -110,7 +110,7 @@ describe("a member's comparison of state hashes", () => {
     expect(compareStates({ self: 1, membership, hashes: hashes(known) })).toEqual(verdict);
   });
 
-  it("never finds the local state wrong unless a majority agrees on another hash", () => {
+  it("never reports the local state as diverged unless a majority agrees on another hash", () => {
     const letters = ["a", "b", "c", "-"];
     for (let picture = 0; picture < 4 ** 5; picture += 1) {
       const known = new Map<number, string>();
@@ -154,7 +154,7 @@ describe("a member's history of state hashes", () => {
     expect(known.compare(7, three)?.hashes).toEqual(new Map([[1, "h7"]]));
   });
 
-  it("computes each hash only on demand, from a bounded backlog of changes", () => {
+  it("computes each hash only on first use", () => {
     const known = new StateHashes(1);
     const read: number[] = [];
     for (let logIndex = 1; logIndex <= 4; logIndex += 1) {

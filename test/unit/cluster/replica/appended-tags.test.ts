@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 
 import { AppendedTags } from "../../../../src/cluster/raft-backend/replica/proposals.js";
 
-describe("the IDs by which a leader detects duplicate proposals", () => {
-  it("differ if the sending member, its process or the sequence number differs", () => {
+describe("a leader's check for duplicate proposals", () => {
+  it("treats a proposal as new if its sender or sequence number differs", () => {
     const tags = new AppendedTags(10);
     tags.add({ member: 1, boot: 2, sequence: 3 });
     expect(tags.has({ member: 1, boot: 2, sequence: 3 })).toBe(true);
@@ -14,7 +14,7 @@ describe("the IDs by which a leader detects duplicate proposals", () => {
     expect(tags.has({ member: 1, boot: 2, sequence: 4 })).toBe(false);
   });
 
-  it("are still recognized after the leader's list of recent IDs overflows", () => {
+  it("still detects an old duplicate after its cache overflows", () => {
     const tags = new AppendedTags(2);
     for (const sequence of [5, 6, 7, 8]) tags.add({ member: 1, boot: 1, sequence });
     for (const sequence of [4, 5, 6, 7, 8]) {

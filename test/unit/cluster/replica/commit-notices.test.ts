@@ -28,7 +28,7 @@ it("the leader delays commit index updates so that each follower receives only t
   expect(late).toHaveLength(2);
 });
 
-it("a delayed commit index update is sent with the next append or heartbeat", () => {
+it("the leader sends a follower the new commit index with the next append or heartbeat", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 8), append(3, 8)]);
   const entries = append(2, 8, [entry]);
@@ -48,7 +48,7 @@ it("a commit index update is sent at once to a follower that waits for the commi
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a follower that waits for several entries gets an immediate commit index update for each", () => {
+it("the leader notifies a follower at once of each commit that the follower waits for", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 7);
   notices.noteAwaited(2, 5);
@@ -57,7 +57,7 @@ it("a follower that waits for several entries gets an immediate commit index upd
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a delayed commit index update is not sent after shutdown", () => {
+it("a stopped leader sends no pending commit index to its followers", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();
