@@ -103,7 +103,7 @@ describe.each(preVoting)(
       }
     });
 
-    it("lets the winner overwrite a follower's uncommitted entry from a term that the winner missed", () => {
+    it("lets the winner overwrite a follower's uncommitted entry", () => {
       // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
       const logs = {
         1: { terms: [1], term: 2 },
@@ -133,12 +133,12 @@ describe("replication in a cluster (Raft paper 5.3)", () => {
   });
 
   it.each([
-    { size: 3, down: [], committed: true, does: "commits" },
-    { size: 3, down: [2], committed: true, does: "commits" },
-    { size: 3, down: [2, 3], committed: false, does: "commits nothing" },
-    { size: 4, down: [3, 4], committed: false, does: "commits nothing" },
-    { size: 5, down: [4, 5], committed: true, does: "commits" },
-  ])("$does if $down.length of $size members are down", ({ size, down, committed }) => {
+    { size: 3, down: [], committed: true, does: "commits an entry if all 3 members are up" },
+    { size: 3, down: [2], committed: true, does: "commits an entry if 2 of 3 members are up" },
+    { size: 3, down: [2, 3], committed: false, does: "commits nothing if 1 of 3 members is up" },
+    { size: 4, down: [3, 4], committed: false, does: "commits nothing if 2 of 4 members are up" },
+    { size: 5, down: [4, 5], committed: true, does: "commits an entry if 3 of 5 members are up" },
+  ])("$does", ({ size, down, committed }) => {
     const cluster = clusterOf(size, { checkQuorum: false });
     campaign(cluster, 1);
     for (const id of down) cluster.member(id).crash(0);
@@ -368,7 +368,7 @@ describe("a cluster with a partial network partition", () => {
       ],
     },
   ] as const)(
-    "settles on a stable leader ($size members, broken links: $cuts.length)",
+    "ends up with a stable leader if $size members lose $cuts.length of their links",
     ({ size, cuts }) => {
       const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
       campaign(cluster, 1);

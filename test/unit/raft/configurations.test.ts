@@ -95,14 +95,14 @@ describe("a membership change", () => {
   });
 
   it.each([
-    ["adds a voter", "v4", { voters: [1, 2, 3, 4], learners: [] }],
-    ["adds a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
-    ["removes a voter", "r3", { voters: [1, 2], learners: [] }],
-    ["demotes a voter", "l3", { voters: [1, 2], learners: [3] }],
-    ["updates a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
-    ["tries to remove an unknown member", "r9", { voters: [1, 2, 3], learners: [] }],
+    ["adding a voter", "v4", { voters: [1, 2, 3, 4], learners: [] }],
+    ["adding a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
+    ["removing a voter", "r3", { voters: [1, 2], learners: [] }],
+    ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
+    ["updating a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
+    ["removing an unknown member", "r9", { voters: [1, 2, 3], learners: [] }],
   ])(
-    "that %s keeps the leader's replication targets equal to the member list",
+    "makes the leader replicate to exactly the current members after %s",
     (_, words, expected) => {
       const solo = settledLeader();
       carryOut(solo, words);
@@ -113,11 +113,11 @@ describe("a membership change", () => {
   );
 
   it.each([
-    ["adding an existing voter", "v2", { voters: [1, 2, 3], learners: [4] }],
-    ["adding an existing learner", "l4", { voters: [1, 2, 3], learners: [4] }],
+    ["adding the same voter again", "v2", { voters: [1, 2, 3], learners: [4] }],
+    ["adding the same learner again", "l4", { voters: [1, 2, 3], learners: [4] }],
     ["promoting a learner", "v4", { voters: [1, 2, 3, 4], learners: [] }],
     ["removing a learner", "r4", { voters: [1, 2, 3], learners: [] }],
-  ])("keeps the members' replication progress when %s", (_, words, expected) => {
+  ])("does not reset replication progress when %s", (_, words, expected) => {
     const solo = settledLeader({ learners: [4] });
     const known = solo.view.progress.map(({ member, match }) => [member, match]);
     carryOut(solo, words);
@@ -197,7 +197,7 @@ describe("a joint configuration", () => {
   it.each([
     ["automatically", "jointImplicit", true],
     ["only on request", "jointExplicit", false],
-  ] as const)("ends %s in the transition mode '%s'", (_, transition, byItself) => {
+  ] as const)("can be set to end %s", (_, transition, byItself) => {
     const solo = settledLeader();
     carryOut(solo, "v4", transition);
     solo.acknowledgeAll();

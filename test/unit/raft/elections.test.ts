@@ -28,13 +28,13 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     expect(new ScriptedMember().view).toMatchObject({ role: "follower", leader: 0, term: 0 });
   });
 
-  it.each(roles)("in the %s role, follows the leader of a higher term", (role) => {
+  it.each(roles)("follows the leader of a higher term (initial role: %s)", (role) => {
     const solo = inRole(role);
     solo.receiveAppend(3, { term: 5 });
     expect(solo.view).toMatchObject({ role: "follower", term: 5, leader: 3, vote: 0 });
   });
 
-  it.each(roles)("in the %s role, ignores messages from an old term", (role) => {
+  it.each(roles)("ignores messages from an old term (role: %s)", (role) => {
     const solo = inRole(role, { term: 6, terms: [1] });
     const before = solo.view;
     solo.receiveAppend(2, { term: 2, prev: [1, 1], terms: [2], commit: 2 });
@@ -44,7 +44,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
   });
 
   it.each(roles)(
-    "in the %s role, grants a vote for a higher term and continues as a follower in that term",
+    "is a follower after granting a vote in a higher term (initial role: %s)",
     (role) => {
       const solo = inRole(role);
       const sent = solo.receive(3, "vote", {
@@ -59,7 +59,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
   );
 
   it.each(roles)(
-    "in the %s role, grants a pre-vote for a higher term without changing its role",
+    "remains a %s when it grants a pre-vote",
     (role) => {
       const solo = inRole(role);
       const { term, vote, leader } = solo.view;
@@ -76,7 +76,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     ["candidate", "snapshot"],
     ["preCandidate", "heartbeat"],
   ] as const)(
-    "in the %s role, becomes a follower when the leader of its term sends it one %s message",
+    "changes from %s to follower when it receives the leader's %s message",
     (role, kind) => {
       const solo = inRole(role, { term: 3 });
       if (kind === "append") solo.receiveAppend(2, {});
@@ -313,74 +313,74 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
     ]);
   });
 
-  describe.each(voting)("the check of the candidate's log in a %s request", (kind) => {
+  describe.each(voting)("requested in a %s message", (kind) => {
     it.each([
       {
         terms: [],
         last: [0, 0],
         reject: false,
-        does: "accepts an empty log if the voter's log is also empty",
+        does: "is granted if candidate and voter both have an empty log",
       },
-      { terms: [1], last: [1, 1], reject: false, does: "accepts a log that equals the voter's" },
+      { terms: [1], last: [1, 1], reject: false, does: "is granted if candidate and voter have equal logs" },
       {
         terms: [1],
         last: [2, 1],
         reject: false,
-        does: "accepts a longer log with the same last term",
+        does: "is granted if the candidate has a longer log with the same last term",
       },
       {
         terms: [1, 1],
         last: [1, 1],
         reject: true,
-        does: "rejects a shorter log with the same last term",
+        does: "is refused if the candidate has a shorter log with the same last term",
       },
       {
         terms: [1],
         last: [1, 2],
         reject: false,
-        does: "accepts an equally long log with a higher last term",
+        does: "is granted if the candidate has an equally long log with a higher last term",
       },
       {
         terms: [1],
         last: [2, 2],
         reject: false,
-        does: "accepts a longer log with a higher last term",
+        does: "is granted if the candidate has a longer log with a higher last term",
       },
       {
         terms: [1, 1],
         last: [1, 2],
         reject: false,
-        does: "accepts a shorter log with a higher last term",
+        does: "is granted if the candidate has a shorter log with a higher last term",
       },
       {
         terms: [2],
         last: [1, 1],
         reject: true,
-        does: "rejects an equally long log with a lower last term",
+        does: "is refused if the candidate has an equally long log with a lower last term",
       },
       {
         terms: [2],
         last: [2, 1],
         reject: true,
-        does: "rejects a longer log with a lower last term",
+        does: "is refused if the candidate has a longer log with a lower last term",
       },
       {
         terms: [2, 2],
         last: [1, 1],
         reject: true,
-        does: "rejects a shorter log with a lower last term",
+        does: "is refused if the candidate has a shorter log with a lower last term",
       },
       {
         terms: [2, 2],
         last: [1, 3],
         reject: false,
-        does: "accepts a shorter log that ends in the voter's current term",
+        does: "is granted if the candidate has a shorter log that ends in the voter's current term",
       },
       {
         terms: [2],
         last: [0, 0],
         reject: true,
-        does: "rejects an empty log if the voter has entries",
+        does: "is refused if only the candidate has an empty log",
       },
     ])("$does", (row) => {
       const { terms, last, reject } = row;
@@ -432,7 +432,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 
 describe("a candidate's vote for itself", () => {
   it.each([false, true])(
-    "has no effect if it becomes durable after another member has won (preVote=%s)",
+    "is ignored once another member has won the election (preVote=%s)",
     (preVote) => {
       const solo = new ScriptedMember({ config: { preVote } });
       solo.node.stepLocal({ kind: "hup" });
@@ -516,7 +516,7 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
   });
 
   it.each(["follower", "candidate", "leader"] as const)(
-    "is ignored if it reaches a requester that has become a %s in the meantime",
+    "has no effect if it is granted after the requester has become a %s",
     (role) => {
       const solo = inRole(role);
       const before = solo.view;
@@ -548,10 +548,10 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
   });
 });
 
-describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
+describe("leader stickiness (Raft thesis 4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
-  it.each(voting)("ignores a %s request until the minimum election timeout has passed", (kind) => {
+  it.each(voting)("a follower ignores %s requests for one election timeout after a heartbeat", (kind) => {
     const solo = new ScriptedMember({
       term: 3,
       extraTimeoutTicks: 9,
@@ -566,20 +566,20 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ reject: false }]);
   });
 
-  it.each(voting)("ignores a %s request if it is the leader itself", (kind) => {
+  it.each(voting)("a leader ignores %s requests", (kind) => {
     const solo = inRole("leader", { config: { checkQuorum: true } });
     expect(solo.receive(3, kind, request)).toEqual([]);
     expect(solo.role).toBe("leader");
   });
 
-  it("grants a vote that is requested for a leadership transfer", () => {
+  it("a follower with an active leader still grants a vote for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.receive(3, "vote", { ...request, transfer: true });
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
-  it("grants pre-votes as soon as the connection to the leader is reported lost", () => {
+  it("a follower grants pre-votes as soon as it loses its connection to the leader", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -590,7 +590,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.view.leader).toBe(2);
   });
 
-  it("does not reset its election timer when the connection to the leader is reported lost", () => {
+  it("losing the connection to the leader does not reset a follower's election timer", () => {
     const solo = new ScriptedMember({ term: 3 });
     solo.heartbeat(2);
     solo.tick(9);
@@ -600,7 +600,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
   });
 
   it.each(["leader", "candidate"] as const)(
-    "ignores a report of a lost leader connection while in the %s role",
+    "a %s ignores the event that makes a follower forget its leader",
     (role) => {
       const solo = inRole(role);
       const { leader, term } = solo.view;
@@ -628,7 +628,7 @@ describe("a message from the leader of an old term", () => {
     }
   });
 
-  it("is answered by a candidate with a higher term, so the old leader steps down", () => {
+  it("makes that leader step down once a candidate replies", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.campaign();

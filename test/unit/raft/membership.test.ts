@@ -66,7 +66,7 @@ describe("a joint membership change", () => {
       "(2 3 4)&&(1 2 3) next=(1)",
     ],
     [
-      "adds a learner without waiting for joint consensus to end",
+      "adds a learner immediately",
       three,
       "l4",
       "(1 2 3)&&(1 2 3) learners=(4)",
@@ -110,7 +110,7 @@ describe("applying a membership change", () => {
       "(1 2 3 4)&&(1 2 3)",
     ],
     ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
-  ] as const)("%s if the requested transition mode is '%s'", (_, transition, steps, expected) => {
+  ] as const)("%s (transition mode '%s')", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };
     expect(show(changeMembership(three, change))).toBe(expected);
   });
@@ -169,7 +169,7 @@ describe("the validation of a Raft configuration", () => {
     ["an unsorted list of voter IDs", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
     [
-      "a pending demotion if the member is not a voter of the old configuration",
+      "a voter's pending demotion outside joint consensus",
       { ...three, learnersNext: [3] },
       "outgoing voter",
     ],

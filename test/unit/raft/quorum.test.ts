@@ -34,7 +34,7 @@ describe("the commit index of a set of voters", () => {
       expected: 12,
     },
     {
-      name: "is the lower acknowledged index of two voters",
+      name: "is the lower acknowledged index if there are two voters",
       voters: [1, 2],
       outgoing: [],
       acked: { 1: 12, 2: 5 },
@@ -48,7 +48,7 @@ describe("the commit index of a set of voters", () => {
       expected: 5,
     },
     {
-      name: "is the median acknowledged index of three voters",
+      name: "is the median acknowledged index if there are three voters",
       voters: [1, 2, 3],
       outgoing: [],
       acked: { 1: 100, 2: 101, 3: 102 },

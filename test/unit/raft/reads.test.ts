@@ -85,7 +85,7 @@ describe("a linearizable read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 4 }]);
   });
 
-  it("waits only for the first commit of the term in a single-voter cluster", () => {
+  it("completes as soon as a single-voter cluster commits the first entry of the term", () => {
     const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
     const campaign = solo.takeReady();
@@ -131,7 +131,7 @@ describe("a linearizable read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 2, logIndex: 3 }]);
   });
 
-  it("is confirmed by the remaining members when a membership change shrinks the quorum", () => {
+  it("stops waiting for a voter that is removed from the cluster", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(parseChange("r2"));
     solo.settle();
@@ -179,28 +179,28 @@ describe("a linearizable read that a member forwards to the leader", () => {
 
   it.each([
     {
-      what: "a follower in a two-voter cluster",
+      what: "a follower that forms a quorum with the leader (2 voters)",
       options: { voters: [1, 2] },
       from: 2,
       atOnce: true,
       needs: "no",
     },
     {
-      what: "a follower in a three-voter cluster",
+      what: "a follower that forms a quorum with the leader (3 voters)",
       options: {},
       from: 3,
       atOnce: true,
       needs: "no",
     },
     {
-      what: "a follower in a four-voter cluster",
+      what: "a follower that forms no quorum with the leader (4 voters)",
       options: { voters: [1, 2, 3, 4] },
       from: 2,
       atOnce: false,
       needs: "a",
     },
     {
-      what: "a follower in a five-voter cluster",
+      what: "a follower that forms no quorum with the leader (5 voters)",
       options: { voters: [1, 2, 3, 4, 5] },
       from: 2,
       atOnce: false,
@@ -214,7 +214,7 @@ describe("a linearizable read that a member forwards to the leader", () => {
       atOnce: true,
       needs: "no",
     },
-    { what: "no longer in the cluster", options: {}, from: 9, atOnce: false, needs: "a" },
+    { what: "a removed member", options: {}, from: 9, atOnce: false, needs: "a" },
     {
       what: "a voter in a joint configuration",
       options: { membership: { ...joint, autoLeave: false } },
@@ -222,7 +222,7 @@ describe("a linearizable read that a member forwards to the leader", () => {
       atOnce: false,
       needs: "a",
     },
-  ])("needs $needs heartbeat round if that member is $what", ({ options, from, atOnce }) => {
+  ])("triggers $needs heartbeat round if it comes from $what", ({ options, from, atOnce }) => {
     const solo = settledLeader(options);
     const sent = solo.receive(from, "readIndex", { requestId: 11, term: 0 });
     const answers = ofKind(sent, "readIndexResponse");
@@ -230,7 +230,7 @@ describe("a linearizable read that a member forwards to the leader", () => {
     expect(ofKind(sent, "heartbeat")).toHaveLength(atOnce ? 0 : solo.view.progress.length - 1);
   });
 
-  it("waits for the leader's first commit, but not for the leader's own pending reads", () => {
+  it("waits until the leader has committed an entry in its term", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     expect(solo.receive(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();

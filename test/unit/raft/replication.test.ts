@@ -112,12 +112,12 @@ describe("a proposed entry (Raft paper 5.3)", () => {
 
 describe("a new leader (Raft paper 5.4.2)", () => {
   it.each([
-    { log: "no inherited entries", terms: [] },
-    { log: "one inherited entry of the previous term", terms: [2] },
-    { log: "two inherited entries of different terms", terms: [1, 2] },
-    { log: "one inherited entry of an older term", terms: [1] },
-    { log: "five inherited entries of two terms", terms: [1, 1, 2, 2, 2] },
-  ])("with $log commits its whole log once a quorum has the first new entry", ({ terms }) => {
+    { log: "empty", terms: [] },
+    { log: "one entry of the previous term", terms: [2] },
+    { log: "two entries of different terms", terms: [1, 2] },
+    { log: "one entry of an older term", terms: [1] },
+    { log: "five entries of two terms", terms: [1, 1, 2, 2, 2] },
+  ])("commits its whole log once a quorum has its no-op entry (initial log: $log)", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -127,12 +127,12 @@ describe("a new leader (Raft paper 5.4.2)", () => {
 
   it.each([
     {
-      name: "commits nothing if a quorum has only some of the inherited entries",
+      name: "commits nothing if a quorum has only some entries of earlier terms",
       logIndex: 1,
       commit: 0,
     },
     {
-      name: "commits nothing if a quorum has all inherited entries, but none of the new term",
+      name: "commits nothing if a quorum has all entries of earlier terms, but none of the new term",
       logIndex: 2,
       commit: 0,
     },
@@ -142,7 +142,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
       commit: 3,
     },
     {
-      name: "commits up to the second entry of its term once a quorum has that entry",
+      name: "commits a newly proposed entry once a quorum has that entry",
       logIndex: 4,
       commit: 4,
     },
@@ -199,7 +199,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("counts entries as durable even if their fsync began before the election", () => {
+  it("counts entries as durable once an fsync from before its election completes", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.takeReady();
@@ -229,31 +229,31 @@ describe("a new leader (Raft paper 5.4.2)", () => {
 describe("a follower that receives an append (Raft paper 5.3)", () => {
   it.each([
     {
-      does: "accepts the append if its log has",
+      does: "accepts the append if the logs match",
       prev: [0, 0],
       answer: { logIndex: 1, reject: false },
     },
     {
-      does: "accepts the append if its log has",
+      does: "accepts the append if the logs match",
       prev: [1, 1],
       answer: { logIndex: 1, reject: false },
     },
     {
-      does: "accepts the append if its log has",
+      does: "accepts the append if the logs match",
       prev: [2, 2],
       answer: { logIndex: 2, reject: false },
     },
     {
-      does: "rejects the append if its log conflicts with",
+      does: "rejects the append if the logs conflict",
       prev: [2, 1],
       answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 },
     },
     {
-      does: "rejects the append if its log lacks",
+      does: "rejects the append if earlier entries are missing",
       prev: [3, 3],
       answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 },
     },
-  ] as const)("$does the preceding entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
+  ] as const)("$does (prevLogIndex $prev.0, prevLogTerm $prev.1)", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.receiveAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
@@ -321,7 +321,7 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
       expected: 1,
     },
     {
-      name: "commits two entries that the leader has committed",
+      name: "commits several entries at once if the leader has committed them",
       prev: [0, 0],
       terms: [1, 1],
       commit: 2,
@@ -489,7 +489,7 @@ describe("repairing a follower's log (Raft paper 5.3)", () => {
       follower: [1, 2, 2, 3, 4, 4, 4, 4],
       max: 2,
     },
-  ])("fixes $fault with few rejected appends (at most $max)", (row) => {
+  ])("needs few retries (at most $max) to fix $fault", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
@@ -556,7 +556,7 @@ describe("a response to an append", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it("makes the leader pipeline appends to that follower until the follower becomes unreachable", () => {
+  it("switches replication from probing to pipelining if it reports success", () => {
     const solo = ScriptedMember.leader();
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", paused: true });
     solo.acknowledge(2, 1);

@@ -132,7 +132,7 @@ describe("a snapshot that the leader sends to a follower", () => {
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
-    "is not affected by a transport event for another follower (event type '%s')",
+    "stays pending if the leader receives the event '%s' for another follower",
     (kind) => {
       const solo = offeringLeader();
       const before = solo.progressOf(2);
@@ -211,12 +211,12 @@ describe("a received snapshot", () => {
 
   const outgoing: Membership = { ...three, voters: [2, 3], votersOutgoing: [1, 2, 3] };
   it.each([
-    ["a voter", { ...emptyMembership, voters: [1, 2, 3, 4] }],
-    ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
-    ["a voter that is being removed", outgoing],
-    ["a voter that is being demoted to learner", { ...outgoing, learnersNext: [1] }],
+    ["voter", { ...emptyMembership, voters: [1, 2, 3, 4] }],
+    ["learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
+    ["voter with a pending removal", outgoing],
+    ["voter with a pending demotion", { ...outgoing, learnersNext: [1] }],
   ])(
-    "that lists the receiver as %s changes the membership only after the disk write",
+    "changes the membership only once it is durable (receiver's new role: %s)",
     (_, membership) => {
       const solo = new ScriptedMember({ term: 3 });
       solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
@@ -242,7 +242,7 @@ describe("a received snapshot", () => {
   it.each([
     ["one after the other", [1, 2]],
     ["at the same time", [2]],
-  ])("is replaced by a newer snapshot if their two disk writes complete %s", (_, marks) => {
+  ])("is replaced by a newer snapshot if both become durable %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });

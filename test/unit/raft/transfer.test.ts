@@ -154,7 +154,7 @@ describe("a leadership transfer", () => {
   it.each([
     ["removes", "r2"],
     ["demotes", "l2"],
-  ])("is cancelled when an earlier membership change %s the target", (_, words) => {
+  ])("is cancelled when a pending membership change %s the target", (_, words) => {
     const solo = settledLeader();
     solo.node.proposeMembership(parseChange(words));
     solo.settle();
@@ -165,7 +165,7 @@ describe("a leadership transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("delays leaving a joint configuration until the transfer is abandoned", () => {
+  it("postpones the automatic end of joint consensus", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(parseChange("v4 v5"));
     solo.settle();

@@ -7,7 +7,7 @@ import { startOf } from "../../search/scenarios.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
 describe("the model checker for storage backend migration", () => {
-  it("finds no violation whether cancelling a migration succeeds or fails", () => {
+  it("finds no invariant violation in a migration with a cancel request", () => {
     const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
     const { violation, stepNames } = explore(
       startOf({ name: "", start: "raft", podsCount: 1, takersCount: 0, budget }),
@@ -34,7 +34,7 @@ describe("the model checker for storage backend migration", () => {
   });
 
   it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "can inject a deliberate bug into the current source code (bug name: %s)",
+    "can be tested with the deliberate bug named '%s'",
     (_, mutant) => {
       expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
     },

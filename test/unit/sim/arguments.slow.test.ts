@@ -21,7 +21,7 @@ describe("the simulator's command line", () => {
     });
   });
 
-  it("parses the options `--seed 7 --drop 3,7-9` into a seed and a set of numbers", () => {
+  it("parses the values of the options --seed and --drop", () => {
     const parsed = parseArguments(["--seed", "7", "--drop", "3,7-9"]);
     expect(parsed).toMatchObject({ seed: 7, dropped: new Set([3, 7, 8, 9]) });
   });
@@ -92,12 +92,12 @@ describe("the simulator's option --from random", () => {
   });
 });
 
-describe("the simulator's option --drop (numbers of the faults and requests to omit)", () => {
+describe("the list of fault and request IDs that the simulator skips (--drop)", () => {
   it.each([
-    { label: "an empty list", numbers: [], text: "" },
-    { label: "a single number", numbers: [4], text: "4" },
-    { label: "a list with ranges", numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
-  ])("formats and parses $label", ({ numbers, text }) => {
+    { label: "no IDs", numbers: [], text: "" },
+    { label: "a single ID", numbers: [4], text: "4" },
+    { label: "ranges", numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
+  ])("can be printed and parsed back if it has $label", ({ numbers, text }) => {
     expect(formatNumbers(numbers)).toBe(text);
     const parsed = parseArguments(text === "" ? [] : ["--drop", text]);
     expect(parsed).toMatchObject({ dropped: new Set(numbers) });

@@ -195,7 +195,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("accepts a late acknowledgement of entries that the next leader has truncated", () => {
+  it("accepts a follower's late acknowledgement of overwritten entries", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,
@@ -247,7 +247,7 @@ describe("the simulator's checker of index creations and deletions", () => {
     { what: "an index that is created twice", command: logs, result: done },
     { what: "an index that still exists after its deletion", command: deleteLogs, result: done },
     {
-      what: "a valid deletion that is rejected",
+      what: "the rejection of a valid deletion",
       command: deleteLogs,
       result: { ok: false, code: "version_conflict", message: "", details: {} } as const,
     },
@@ -265,7 +265,7 @@ describe("the simulator's checker of client responses", () => {
     clients.settle();
   };
 
-  it("accepts a response with the committed version and result", () => {
+  it("accepts a response that matches the committed write", () => {
     commitFirst();
     acknowledge(1);
     expect(found()).toBeUndefined();

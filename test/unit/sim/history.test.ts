@@ -29,7 +29,7 @@ describe("the simulator's linearizability checker", () => {
     return { site, raft: masterOn(site, "raft"), pod: masterOn(site, "kubernetes"), a, b };
   }
 
-  it("accepts a stale read that began before the newer writes were acknowledged", () => {
+  it("accepts a read that misses concurrent writes", () => {
     const { site, raft, pod, a, b } = setUp();
     const call = site.history.begin();
     site.history.onAnswer(pod, call, stateWith(a, b), b);
@@ -46,7 +46,7 @@ describe("the simulator's linearizability checker", () => {
     expect(site.findings.first?.text).not.toContain(b);
   });
 
-  it("rejects diverging writes that Raft and Kubernetes masters both acknowledge", () => {
+  it("detects a split brain between the Raft and Kubernetes storage backends", () => {
     const { site, raft, pod, a, b } = setUp();
     const call = site.history.begin();
     site.history.onAnswer(raft, call, stateWith(a), a);
@@ -54,7 +54,7 @@ describe("the simulator's linearizability checker", () => {
     expect(site.findings.first?.checker).toBe("one history");
   });
 
-  it("rejects a write that takes effect after its rejection", () => {
+  it("detects a rejected write that still takes effect", () => {
     const { site, raft, a } = setUp();
     site.history.onRejected(a);
     site.history.onAnswer(raft, site.history.begin(), stateWith(a));
@@ -92,27 +92,27 @@ describe("the simulator's checker of migrations from Raft to Kubernetes storage"
   const cancel: Sent = ["cancel", "confirmed"];
 
   it.each<[string, string, Sent[], string | undefined]>([
-    ["reports a violation", "the migration was cancelled", [move, cancel], "cancellation is final"],
+    ["forbids", "the migration was cancelled", [move, cancel], "cancellation is final"],
     [
-      "reports a violation",
-      "the migration was cancelled and its restart was refused",
+      "forbids",
+      "a cancelled migration could not be restarted",
       [cancel, ["move", "rejected"]],
       "cancellation is final",
     ],
     [
-      "reports a violation",
-      "a timed-out migration was cancelled",
+      "forbids",
+      "the migration timed out and was cancelled",
       [["move", "unknown"], cancel],
       "cancellation is final",
     ],
-    ["reports no violation", "a cancelled migration was restarted", [cancel, move], undefined],
+    ["allows", "a cancelled migration was restarted", [cancel, move], undefined],
     [
-      "reports no violation",
-      "an unconfirmed attempt to cancel the migration",
+      "allows",
+      "the outcome of a cancel request is unknown",
       [move, ["cancel", "unknown"]],
       undefined,
     ],
-  ])("%s for a write to Kubernetes after %s", async (_verb, _when, commands, checker) => {
+  ])("%s writes to Kubernetes if %s", async (_verb, _when, commands, checker) => {
     const { site } = await after(...commands);
     const write = { master: masterOn(site, "kubernetes"), sentMs: site.world.nowMs, version: 9 };
     for (const listener of site.clients.onAcknowledged) listener(write);

@@ -13,7 +13,7 @@ describe("mutation testing of the simulator", () => {
   });
 
   it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "can still inject a deliberate bug into the current source code (option --mutant %s)",
+    "can inject the deliberate bug named '%s'",
     (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);

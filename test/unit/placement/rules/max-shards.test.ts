@@ -37,7 +37,7 @@ describe("a node's shard limit (max_shards)", () => {
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)(
-    "counts a primary that an operator has just forced onto the node (request type '%s')",
+    "rejects a replica if a forced primary has just filled the node (request type '%s')",
     (kind) => {
       const cluster = StateFixture.withNodes(2);
       cluster.ok(register("n3", { maxShards: 1 }));

@@ -32,11 +32,11 @@ describe("the placement rule for CPU load", () => {
   it.each([
     ["accepts a node if no CPU usage is known", heats(), "yes"],
     ["accepts a node just below 90 percent CPU", heats(89.9, 0, 0), "yes"],
-    ["avoids a node at 90 % CPU if all nodes average 50 %", heats(90, 30, 30), hot(90, 50)],
-    ["avoids a node at full CPU if nodes average under 70 %", heats(100, 54, 55), hot(100, 70)],
-    ["accepts a node at 90 % CPU if all nodes average 70 %", heats(90, 60, 60), "yes"],
+    ["avoids a busy node if the mean load is moderate", heats(90, 30, 30), hot(90, 50)],
+    ["avoids a busy node if the mean load is just below 70 %", heats(100, 54, 55), hot(100, 70)],
+    ["does not avoid a busy node if the mean load is also high", heats(90, 60, 60), "yes"],
     ["omits nodes with unknown CPU usage from the mean", heats(95, 5, undefined), hot(95, 50)],
-    ["accepts a busy node if no other node reports CPU", heats(95, undefined, undefined), "yes"],
+    ["does not avoid a busy node if the load of all other nodes is unknown", heats(95, undefined, undefined), "yes"],
   ])("%s", (_, leaderStats, expected) => {
     expect(answer(leaderStats)).toBe(expected);
   });
@@ -48,7 +48,7 @@ describe("the placement rule for CPU load", () => {
     expect(answer(heats(95, 85, 0, 0), cluster)).toBe("yes");
   });
 
-  it("computes the mean CPU load only once for all copies of a plan", () => {
+  it("computes the mean CPU load only once per allocation run", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs");
     const asked: string[] = [];

@@ -83,7 +83,7 @@ describe("placement during node maintenance", () => {
     expect(decideNodeIntent(nodeQuestion(cluster, "n2", { slot: 1 })).code).toBe("node_drain");
   });
 
-  it("the copies of a replaced node go only to the replacement node", () => {
+  it("shards on a node that is being replaced may move only to the replacement node", () => {
     const cluster = started();
     setIntent(cluster, "n1", "replace", { replacementId: "n4" });
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4")))).toBe("yes");
@@ -91,7 +91,7 @@ describe("placement during node maintenance", () => {
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3")))).toBe(elsewhere);
   });
 
-  it("a replacement node takes no other copies until the old node is empty", () => {
+  it("a replacement node accepts only the old node's shards until the old node is empty", () => {
     const cluster = started();
     setIntent(cluster, "n1", "replace", { replacementId: "n4" });
     const reserved = `no node_replace: n4 takes only copies of n1 until n1 is empty${by}`;
@@ -110,7 +110,7 @@ describe("placement during node maintenance", () => {
     );
   });
 
-  it("if a node is lost while it is being replaced, its copies may go to any node", () => {
+  it("if a node fails while being replaced, its shards need not go to the replacement node", () => {
     const cluster = started();
     setIntent(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));

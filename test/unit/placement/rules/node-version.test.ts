@@ -40,7 +40,7 @@ describe("version comparison", () => {
     ["dev", "1.0.0"],
     ["1.0.0.0", "2.0.0"],
     ["1.x", "2.0.0"],
-  ])("treats neither '%s' nor '%s' as older than the other", (a, b) => {
+  ])("does not order versions that are equal or unparsable ('%s' and '%s')", (a, b) => {
     expect(isOlder({ version: a }, { version: b })).toBe(false);
     expect(isOlder({ version: b }, { version: a })).toBe(false);
   });
@@ -73,7 +73,7 @@ describe("the placement rule for software versions", () => {
     expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot })))).toBe(expected);
   });
 
-  it("accepts an older node for any copy while the primary is unassigned", () => {
+  it("accepts a node of any version while the primary is unassigned", () => {
     const cluster = versions("2.0.0", "1.9.0", false);
     expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 0 })))).toBe("yes");
     expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");

@@ -43,22 +43,22 @@ describe("total_shards_per_node", () => {
     ["treats 0 as no limit", "0", "0", "yes", "yes"],
     ["accepts a node just below the index and cluster limits", "3", "4", "yes", "yes"],
     [
-      "rejects new copies at the index limit",
+      "rejects new copies on a node that has reached the index-level setting",
       "2",
       "-1",
       no(2, " of index logs", ofIndex, "2"),
       "yes",
     ],
-    ["rejects new copies at the cluster limit", "-1", "3", no(3, "", ofCluster, "3"), "yes"],
+    ["rejects new copies on a node that has reached the cluster-level setting", "-1", "3", no(3, "", ofCluster, "3"), "yes"],
     [
-      "evicts copies above the index limit",
+      "evicts copies from a node that exceeds the index-level setting",
       "1",
       "-1",
       no(2, " of index logs", ofIndex, "1"),
       no(2, " of index logs", ofIndex, "1"),
     ],
     [
-      "evicts copies above the cluster limit",
+      "evicts copies from a node that exceeds the cluster-level setting",
       "-1",
       "2",
       no(3, "", ofCluster, "2"),
@@ -70,7 +70,7 @@ describe("total_shards_per_node", () => {
     expect(stays(made)).toBe(stay);
   });
 
-  it("counts a copy that is moving off a node against new copies, but not against the copies that stay", () => {
+  it("evicts no further copy if a move in progress will bring the node within the limit", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

@@ -25,7 +25,7 @@ describe("the placement rule for leftover shard files", () => {
     );
   });
 
-  it("rejects a legacy Go node that has too many dangling shards to list", () => {
+  it("places no shard on a legacy Go node that has too many dangling shards", () => {
     const cluster = goCluster(1);
     const listOf = (count: number): void => {
       const dangling = Array.from({ length: count }, (_, shard) => ({
@@ -65,7 +65,7 @@ describe("the placement rule for leftover shard files", () => {
     expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe("yes");
   });
 
-  it("rejects a node with files of an earlier copy only if the node cannot delete them", () => {
+  it("rejects a node that cannot delete its old copy of the shard", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
@@ -79,7 +79,7 @@ describe("the placement rule for leftover shard files", () => {
     expect(question()).toBe(no);
   });
 
-  it("lets a new shard be allocated again to a node where its first allocations failed", () => {
+  it("lets a failed allocation of a new shard be retried on the same node", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     for (const detail of ["once", "twice"]) {

@@ -53,7 +53,7 @@ describe("placement by storage tier", () => {
     expect(remains(tiers(""))).toEqual([true, true, true]);
   });
 
-  it("an index with one tier is accepted only on that tier", () => {
+  it("an index that requires one tier is placed only on nodes of that tier", () => {
     const cluster = tiers("warm");
     const [hot, warm, cold] = answers(cluster);
     expect(hot).toBe(no("warm", "warm", "h1", "hot"));

@@ -134,18 +134,18 @@ function kept(nodeId: string, setting: string): string {
 }
 
 describe("throttling of rebalancing moves", () => {
-  it("reserves the target node's last recovery slot for unassigned copies", () => {
+  it("stops a move from taking the target node's last free recovery slot", () => {
     expect(balance([])).toBe("yes");
     expect(balance(["n2"])).toBe(kept("n3", incoming));
     expect(balance(["n2"], { [incoming]: "3" })).toBe("yes");
   });
 
-  it("reserves the source node's last recovery slot for unassigned copies", () => {
+  it("stops a move from taking the source node's last free recovery slot", () => {
     expect(balance(["n2"], { [incoming]: "9" })).toBe("yes");
     expect(balance(["n1"], { [incoming]: "9" })).toBe(kept("n1", outgoing));
   });
 
-  it("lets a move use a node's only recovery slot instead of reserving that slot", () => {
+  it("lets a move use a node's only recovery slot", () => {
     expect(balance(["n1"], { [both]: "1" })).toBe("yes");
   });
 });

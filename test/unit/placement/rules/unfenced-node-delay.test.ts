@@ -11,11 +11,11 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("a node that may still execute a request from the previous leader", () => {
+describe("shard allocation after a leader change", () => {
   it.each([
-    ["receives no shard until that request expires", "n1", 49],
-    ["can receive a shard as soon as that request expires", "n1", 50],
-    ["does not delay shard allocation to other nodes", "n2", 0],
+    ["waits until the old leader's requests to the target node expire", "n1", 49],
+    ["resumes as soon as the old leader's requests to the target node expire", "n1", 50],
+    ["does not wait for the old leader's requests to other nodes", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
@@ -31,7 +31,7 @@ describe("a node that may still execute a request from the previous leader", () 
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)(
-    "receives no manually forced primary until that request expires (allocation type '%s')",
+    "refuses a forced primary until the old leader's requests expire (allocation type '%s')",
     (kind) => {
       const cluster = StateFixture.withNodes(2);
       cluster.startedIndex("logs", 0);
@@ -49,7 +49,7 @@ describe("a node that may still execute a request from the previous leader", () 
     },
   );
 
-  it("is detected by a lookup of the node ID, index name and allocation ID", () => {
+  it("looks up the old leader's requests by node ID, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -22,7 +22,7 @@ const kinds = [
   ["on the main thread", (): PlannerPort => new InlinePlanner(setImmediate)],
 ] as const;
 
-describe.each(kinds)("a planner %s", (_, create) => {
+describe.each(kinds)("a shard placement planner %s", (_, create) => {
   const open = (): PlannerPort => {
     const port = create();
     opened.push(port);
@@ -43,7 +43,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).moves).toEqual([]);
   });
 
-  it("leaves a newly created index out of the plan in progress, and includes it in the next plan", async () => {
+  it("leaves an index for the next plan if the index is created during planning", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 2, { replicas: 0 });
@@ -75,7 +75,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).isFinal).toBe(true);
   });
 
-  it("returns partial plans with more and more moves during a long computation", async () => {
+  it("returns partial plans during a long computation", async () => {
     const cluster = new PlannedCluster();
     // Several times the work after which the first interim plan is due.
     cluster.addNodes(100);
@@ -118,8 +118,8 @@ describe.each(kinds)("a planner %s", (_, create) => {
   });
 });
 
-describe("small cluster state updates for the planner's worker thread", () => {
-  it("are sent only when many are queued or a plan is requested", async () => {
+describe("the worker thread that plans shard placement", () => {
+  it("receives cluster state changes in batches", async () => {
     const turns: (() => void)[] = [];
     const port = new WorkerPlanner((callback) => turns.push(callback));
     opened.push(port);

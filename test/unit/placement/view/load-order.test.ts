@@ -76,8 +76,8 @@ describe("the list of nodes sorted by number of shard copies", () => {
   });
 });
 
-describe("the node list from which shard placement starts", () => {
-  it("is sorted by current load after random node and index changes", () => {
+describe("the list of candidate nodes for shard placement", () => {
+  it("stays sorted by load while the cluster changes randomly", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const random = createRandom(seed);
       const cluster = new StateFixture();

@@ -69,30 +69,30 @@ function finish<T>(steps: Generator<undefined, T>): T {
   }
 }
 
-describe("delayed allocation when many nodes are lost", () => {
+describe("delayed allocation after node loss", () => {
   it.each([
-    { effect: "applies", name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
-    { effect: "does not apply", name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
-    { effect: "does not apply", name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
-    { effect: "applies", name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
+    { effect: "extends the delay", name: "a fifth of the nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
+    { effect: "does not extend the delay", name: "less than a fifth of the nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
+    { effect: "does not extend the delay", name: "a single node out of five", nodes: 5, lost: [2], waiting: 0 },
+    { effect: "extends the delay", name: "two nodes out of five", nodes: 5, lost: [2, 3], waiting: 2 },
     {
-      effect: "applies",
-      name: "a whole zone with 2 of 16 nodes",
+      effect: "extends the delay",
+      name: "a whole zone",
       nodes: 16,
       zone: [2, 3],
       lost: [2, 3],
       waiting: 2,
     },
     {
-      effect: "does not apply",
-      name: "only part of a zone (2 of 16 nodes)",
+      effect: "does not extend the delay",
+      name: "only part of a small zone",
       nodes: 16,
       zone: [2, 3, 4],
       lost: [2, 3],
       waiting: 0,
     },
     {
-      effect: "does not apply",
+      effect: "does not extend the delay",
       name: "a single-node zone",
       nodes: 4,
       zone: [2],
@@ -100,15 +100,15 @@ describe("delayed allocation when many nodes are lost", () => {
       waiting: 0,
     },
     {
-      effect: "covers just the failed zone",
-      name: "a whole zone and one node elsewhere",
+      effect: "extends the delay only for that zone",
+      name: "a whole zone and one other node",
       nodes: 16,
       zone: [2, 3],
       lost: [2, 3, 4],
       waiting: 2,
     },
   ])(
-    "the extended delay $effect after the loss of $name",
+    "losing $name $effect",
     ({ nodes, zone = [], lost, waiting }) => {
       const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
       lose(life, ...lost);
@@ -121,9 +121,9 @@ describe("delayed allocation when many nodes are lost", () => {
   );
 
   it.each([
-    ["applies", 59_000, 2],
-    ["does not apply", 61_000, 0],
-  ])("the extended delay %s if two of ten nodes are lost %i ms apart", (_label, gapMs, waiting) => {
+    ["within a minute extends the delay", 59_000, 2],
+    ["more than a minute apart does not extend the delay", 61_000, 0],
+  ])("losing two of ten nodes %s", (_label, gapMs, waiting) => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2);
     pass(life, gapMs);
@@ -131,7 +131,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(waiting);
   });
 
-  it("the extended delay does not apply to a single node that is lost five minutes after the others", () => {
+  it("a node that fails five minutes after a mass outage gets only the normal delay", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     expect(missingAfter(life, 5 * minuteMs)).toBe(2);
@@ -139,7 +139,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(2);
   });
 
-  it("a shard with only one copy left gets a new replica without the extended delay", () => {
+  it("a mass outage does not extend the delay for a shard with only one copy left", () => {
     const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
     lose(life, 2, 3);
     expect(missingAfter(life, minuteMs)).toBe(1);
@@ -150,7 +150,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(pairs, minuteMs)).toBe(0);
   });
 
-  it("the extended delay does not apply to an index whose delayed_timeout is 0", () => {
+  it("a mass outage causes no delay for an index whose delayed_timeout is 0", () => {
     const life = lifeOf({ nodes: 6, delayedTimeoutMs: 0 });
     lose(life, 2, 3);
     expect(missingAfter(life, 0)).toBe(0);
@@ -170,7 +170,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("nodes that went down for an announced restart do not trigger the extended delay", () => {
+  it("announced restarts of many nodes do not extend the delay", () => {
     const life = lifeOf({ nodes: 10 });
     const restarting = ["n2", "n3", "n4"];
     for (const nodeId of restarting) life.apply(intentSet(nodeId, { intent: "restart" }));
@@ -181,7 +181,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("unregistering starts the extended delay for running nodes, but ends it for an offline node", () => {
+  it("the wait for an offline node ends when that node is unregistered", () => {
     const stopped = lifeOf({ nodes: 10 });
     for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
     expect(missingAfter(stopped, minuteMs)).toBe(2);
@@ -192,7 +192,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(removed, 0)).toBe(2);
   });
 
-  it("the last missing node gets five more minutes to return after the other nodes are back", () => {
+  it("the delay for a mass outage ends five minutes after all but one node have returned", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3, 4);
     expect(missingAfter(life, 4 * minuteMs)).toBe(3);
@@ -202,7 +202,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, 1)).toBe(0);
   });
 
-  it("the extended delay does not apply to a node that has returned and is then lost alone", () => {
+  it("a node that returns from a mass outage and fails again gets only the normal delay", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
@@ -211,7 +211,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(0);
   });
 
-  it("the extended delay keeps its end time under a new leader, even if that leader's clock is behind", () => {
+  it("a leader change does not restart the delay for a mass outage", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const { state, nowMs: lostMs } = life.cluster;
@@ -223,7 +223,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
   });
 
-  it("the cluster state alone determines which shard copies are delayed", () => {
+  it("the list of delayed shard copies can be computed from the cluster state", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -243,7 +243,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
   });
 
-  it("rebalancing pauses as soon as a single node is unresponsive", () => {
+  it("rebalancing pauses while a node is unresponsive", () => {
     const life = lifeOf({ nodes: 6 });
     life.apply(nodeOffline("n2", { status: "unhealthy", reason: "silent" }));
     expect(life.view.awaitsNodes(life.nowMs)).toBe(true);
@@ -251,7 +251,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
-  it("the shard planner adds a replica to a shard with one copy left, and postpones the other replicas", () => {
+  it("in a mass outage, a new replica is planned only for a shard with one copy left", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -289,7 +289,7 @@ describe("delayed allocation when many nodes are lost", () => {
     expect(named).toEqual(["n3", "n4"]);
   });
 
-  it("a dry run of shard placement ignores the extended delay", () => {
+  it("a dry run of shard placement does not wait for lost nodes", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };

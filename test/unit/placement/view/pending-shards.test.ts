@@ -48,7 +48,7 @@ describe("the queue of shards to allocate", () => {
     expect(drain(pending).sort()).toEqual(["a/0", "c/0", "p/0"]);
   });
 
-  it("retries a limited batch of waiting shards each time a target node gains capacity", () => {
+  it("releases only a limited number of waiting shards when a node gains capacity", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 20 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) {
@@ -70,7 +70,7 @@ describe("the queue of shards to allocate", () => {
     expect(drain(pending)).toEqual(["x/0"]);
   });
 
-  it("returns a waiting shard at its retry time, unless that shard was retried earlier", () => {
+  it("releases a waiting shard at its retry time", () => {
     const pending = new PendingShards();
     for (const [key, atMs] of [
       ["a/0", 30],

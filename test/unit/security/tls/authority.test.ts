@@ -12,7 +12,7 @@ afterAll(() => {
 });
 
 it.each(["prod:eu", "prod:1a", "a:b:1", "prod.", "prod..eu"])(
-  "no CA is created for the cluster name '%s', which is not a valid host in a certificate URI",
+  "creating a CA fails for the unsupported cluster name '%s'",
   (name) => {
     const directory = join(folder, name);
     expect(() => CertificateAuthority.create(directory, name, () => 0)).toThrow("Choose a name");

@@ -41,20 +41,20 @@ const oldCa = newCertificate({ name: "old", isCa: true, issuer: rootCa, fromDays
 const node = client({ name: "n1", uri: "quidditch://c/node/n1" });
 const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "an empty certificate chain": [],
-  "a certificate with the role of a data node": [node],
-  "a certificate with the role of a master": [client({ uri: "quidditch://c/master/m1" })],
+  "a data node's certificate": [node],
+  "a master's certificate": [client({ uri: "quidditch://c/master/m1" })],
   "a certificate for another cluster": [client({ uri: "quidditch://d/admin/ann" })],
-  "a certificate that names no access role": [client({ uri: undefined })],
+  "a certificate without an access role": [client({ uri: undefined })],
   "an expired certificate": [client({ fromDays: -9, toDays: -1 })],
   "a certificate from an expired CA": [client({ issuer: oldCa }), oldCa],
-  "a certificate from an impostor of the trusted CA": [client({ issuer: otherCa }), otherCa],
+  "a certificate from a forged CA": [client({ issuer: otherCa }), otherCa],
   "a self-signed certificate": [client({ issuer: undefined })],
   "a certificate signed by a data node": [client({ issuer: node }), node],
-  "a server-only certificate": [client({ extendedUsages: ["serverAuth"] })],
+  "a certificate that is valid only for servers": [client({ extendedUsages: ["serverAuth"] })],
 };
 
 it.each(Object.entries(invalid))(
-  "a master rejects forwarded client credentials that consist of %s",
+  "when a data node forwards a client's credentials, the master rejects %s",
   (_, chain) => {
     expect(callerOf(chain)).toBeUndefined();
   },

@@ -13,20 +13,20 @@ import { newCertificate } from "../../../support/security/tls/certificate-maker.
 const certificate = new X509Certificate(newCertificate({ name: "test", serial: "01" }).cert);
 
 it.each([
-  ["accepted for the address that it names", "127.0.0.1", "2", undefined],
+  ["accepts a master's ordinary server certificate if the address matches", "127.0.0.1", "2", undefined],
   [
-    "rejected for an address that it does not name",
+    "rejects a master's ordinary server certificate if the address differs",
     "127.0.0.2",
     "2",
     "127.0.0.2 is not trusted: its certificate names no role in a cluster",
   ],
   [
-    "rejected if it is revoked",
+    "rejects a master's ordinary server certificate if it is revoked",
     "127.0.0.1",
     "1",
     "127.0.0.1 is not trusted: its certificate was revoked",
   ],
-])("a master's generic server certificate (no role URI) is %s", (_, host, revoked, error) => {
+])("a client %s", (_, host, revoked, error) => {
   const tlsFiles = { revokedSerials: new Set([revoked]), context: createSecureContext() };
   const dialer = dialerOfClient(() => tlsFiles as unknown as TlsFiles, systemClock);
   const { checkServerIdentity } = dialer.handshakeOptions(host);

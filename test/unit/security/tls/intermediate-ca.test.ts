@@ -95,16 +95,16 @@ it.each(placements)(
 
 const masters: readonly (readonly [string, IssuedCertificate, chain: string, reason: RegExp])[] = [
   [
-    "from the intermediate CA",
+    "intermediate CA",
     master,
     intermediateCa.cert,
     /^the intermediate certificate is missing$/,
   ],
-  ["from the root CA", masterCertificate(), "", /, or the intermediate certificate is missing$/],
+  ["root CA", masterCertificate(), "", /, or the intermediate certificate is missing$/],
 ];
 
 it.each(masters)(
-  "a master with a certificate %s logs that a client omitted the intermediate certificate",
+  "a master logs that a client's chain lacks an intermediate certificate (master's issuer: %s)",
   async (_, own, chain, reason) => {
     const log = new FakeLog();
     const tls = await openMaster(filesWith(rootCa.cert, own, chain), log);

@@ -65,7 +65,7 @@ describe.each([
     ],
     ["required", kind === "members" ? ["m2"] : ["no certificate", ...everybody]],
   ];
-  it.each(rows)("in TLS mode '%s' accepts only the test clients named %j", async (mode, served) => {
+  it.each(rows)("accepts only the clients that TLS mode '%s' permits", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
       callers.map(async (caller) => [caller, await tryConnect(port, protocol, shownBy(caller))]),
@@ -89,7 +89,7 @@ describe("a port that requires TLS", () => {
     expect(await probeHealth(target)).toContain("no response");
   });
 
-  it("answers a health probe that has no TLS files, even with an expired server certificate", async () => {
+  it("answers a health probe even if the server certificate has expired", async () => {
     const { port } = await started(
       "HTTP",
       await certificates.openDaemonTls(
@@ -209,7 +209,7 @@ describe("a connection between two Raft members", () => {
     ["required", "no TLS"],
     ["optional", "no TLS"],
   ] as const)(
-    "in TLS mode '%s' causes no warning if a peer's former address now belongs to a server with %s",
+    "causes no warning if a peer's old address is reused (TLS mode '%s', new server with %s)",
     async (mode, other) => {
       const strangers = new Certificates();
       ends.push(() => {

@@ -72,7 +72,7 @@ const unusable: readonly (readonly [
     command,
   ],
   [
-    "a certificate from a CA without the extended key usage clientAuth",
+    "a certificate whose CA lacks the extended key usage clientAuth",
     issuedBy({ extendedUsages: ["serverAuth"] }),
     /its CA CN=ca lacks the extended key usage clientAuth/,
     command,
@@ -90,7 +90,7 @@ const unusable: readonly (readonly [
     "if CN=stranger is an intermediate CA, append its certificate to this file",
   ],
   [
-    "a certificate from a CA that was replaced by one with the same name",
+    "a certificate whose CA was replaced by another CA of the same name",
     { ca: newCa.cert },
     /a different CA with the same name, CN=root, has issued this certificate/,
     command,
@@ -114,7 +114,7 @@ const unusable: readonly (readonly [
     "append its certificate to this file",
   ],
   [
-    "a certificate from a CA without the key usage keyCertSign",
+    "a certificate whose CA lacks the key usage keyCertSign",
     issuedBy({ keyUsages: ["crlSign"] }),
     /CN=ca has issued this certificate, but it is not a CA: its key usage lacks keyCertSign/,
     "create a CA with this key usage",
@@ -162,7 +162,7 @@ const unusable: readonly (readonly [
     "ECDSA P-256",
   ],
   [
-    "a certificate from a CA with a 1024-bit RSA key",
+    "a certificate whose CA has a 1024-bit RSA key",
     issuedBy({ keys: generateKeyPairSync("rsa", { modulusLength: 1024 }) }),
     /the key of this certificate or of its CA is too short/,
     "ECDSA P-256",
@@ -431,7 +431,7 @@ describe("a master's current certificate", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "with a %d-day lifetime causes a warning %d days before it expires",
+    "causes a warning near the end of its %d-day lifetime",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();
