@@ -10,8 +10,7 @@ import { Lifetime } from "./lifetime.js";
 import { benchOrders } from "./orders.js";
 import { benchReady } from "./ready/ready.js";
 import { formatTable, type Figure, type Part } from "./report.js";
-import { benchSearchReads } from "./search-reads.js";
-import { median } from "./statistics.js";
+import { marginOfMedian, median } from "./statistics.js";
 import { Turns } from "./turns.js";
 
 type Benchmark = (run: Run) => Promise<Part>;
@@ -27,10 +26,9 @@ export const baselineTurnsCount = 10;
 
 /** Rounds in each turn. Other benchmarks have one. */
 const turnRounds = new Map<Benchmark, number>([
-  [benchSearchReads, 2],
   [benchWrite, 3],
   [benchRead, 2],
-  [benchReady, 4],
+  [benchReady, 5],
   [benchOrders, 4],
   [benchFailover, 10],
 ]);
@@ -105,9 +103,10 @@ function tableOf(turns: readonly Turn[]): readonly string[] {
       ...[median(ratios.flat()), Math.min(...ofTurns), Math.max(...ofTurns)].map((one) =>
         one.toFixed(3),
       ),
+      turns.length > 1 ? marginOfMedian(ofTurns).toFixed(3) : "",
     ];
   });
-  return formatTable(["", "this build", "baseline", "ratio", "lowest", "highest"], rows);
+  return formatTable(["", "this build", "baseline", "ratio", "lowest", "highest", "margin"], rows);
 }
 
 function figure(figures: readonly Figure[], name: string): Figure {

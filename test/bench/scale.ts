@@ -4,7 +4,7 @@
  * same run, the restart time, and resident memory.
  */
 import { fork, type ChildProcess } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -14,6 +14,7 @@ import type { ClusterState } from "../../src/state/model/model.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import { fillStore, largeState, type Size } from "./large-cluster.js";
+import { Lifetime } from "./lifetime.js";
 import { openLoneMember, type MemberReport, type Opened } from "./lone-member.js";
 import { residentOf } from "./memory.js";
 import { formatMs, type Part } from "./report.js";
@@ -28,6 +29,13 @@ const of = { replicasCount: 0, beginningCount: startsCount + warmUpCount };
 const small: Size = { nodesCount: 100, indicesCount: 1_000, shardsPerIndexCount: 10, ...of };
 const large: Size = { nodesCount: 1_000, indicesCount: 1_000, shardsPerIndexCount: 500, ...of };
 
+/** Filled data directories, which last as long as this process. */
+const originals = new Map<Size, string>();
+const originalsLifetime = new Lifetime();
+process.on("exit", () => {
+  originalsLifetime.killNow();
+});
+
 /** `npm run bench -- scale`. */
 export async function benchScale(run: Run): Promise<Part> {
   run.say("filling members with 10 000 and 500 000 shards");
@@ -36,9 +44,11 @@ export async function benchScale(run: Run): Promise<Part> {
   const few = await LoneMember.start(run, directories[0]);
   const many = await LoneMember.start(run, directories[1]);
   run.say("starting shards in both, by turns");
-  await run.giveTurn?.();
   await few.startSome(warmUpCount);
   await many.startSome(warmUpCount);
+  // Read before the other build runs: V8 returns memory after some idle seconds.
+  const [fewMemory, manyMemory] = [residentOf(few.pid), residentOf(many.pid)];
+  await run.giveTurn?.();
   const fewMs: number[] = [];
   const manyMs: number[] = [];
   while (manyMs.length < startsCount) {
@@ -54,8 +64,8 @@ export async function benchScale(run: Run): Promise<Part> {
       { name: "shard started, 500 000 shards, p50 ms", values: [percentile(manyMs, 50)] },
       { name: "restart with 500 000 shards, ms", values: [many.opened.openedMs] },
       { name: "  processor time, ms", values: [many.opened.processorMs] },
-      { name: "memory with 10 000 shards, MiB", values: [residentOf(few.pid).nowMib] },
-      { name: "memory with 500 000 shards, MiB", values: [residentOf(many.pid).nowMib] },
+      { name: "memory with 10 000 shards, MiB", values: [fewMemory.nowMib] },
+      { name: "memory with 500 000 shards, MiB", values: [manyMemory.nowMib] },
     ],
   };
 }
@@ -102,23 +112,32 @@ function resident(bar: string, { pid }: LoneMember, mostMib: number): Verdict {
   return { bar, measured: `${nowMib.toFixed(0)} MiB`, met: nowMib < mostMib };
 }
 
-/** A data directory whose member has stopped with a state of this size. */
-function fill(run: Run, size: Size): Promise<string> {
-  return fillWith(run, largeState(size));
+/** Filling takes longer than the measurement, so each turn of a comparison uses a copy. */
+async function fill({ lifetime }: Run, size: Size): Promise<string> {
+  const original =
+    originals.get(size) ?? (await fillWith({ lifetime: originalsLifetime }, largeState(size)));
+  originals.set(size, original);
+  const copy = newDataDir(lifetime, tmpdir());
+  cpSync(original, copy, { recursive: true });
+  return copy;
 }
 
-/** The same with any state, in a folder below `under`. */
-export async function fillWith(
-  { lifetime }: Run,
-  state: ClusterState,
-  under: string = tmpdir(),
-): Promise<string> {
+function newDataDir(lifetime: Lifetime, under: string): string {
   const directory = mkdtempSync(join(under, "quidditch-bench-scale-"));
   const remove = (): void => {
     rmSync(directory, { recursive: true, force: true });
   };
   lifetime.add({ close: remove, killNow: remove });
-  const dataDir = join(directory, "m1");
+  return join(directory, "m1");
+}
+
+/** Creates a data directory below `under`, whose member has stopped with this state. */
+export async function fillWith(
+  { lifetime }: Pick<Run, "lifetime">,
+  state: ClusterState,
+  under: string = tmpdir(),
+): Promise<string> {
+  const dataDir = newDataDir(lifetime, under);
   const member = await openLoneMember(dataDir);
   const { clusterUuid } = member;
   const command = { kind: "cluster.init", clusterUuid, clusterName: "bench" } as const;

@@ -19,6 +19,7 @@ const method = "/quidditch.master.MasterService/GetClusterState";
 const callersCount = 32;
 const connectionsCount = 4;
 const loadSeconds = 1.5;
+const warmUpSeconds = 0.5;
 const creatorsCount = 16;
 /** Number of indices, and the required rate as a multiple of the Go master's. */
 const sizes = [
@@ -109,7 +110,8 @@ async function contest(run: Run, contenders: readonly Contender[]): Promise<read
     for (const { target, results } of contenders) {
       const { address, pids } = await target();
       const calls = { address, method, request, callersCount, connectionsCount };
-      const result = await runRawLoad(run, { ...calls, seconds: loadSeconds }, pids);
+      const seconds = round === 0 ? warmUpSeconds : loadSeconds;
+      const result = await runRawLoad(run, { ...calls, seconds }, pids);
       if (round > 0) results.push(result);
     }
   }

@@ -64,3 +64,15 @@ export function ratioByRound<Round>(
     ours.map((round, i) => figure(round) / figure(assertDefined(theirs[i], "each has its peer"))),
   );
 }
+
+/**
+ * Half the width of an approximate 95 % confidence interval for the median of at least two
+ * independent values. It assumes a normal distribution, and is too small for very few values.
+ */
+export function marginOfMedian(values: readonly number[]): number {
+  assert(values.length > 1, "a margin needs at least two values");
+  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
+  const errorOfMean = Math.sqrt(squares / (values.length - 1) / values.length);
+  return 2 * Math.sqrt(Math.PI / 2) * errorOfMean;
+}

@@ -1,6 +1,6 @@
 /**
  * Creates indices through the REST API and measures the time until they are ready. Each load
- * deletes its indices at the end.
+ * deletes its indices at the end, unless two builds are compared.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -81,12 +81,12 @@ async function measured(
   await site.giveTurn?.();
   const before = site.processorTime();
   const tookMs = await load(prefix);
-  // The other build finishes its load before this one deletes any files.
+  // The processor time includes the work that remains after the last response.
   await site.giveTurn?.();
   const after = site.processorTime();
-  await site.giveTurn?.();
   const cancelledCount = await site.cancelledCount();
-  await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
+  // After a deletion, ext4 can take several times as long to create a file, in either cluster.
+  if (site.giveTurn === undefined) await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
   await pauseTogether(site.giveTurn, untilQuiet(site));
   return { tookMs, processorTime: perIndex(before, after, indicesCount), cancelledCount };
 }

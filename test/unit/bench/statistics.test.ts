@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import {
+  marginOfMedian,
   figuresOf,
   median,
   medianOverRounds,
@@ -102,4 +103,9 @@ describe("the ratio between two systems in repeated benchmark runs", () => {
   it("cannot be computed if their numbers of runs differ", () => {
     expect(() => ratioByRound([1], [1, 2], (ms) => ms)).toThrow("the same rounds");
   });
+});
+
+it("the margin of error of a median grows with the spread of the values", () => {
+  expect(marginOfMedian([1, 1, 1])).toBe(0);
+  expect(marginOfMedian([0.9, 1.1])).toBeCloseTo(0.25, 2);
 });

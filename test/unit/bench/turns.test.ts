@@ -1,9 +1,9 @@
 /** Two builds that are compared must never be under load at the same time. */
 import { setImmediate } from "node:timers/promises";
 
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 
-import { Turns } from "../../bench/turns.js";
+import { runInSlices, Turns } from "../../bench/turns.js";
 
 it("two benchmark tasks take turns without overlapping, even if one of them fails", async () => {
   const turns = new Turns();
@@ -21,4 +21,24 @@ it("two benchmark tasks take turns without overlapping, even if one of them fail
   const results = await Promise.allSettled([task("a", 2), task("b", 4)]);
   expect(results.map(({ status }) => status)).toEqual(["rejected", "fulfilled"]);
   expect(trace).toBe("(a)(b)(a)(b)(b)(b)");
+});
+
+it("the duration of a benchmark load excludes the turns of the other build", async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => {
+    clock.mockRestore();
+  });
+  const slicesMs: number[] = [];
+  const giveTurn = (): Promise<void> => {
+    nowMs += 1000;
+    return Promise.resolve();
+  };
+  const tookMs = await runInSlices(120, giveTurn, (untilMs) => {
+    slicesMs.push(untilMs - nowMs);
+    nowMs = untilMs + 1;
+    return Promise.resolve();
+  });
+  expect(slicesMs).toEqual([40, 40, 40]);
+  expect(tookMs).toBe(123);
 });
