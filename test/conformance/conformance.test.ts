@@ -161,7 +161,10 @@ describe("the runner of etcd-style test files for membership changes", () => {
       "a wrong set of voters",
       ["simple", "v1", "----", "voters=(1 2)", "1: StateProbe match=0 next=1"],
     ],
-    ["a wrong nextIndex for a voter", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
+    [
+      "a wrong nextIndex for a voter",
+      ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"],
+    ],
     ["an error for a valid change", ["simple", "v1", "----", "removed all voters"]],
     ["success for an invalid change", ["enter-joint", "v1", "----", "voters=(1)"]],
   ])("reports a mismatch if a file expects %s", (_, lines) => {

@@ -269,16 +269,13 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("quidditch-admin", () => {
-  it.each(unknownNames)(
-    "explains why it refuses the command '%s'",
-    async (line, says) => {
-      const { exit, text } = await run(line);
-      expect({ exit, text }).toEqual({
-        exit: refusedExit,
-        text: expect.stringMatching(says) as string,
-      });
-    },
-  );
+  it.each(unknownNames)("explains why it refuses the command '%s'", async (line, says) => {
+    const { exit, text } = await run(line);
+    expect({ exit, text }).toEqual({
+      exit: refusedExit,
+      text: expect.stringMatching(says) as string,
+    });
+  });
 
   it("reports an unknown flag in one line that points to --help", async () => {
     for (const { group, name } of commands) {

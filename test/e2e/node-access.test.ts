@@ -254,20 +254,17 @@ describe("data nodes without TLS", () => {
     ["an external host name in the Host header", { host: "search.example.org" }],
   ] as const;
 
-  it.each(remoteHeaders)(
-    "a request with %s cannot create an index",
-    async (_, headers) => {
-      const client = { agent: undefined, headers };
-      expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
-      for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {
-        const response = await sendAs(client, node, line, {});
-        expect(response).toEqual({
-          status: 403,
-          text: expect.stringContaining("http_writes") as unknown,
-        });
-      }
-    },
-  );
+  it.each(remoteHeaders)("a request with %s cannot create an index", async (_, headers) => {
+    const client = { agent: undefined, headers };
+    expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
+    for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {
+      const response = await sendAs(client, node, line, {});
+      expect(response).toEqual({
+        status: 403,
+        text: expect.stringContaining("http_writes") as unknown,
+      });
+    }
+  });
 
   it("a request with a foreign Origin header gets 403 on every route", async () => {
     const client = { agent: undefined, headers: { origin: "https://example.org" } };

@@ -265,17 +265,21 @@ describe("a data node's full disk", patience, () => {
   });
 });
 
-it("primaries and replicas hold identical documents after recovery from crashes and file corruption", patience, async () => {
-  await untilGreen(cluster, "*");
-  await cluster.masters.master(0).kill();
-  await Promise.all(cluster.nodes.map(({ process }) => process.stop()));
-  const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
-  // A node may not have removed the files of these deleted indices yet.
-  const contents = await storedContents(dataDirs, (index) => !["lone", "triple"].includes(index));
-  expect(contents.length).toBeGreaterThan(0);
-  for (const { index } of contents) {
-    const copies = contents.filter((one) => one.index === index);
-    const expected = { documentsCount: ids.length, hash: copies[0]?.hash };
-    expect(copies).toMatchObject([expected, expected]);
-  }
-});
+it(
+  "primaries and replicas hold identical documents after recovery from crashes and file corruption",
+  patience,
+  async () => {
+    await untilGreen(cluster, "*");
+    await cluster.masters.master(0).kill();
+    await Promise.all(cluster.nodes.map(({ process }) => process.stop()));
+    const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
+    // A node may not have removed the files of these deleted indices yet.
+    const contents = await storedContents(dataDirs, (index) => !["lone", "triple"].includes(index));
+    expect(contents.length).toBeGreaterThan(0);
+    for (const { index } of contents) {
+      const copies = contents.filter((one) => one.index === index);
+      const expected = { documentsCount: ids.length, hash: copies[0]?.hash };
+      expect(copies).toMatchObject([expected, expected]);
+    }
+  },
+);

@@ -194,18 +194,21 @@ describe("an unsupported OpenSearch feature", () => {
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 
-  it.each(Object.entries(indices))("gets an error on indexing or search: the index option %s", async (key, body) => {
-    const name = `has${key}`;
-    await cluster.createIndex(name, body);
-    const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });
-    const query = { match: { t: "word" } };
-    const found = await send(cluster.node(), `POST /${name}/_search`, { query });
-    const rejected = written.status === 400 ? written : found;
-    expect([rejected.status, JSON.stringify(rejected.body)]).toEqual([
-      400,
-      expect.stringContaining(`[${key}`),
-    ]);
-  });
+  it.each(Object.entries(indices))(
+    "gets an error on indexing or search: the index option %s",
+    async (key, body) => {
+      const name = `has${key}`;
+      await cluster.createIndex(name, body);
+      const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });
+      const query = { match: { t: "word" } };
+      const found = await send(cluster.node(), `POST /${name}/_search`, { query });
+      const rejected = written.status === 400 ? written : found;
+      expect([rejected.status, JSON.stringify(rejected.body)]).toEqual([
+        400,
+        expect.stringContaining(`[${key}`),
+      ]);
+    },
+  );
 });
 
 it("a data node forwards cluster-level requests to a master, but not /metrics", async () => {

@@ -58,7 +58,12 @@ describe("an unsupported or oversized request", () => {
       { docs: [{ _id: "1", routing: "r" }] },
     ],
     ["explain=true in a search", "[explain]", "POST /a/_search", { explain: true }],
-    ["the unsupported option 'lenient' in a match query", "[lenient]", "POST /a/_search", match({ lenient: true })],
+    [
+      "the unsupported option 'lenient' in a match query",
+      "[lenient]",
+      "POST /a/_search",
+      match({ lenient: true }),
+    ],
     ["a fuzzy match query", "[fuzziness]", "POST /none*/_search", match({ fuzziness: 1 })],
     [
       "both from and search_after",

@@ -92,16 +92,19 @@ describe("the hook Jobs of a Helm upgrade", () => {
     return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
   };
 
-  it.each(["k8s", "raft"])("receive the masters' rendered manifests (controlPlane.mode=%s)", (mode) => {
-    const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
-    const [command] = commandsOf(...values);
-    const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
-    const { manifests } = JSON.parse(options) as { readonly manifests: readonly Manifest[] };
-    expect(render("q", ...values)).toEqual(expect.arrayContaining([...manifests]));
-    expect(manifests.map(({ kind }) => kind)).toEqual(
-      mode === "raft" ? ["StatefulSet", "ConfigMap", "Service"] : ["Role", "Deployment"],
-    );
-  });
+  it.each(["k8s", "raft"])(
+    "receive the masters' rendered manifests (controlPlane.mode=%s)",
+    (mode) => {
+      const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
+      const [command] = commandsOf(...values);
+      const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
+      const { manifests } = JSON.parse(options) as { readonly manifests: readonly Manifest[] };
+      expect(render("q", ...values)).toEqual(expect.arrayContaining([...manifests]));
+      expect(manifests.map(({ kind }) => kind)).toEqual(
+        mode === "raft" ? ["StatefulSet", "ConfigMap", "Service"] : ["Role", "Deployment"],
+      );
+    },
+  );
 
   it("only the Job that finalizes the upgrade fails if the image lacks the Job's executable", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
@@ -238,10 +241,13 @@ describe("the Helm chart", () => {
     ["enables", "TLS is off", [], true],
     ["enables", "TLS is optional", ["tls.existingSecret=masters", "tls.mode=optional"], true],
     ["disables", "the chart issues TLS certificates", ["tls.issue=true"], false],
-  ])("%s unencrypted write requests to the masters' REST API if %s", (_verb, _when, values, accepts) => {
-    const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
-    expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
-  });
+  ])(
+    "%s unencrypted write requests to the masters' REST API if %s",
+    (_verb, _when, values, accepts) => {
+      const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
+      expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
+    },
+  );
 
   it("suggests --reset-then-reuse-values if values reused from an older release lack the defaults of an enabled feature", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
@@ -261,12 +267,9 @@ describe("the Helm chart", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])(
-    "names the setting to fix when it rejects the values '%s'",
-    (value, place) => {
-      const { status, stderr } = helmTemplate("q", value);
-      expect(status).not.toBe(0);
-      expect(stderr).toContain(place);
-    },
-  );
+  ])("names the setting to fix when it rejects the values '%s'", (value, place) => {
+    const { status, stderr } = helmTemplate("q", value);
+    expect(status).not.toBe(0);
+    expect(stderr).toContain(place);
+  });
 });

@@ -250,10 +250,18 @@ describe.each(listeners)("%s", (_, start) => {
         message(Buffer.alloc(9), { isCompressed: true }),
         [["grpc-encoding", "x"]],
       ],
-      ["a compressed message that lacks the grpc-encoding header", message(Buffer.alloc(9), { isCompressed: true }), []],
+      [
+        "a compressed message that lacks the grpc-encoding header",
+        message(Buffer.alloc(9), { isCompressed: true }),
+        [],
+      ],
       ["a truncated message", message(Buffer.alloc(2), { length: 9 }), []],
       ["an empty body", Buffer.alloc(0), []],
-      ["two messages instead of one", Buffer.concat([message(Buffer.alloc(0)), message(Buffer.alloc(0))]), []],
+      [
+        "two messages instead of one",
+        Buffer.concat([message(Buffer.alloc(0)), message(Buffer.alloc(0))]),
+        [],
+      ],
       ["invalid protobuf", message(Buffer.alloc(40, 0xff)), []],
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];

@@ -315,24 +315,21 @@ describe("authorization of API calls", () => {
 });
 
 describe("the Raft port", () => {
-  it.each(modes)(
-    "accepts only the connections that TLS mode '%s' permits",
-    async (mode) => {
-      const tls = await certificates.openDaemonTls(mode, {
-        clock: systemClock,
-        log: new FakeLog(),
-      });
-      const running = await startTlsListener("members", tls, (end) => ends.push(end));
-      const paths = Object.values(wire.PeerService.service).map(({ path }) => path);
-      for (const caller of callers) {
-        const shown = caller.shown && { ...caller.shown, session: undefined };
-        const ask = await overGrpc(running, shown);
-        const isMaster = caller.name === "a master as always" && mode !== "off";
-        const isPlain = shown === undefined && mode !== "required";
-        const wanted = isMaster || isPlain ? "allowed" : "no connection";
-        for (const path of paths)
-          expect([caller.name, path, await ask(path)]).toEqual([caller.name, path, wanted]);
-      }
-    },
-  );
+  it.each(modes)("accepts only the connections that TLS mode '%s' permits", async (mode) => {
+    const tls = await certificates.openDaemonTls(mode, {
+      clock: systemClock,
+      log: new FakeLog(),
+    });
+    const running = await startTlsListener("members", tls, (end) => ends.push(end));
+    const paths = Object.values(wire.PeerService.service).map(({ path }) => path);
+    for (const caller of callers) {
+      const shown = caller.shown && { ...caller.shown, session: undefined };
+      const ask = await overGrpc(running, shown);
+      const isMaster = caller.name === "a master as always" && mode !== "off";
+      const isPlain = shown === undefined && mode !== "required";
+      const wanted = isMaster || isPlain ? "allowed" : "no connection";
+      for (const path of paths)
+        expect([caller.name, path, await ask(path)]).toEqual([caller.name, path, wanted]);
+    }
+  });
 });

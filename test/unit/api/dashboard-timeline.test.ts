@@ -45,12 +45,9 @@ describe("the dashboard's timeline", () => {
     ["find=BECAME", ["n2 became offline: silent"]],
     ["index=a&find=lost", ["a copy of shard 0 lost on n2: node n2 is offline: silent"]],
     ["node=constructor", []],
-  ])(
-    "lists only the events that match the search filter '%s'",
-    async (query, lines) => {
-      expect(await linesOf(await withLostNode(), query)).toEqual(lines);
-    },
-  );
+  ])("lists only the events that match the search filter '%s'", async (query, lines) => {
+    expect(await linesOf(await withLostNode(), query)).toEqual(lines);
+  });
 
   it("includes the events at the time `until`, and no later ones", async () => {
     const dashboard = await withLostNode();
@@ -109,8 +106,11 @@ describe("the dashboard's timeline", () => {
     expect(await linesOf(dashboard)).toEqual(["ended a rollout", "started a rollout"]);
   });
 
-  it.each(["kind=other", "until=03:12", "from=-1"])("returns status 400 for the invalid query parameter '%s'", async (query) => {
-    const { request } = await startDashboard();
-    expect((await request(`timeline?${query}`)).status).toBe(400);
-  });
+  it.each(["kind=other", "until=03:12", "from=-1"])(
+    "returns status 400 for the invalid query parameter '%s'",
+    async (query) => {
+      const { request } = await startDashboard();
+      expect((await request(`timeline?${query}`)).status).toBe(400);
+    },
+  );
 });

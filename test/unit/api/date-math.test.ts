@@ -36,7 +36,11 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "logs-26.12.22-356-2-4-1-1-1-0",
   ],
   ["formats epoch milliseconds", "<logs-{now{epoch_millis}}>", `logs-${String(nowMs)}`],
-  ["formats local midnight as epoch seconds", "<logs-{now/d{epoch_second|+01:00}}>", "logs-1797894000"],
+  [
+    "formats local midnight as epoch seconds",
+    "<logs-{now/d{epoch_second|+01:00}}>",
+    "logs-1797894000",
+  ],
   ["supports a named format", "<logs-{now{basic_date}}>", "logs-20261222"],
   ["supports a strict named format", "<logs-{now{strict_date}}>", "logs-2026-12-22"],
   ["supports quoted text in a format", "<logs-{now/d{'w'yyyy''}}>", "logs-w2026'"],
@@ -57,7 +61,11 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "a,<logs-{now/d}>,<logs-{now/d-1d}>",
     "a,logs-2026.12.22,logs-2026.12.21",
   ],
-  ["is not resolved in a name that is excluded with a leading '-'", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
+  [
+    "is not resolved in a name that is excluded with a leading '-'",
+    "*,-<logs-{now/d}>",
+    "*,-<logs-{now/d}>",
+  ],
 ];
 
 describe("date math in index names", () => {
@@ -143,12 +151,9 @@ describe("a long index expression with date math", () => {
     ["date operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
     ["index names", "<{now}>,".repeat(3_000)],
-  ])(
-    "is rejected if its %s exceed 16384 characters",
-    (_kind, given) => {
-      expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
-    },
-  );
+  ])("is rejected if its %s exceed 16384 characters", (_kind, given) => {
+    expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
+  });
 
   it("does not count plain index names toward the length limit", () => {
     const plain = "a,".repeat(20_000);

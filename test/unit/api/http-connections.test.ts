@@ -112,9 +112,12 @@ describe("content negotiation", () => {
     ["application/yaml, application/json", "application/json"],
     ["text/html, application/yaml;q=0.9", "application/json"],
     ["application/yaml;q=0.5, application/json", "application/yaml"],
-  ])("ignores the preference order of the Accept header %j and returns %s, as OpenSearch does", async (accept, type) => {
-    const response = await fetch(urlOf("/_cluster/health"), { headers: { accept } });
-    await response.text();
-    expect(response.headers.get("content-type")).toContain(type);
-  });
+  ])(
+    "ignores the preference order of the Accept header %j and returns %s, as OpenSearch does",
+    async (accept, type) => {
+      const response = await fetch(urlOf("/_cluster/health"), { headers: { accept } });
+      await response.text();
+      expect(response.headers.get("content-type")).toContain(type);
+    },
+  );
 });

@@ -415,12 +415,15 @@ describe("/_cluster/health", () => {
     ["wait_for_no_relocating_shards=true&wait_for_no_initializing_shards=true", 200],
     ["wait_for_events=languid", 200],
     ["wait_for_status=yellow&wait_for_nodes=2", 408],
-  ])("answers the wait condition ?%s with status %i on a yellow one-node cluster", async (wish, status) => {
-    for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
-      const answer = await get(`${path}?timeout=0&${wish}`);
-      expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
-    }
-  });
+  ])(
+    "answers the wait condition ?%s with status %i on a yellow one-node cluster",
+    async (wish, status) => {
+      for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
+        const answer = await get(`${path}?timeout=0&${wish}`);
+        expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
+      }
+    },
+  );
 
   it("waits until the requested index has no initializing shards", async () => {
     const record = controlPlane.state.indices.get("logs");

@@ -7,12 +7,28 @@ describe("the address that a master stores for a registering node", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };
   it.each([
     ["the IP address that the node sends", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],
-    ["the host name that the node sends", { claimed: "data-1.example", ...remote }, "data-1.example"],
+    [
+      "the host name that the node sends",
+      { claimed: "data-1.example", ...remote },
+      "data-1.example",
+    ],
     ["127.0.0.1 if the node sends that address", { claimed: "127.0.0.1", ...remote }, "127.0.0.1"],
     ["the source IP if the node sends no address", { claimed: "", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends the wildcard address 0.0.0.0", { claimed: "0.0.0.0", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends the wildcard address ::", { claimed: "::", ...remote }, "10.1.2.3"],
-    ["the source IP if the node sends the wildcard address [::]", { claimed: "[::]", ...remote }, "10.1.2.3"],
+    [
+      "the source IP if the node sends the wildcard address 0.0.0.0",
+      { claimed: "0.0.0.0", ...remote },
+      "10.1.2.3",
+    ],
+    [
+      "the source IP if the node sends the wildcard address ::",
+      { claimed: "::", ...remote },
+      "10.1.2.3",
+    ],
+    [
+      "the source IP if the node sends the wildcard address [::]",
+      { claimed: "[::]", ...remote },
+      "10.1.2.3",
+    ],
     [
       "the source IP if the node sends the wildcard address 0:0:0:0:0:0:0:0",
       { claimed: "0:0:0:0:0:0:0:0", ...remote },

@@ -50,11 +50,14 @@ it("a node filter by role, such as data:yes, is rejected unless its value is tru
   );
 });
 
-it.each([2, 100_000])("a node filter with %i leading dashes excludes nodes, as it does with one dash", (count) => {
-  const found = runToEnd(selectNodes(nodes, `_all,${"-".repeat(count)}m*`));
-  expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
-  expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
-});
+it.each([2, 100_000])(
+  "a node filter with %i leading dashes excludes nodes, as it does with one dash",
+  (count) => {
+    const found = runToEnd(selectNodes(nodes, `_all,${"-".repeat(count)}m*`));
+    expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
+    expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
+  },
+);
 
 it("a comma-separated node filter is evaluated one item at a time", () => {
   expect(countedSteps(selectNodes(nodes, "a*,".repeat(100))).stepsCount).toBe(100);

@@ -78,11 +78,7 @@ describe("resolving an index expression", () => {
     ["applies inclusions and exclusions in order", "logs-1,*2,-logs-*,logs-2", ["logs-2"]],
     ["treats a dot as a literal character", "a.*", ["a.b"]],
     ["matches a pattern that starts with a wildcard", "*g*-*1", ["logs-1"]],
-    [
-      "does not match the name 'metrics' by using its last letter twice",
-      "metrics*s",
-      [],
-    ],
+    ["does not match the name 'metrics' by using its last letter twice", "metrics*s", []],
     ["matches two wildcards inside a name", "m*t*s", ["metrics"]],
   ])("%s (expression %j)", (_case, expression, selected) => {
     expect(select(expression, names)).toEqual(selected);

@@ -82,13 +82,10 @@ it("the shard recovery list still shows a replica's original peer recovery after
 it.each([
   ["swap roles", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
   ["swap roles and swap back", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
-])(
-  "a primary and its replica keep their recovery sources after they %s",
-  (_case, slots, texts) => {
-    const swap = (cluster: StateFixture): void => {
-      for (const slot of slots)
-        cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));
-    };
-    expect(recoveriesIn("started", swap)).toEqual(texts);
-  },
-);
+])("a primary and its replica keep their recovery sources after they %s", (_case, slots, texts) => {
+  const swap = (cluster: StateFixture): void => {
+    for (const slot of slots)
+      cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));
+  };
+  expect(recoveriesIn("started", swap)).toEqual(texts);
+});

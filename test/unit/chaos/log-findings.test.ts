@@ -14,13 +14,10 @@ describe("the chaos test's check of master logs", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])(
-    "reports the unexpected %s-level event named '%s'",
-    (level, event) => {
-      const bad = line(level, event);
-      expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
-    },
-  );
+  ])("reports the unexpected %s-level event named '%s'", (level, event) => {
+    const bad = line(level, event);
+    expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
+  });
 
   it.each([
     ["error", "disk-low"],
@@ -29,12 +26,9 @@ describe("the chaos test's check of master logs", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])(
-    "ignores the expected %s-level event named '%s'",
-    (level, event) => {
-      expect(logFindings(line(level, event))).toEqual([]);
-    },
-  );
+  ])("ignores the expected %s-level event named '%s'", (level, event) => {
+    expect(logFindings(line(level, event))).toEqual([]);
+  });
 
   it("finds an error that directly follows a truncated line", () => {
     const bad = line("error", "suspect");

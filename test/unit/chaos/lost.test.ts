@@ -58,7 +58,11 @@ describe("the check for lost acknowledged writes", () => {
       index(6, "x"),
     ],
     ["an index creation despite a later unacknowledged update", [created, lostUpdate], {}],
-    ["an index creation if the index has metadata that no client wrote", [created, lostUpdate], index(8, "y")],
+    [
+      "an index creation if the index has metadata that no client wrote",
+      [created, lostUpdate],
+      index(8, "y"),
+    ],
   ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);

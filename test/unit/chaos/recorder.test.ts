@@ -7,7 +7,11 @@ const ms = (value: number): number => value * 1_000_000;
 
 describe("the longest write outage in a chaos test", () => {
   it.each([
-    ["the largest gap between consecutive acknowledged writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
+    [
+      "the largest gap between consecutive acknowledged writes",
+      [10, 20, 70, 80],
+      { startMs: 20, lengthMs: 50 },
+    ],
     [
       "the interval before the first write if that is the longest gap",
       [60, 70, 80, 90],

@@ -42,14 +42,11 @@ it.each([
   "shard cancel logs 0 n2",
   "index adopt logs --shards 1",
   "index discard logs --accept-data-loss",
-])(
-  "a dry run of '%s' reports that nothing was changed if the leader is lost",
-  async (line) => {
-    const args = [...line.split(" "), "--endpoint", endpoint];
-    const real = await runAdminInProcess(...args);
-    expect(real.stderr).toContain("the change may have been made");
-    const dry = await runAdminInProcess(...args, "--dry-run");
-    expect(dry.code).toBe(exitCode.temporary);
-    expect(dry.stderr).toContain("the leader was lost\nnothing was changed; try again");
-  },
-);
+])("a dry run of '%s' reports that nothing was changed if the leader is lost", async (line) => {
+  const args = [...line.split(" "), "--endpoint", endpoint];
+  const real = await runAdminInProcess(...args);
+  expect(real.stderr).toContain("the change may have been made");
+  const dry = await runAdminInProcess(...args, "--dry-run");
+  expect(dry.code).toBe(exitCode.temporary);
+  expect(dry.stderr).toContain("the leader was lost\nnothing was changed; try again");
+});

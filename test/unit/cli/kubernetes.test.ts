@@ -53,13 +53,16 @@ describe("if masters use the Kubernetes API instead of Raft", () => {
     ["member remove m9", "kubectl scale deployment quidditch-master"],
     ["member replace m2 m4:9300", "start the new master and stop the old one"],
     ["member update m2 m4:9300", "correct advertise_addr in the configuration"],
-  ])("the CLI rejects the membership command '%s' and says what to do instead", async (line, instead) => {
-    const text = await refusalOf(line);
-    expect(text).toContain("is not available in Kubernetes mode");
-    expect(text).toContain(instead);
-    expect(text).not.toContain("\n");
-    expect(admin.operations).toEqual([]);
-  });
+  ])(
+    "the CLI rejects the membership command '%s' and says what to do instead",
+    async (line, instead) => {
+      const text = await refusalOf(line);
+      expect(text).toContain("is not available in Kubernetes mode");
+      expect(text).toContain(instead);
+      expect(text).not.toContain("\n");
+      expect(admin.operations).toEqual([]);
+    },
+  );
 
   it("'member transfer' changes the leader", async () => {
     await run("member transfer m2");

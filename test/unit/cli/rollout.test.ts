@@ -364,12 +364,9 @@ it.each([
   ["--", "COMMAND is missing"],
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
-])(
-  "the CLI explains the usage error in the command 'node rollout %s'",
-  (line, text) => {
-    expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
-  },
-);
+])("the CLI explains the usage error in the command 'node rollout %s'", (line, text) => {
+  expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
+});
 
 it("the progress record of a rolling restart of 1,000 nodes is split across several cluster settings", () => {
   const processes = new Map(Array.from({ length: 1_000 }, (_, n) => [`n${String(n)}`, "12345678"]));

@@ -52,21 +52,18 @@ describe("storage backend detection", () => {
     "set-aside",
     "suspect",
     "raft/raft-log.db",
-  ])(
-    "chooses Raft if the data directory contains Raft's file or folder '%s'",
-    async (name) => {
-      const dataDir = scratchDirectory();
-      const auto = configured(
-        `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
-      );
-      // An empty folder for the log may be a mount point.
-      mkdirSync(join(dataDir, "wal"));
-      expect(await detectMode(auto, noPod)).toMatchObject({ mode: "refused" });
-      mkdirSync(join(dataDir, name), { recursive: true });
-      const { mode, why } = await detectMode(auto, noPod);
-      expect(`${mode}: ${why}`).toBe(`raft: ${dataDir} belongs to a Raft cluster`);
-    },
-  );
+  ])("chooses Raft if the data directory contains Raft's file or folder '%s'", async (name) => {
+    const dataDir = scratchDirectory();
+    const auto = configured(
+      `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
+    );
+    // An empty folder for the log may be a mount point.
+    mkdirSync(join(dataDir, "wal"));
+    expect(await detectMode(auto, noPod)).toMatchObject({ mode: "refused" });
+    mkdirSync(join(dataDir, name), { recursive: true });
+    const { mode, why } = await detectMode(auto, noPod);
+    expect(`${mode}: ${why}`).toBe(`raft: ${dataDir} belongs to a Raft cluster`);
+  });
 
   it.each([
     ["chooses Kubernetes", 200, "kubernetes", "kubernetes_server is set"],

@@ -121,21 +121,26 @@ describe("a soft-deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it.each(["a replica", "a move"])("is purged to free disk space for %s of another index's shard", async (what) => {
-    const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
-    const cluster = await clusterOf(1, { equipment });
-    await createAndDelete(cluster, "old");
-    startLater(cluster.addNode("n2", { equipment }));
-    await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
-    await cluster.clock.advance(3_000);
-    await cluster.createIndex("new", 1, what === "a replica" ? 1 : 0);
-    await cluster.clock.advance(15_000);
-    expect(namesOnNodes(cluster)).toEqual(["new", "old"]);
-    const changes = { [excluded]: what === "a move" ? "n2" : null };
-    await propose(cluster, { kind: "cluster.settings", changes });
-    await cluster.clock.advance(30_000);
-    expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
-  });
+  it.each(["a replica", "a move"])(
+    "is purged to free disk space for %s of another index's shard",
+    async (what) => {
+      const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
+      const cluster = await clusterOf(1, { equipment });
+      await createAndDelete(cluster, "old");
+      startLater(cluster.addNode("n2", { equipment }));
+      await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
+      await cluster.clock.advance(3_000);
+      await cluster.createIndex("new", 1, what === "a replica" ? 1 : 0);
+      await cluster.clock.advance(15_000);
+      expect(namesOnNodes(cluster)).toEqual(["new", "old"]);
+      const changes = { [excluded]: what === "a move" ? "n2" : null };
+      await propose(cluster, { kind: "cluster.settings", changes });
+      await cluster.clock.advance(30_000);
+      expect(cluster.node("n1").heldShards()).toMatchObject([
+        { indexName: "new", state: "STARTED" },
+      ]);
+    },
+  );
 
   it("is kept if purging it would not help an unassigned replica", async () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });

@@ -132,33 +132,30 @@ describe("write blocks", () => {
     (one) => `index.blocks.${one}`,
   );
 
-  it.each(blocks)(
-    "the setting %s is enforced on the primary, but not on the replica",
-    (name) => {
-      const cluster = StateFixture.withNodes(2);
-      cluster.startedIndex("logs", 1);
-      const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
-      const replica = reportedCopy(cluster, "logs", 1, { writeBlocked: false });
-      const before = cluster.index("logs");
-      const set = (value: string): void => {
-        const custom = { [name]: value };
-        cluster.ok({ kind: "index.settings", name: "logs", patch: { custom } });
-      };
-      set("true");
-      expect(isBlockChange({ before, after: cluster.index("logs") })).toBe(true);
-      const orders = (held: ReportedShard): Reconciled =>
-        reconcileShard(nodeContextOf(cluster, held === replica ? "n2" : "n1", [held]), "logs/0");
-      expect(orders(primary).shardRequest).toMatchObject({ kind: "update", writeBlocked: true });
-      expect(orders(replica)).toEqual({});
-      expect(orders({ ...primary, writeBlocked: true })).toEqual({});
-      expect(orders(reportedCopy(cluster, "logs", 0))).toEqual({});
-      set("false");
-      expect(isWriteBlocked(cluster.index("logs"))).toBe(false);
-      expect(orders({ ...primary, writeBlocked: true }).shardRequest).toMatchObject({
-        writeBlocked: false,
-      });
-    },
-  );
+  it.each(blocks)("the setting %s is enforced on the primary, but not on the replica", (name) => {
+    const cluster = StateFixture.withNodes(2);
+    cluster.startedIndex("logs", 1);
+    const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
+    const replica = reportedCopy(cluster, "logs", 1, { writeBlocked: false });
+    const before = cluster.index("logs");
+    const set = (value: string): void => {
+      const custom = { [name]: value };
+      cluster.ok({ kind: "index.settings", name: "logs", patch: { custom } });
+    };
+    set("true");
+    expect(isBlockChange({ before, after: cluster.index("logs") })).toBe(true);
+    const orders = (held: ReportedShard): Reconciled =>
+      reconcileShard(nodeContextOf(cluster, held === replica ? "n2" : "n1", [held]), "logs/0");
+    expect(orders(primary).shardRequest).toMatchObject({ kind: "update", writeBlocked: true });
+    expect(orders(replica)).toEqual({});
+    expect(orders({ ...primary, writeBlocked: true })).toEqual({});
+    expect(orders(reportedCopy(cluster, "logs", 0))).toEqual({});
+    set("false");
+    expect(isWriteBlocked(cluster.index("logs"))).toBe(false);
+    expect(orders({ ...primary, writeBlocked: true }).shardRequest).toMatchObject({
+      writeBlocked: false,
+    });
+  });
 
   const blockers: Readonly<Record<string, Command>> = {
     "the index has a write block": {
@@ -190,22 +187,19 @@ describe("write blocks", () => {
     },
   );
 
-  it.each(Object.entries(blockers))(
-    "a former primary is made read-only if %s",
-    (_, blocker) => {
-      const forced = force("emptyPrimary", "n3");
-      forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
-      forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-      forced.cluster.ok(blocker);
-      expect(
-        look(forced, "n1", [{ ...forced.lost, writeBlocked: false }]).shardRequest,
-      ).toMatchObject({
-        allocationId: forced.lost.allocationId,
-        writeBlocked: true,
-        keepsRole: true,
-      });
-    },
-  );
+  it.each(Object.entries(blockers))("a former primary is made read-only if %s", (_, blocker) => {
+    const forced = force("emptyPrimary", "n3");
+    forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
+    forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    forced.cluster.ok(blocker);
+    expect(
+      look(forced, "n1", [{ ...forced.lost, writeBlocked: false }]).shardRequest,
+    ).toMatchObject({
+      allocationId: forced.lost.allocationId,
+      writeBlocked: true,
+      keepsRole: true,
+    });
+  });
 
   it("closing an index sets a write block, but creating or deleting one does not", () => {
     const cluster = StateFixture.withNodes(1);

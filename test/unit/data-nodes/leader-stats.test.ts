@@ -40,12 +40,32 @@ describe("the check for load changes that trigger rebalancing", () => {
   it.each([
     ["ignores a node whose CPU load stays unknown", undefined, undefined, false],
     ["fires on a node's first report of CPU usage", undefined, cpuLoad(1), true],
-    ["ignores a rise of 9 percentage points in a node's CPU usage", cpuLoad(50), cpuLoad(59), false],
-    ["fires on a rise of 10 percentage points in a node's CPU usage", cpuLoad(50), cpuLoad(60), true],
+    [
+      "ignores a rise of 9 percentage points in a node's CPU usage",
+      cpuLoad(50),
+      cpuLoad(59),
+      false,
+    ],
+    [
+      "fires on a rise of 10 percentage points in a node's CPU usage",
+      cpuLoad(50),
+      cpuLoad(60),
+      true,
+    ],
     ["ignores changes in a very low search rate", cpuLoad(50, 1), cpuLoad(50, 9), false],
-    ["ignores a node's search rate that less than doubles", cpuLoad(50, 100), cpuLoad(50, 180), false],
+    [
+      "ignores a node's search rate that less than doubles",
+      cpuLoad(50, 100),
+      cpuLoad(50, 180),
+      false,
+    ],
     ["fires if a node's search rate more than doubles", cpuLoad(50, 100), cpuLoad(50, 201), true],
-    ["fires if a node's write rate drops to a tenth", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
+    [
+      "fires if a node's write rate drops to a tenth",
+      cpuLoad(50, 0, 100),
+      cpuLoad(50, 0, 10),
+      true,
+    ],
   ])("%s", (_, told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });

@@ -50,12 +50,7 @@ describe("the adaptive failure timeouts for a data node", () => {
     ["grow if a newly joined node pauses for 5 s", heard(1000, 5, 5000), 7500, 15_000],
     ["never grow beyond 20 s", heard(1000, 60, 3000, 8000), 10_000, 20_000],
     ["do not grow because of one long outage", heard(1000, 60, 60_000), 3300, 6000],
-    [
-      "do not grow because of two long outages",
-      heard(1000, 60, 60_000, 60_000),
-      3300,
-      6000,
-    ],
+    ["do not grow because of two long outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });

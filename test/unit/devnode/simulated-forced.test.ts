@@ -159,17 +159,20 @@ describe("forcing an empty primary", () => {
   it.each([
     ["a stale copy", "stale"],
     ["no copy", "third"],
-  ] as const)("discards the shard's documents on all nodes (the target node has %s)", async (_, which) => {
-    const lost = await lose();
-    const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
-    await force("emptyPrimary", nodeId);
-    expect(await cluster.untilComplete(index)).toBe(true);
-    expect(await write("new")).toBe(true);
-    await start(lost.complete.nodeId);
-    await cluster.clock.advance(30_000);
-    expect(await cluster.untilComplete(index)).toBe(true);
-    expectOneTruth(["new"]);
-  });
+  ] as const)(
+    "discards the shard's documents on all nodes (the target node has %s)",
+    async (_, which) => {
+      const lost = await lose();
+      const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
+      await force("emptyPrimary", nodeId);
+      expect(await cluster.untilComplete(index)).toBe(true);
+      expect(await write("new")).toBe(true);
+      await start(lost.complete.nodeId);
+      await cluster.clock.advance(30_000);
+      expect(await cluster.untilComplete(index)).toBe(true);
+      expectOneTruth(["new"]);
+    },
+  );
 });
 
 describe("an index write block", () => {

@@ -323,10 +323,18 @@ describe("for a counter whose add() adds either 1 or 2", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("a history that reads the value %i, calls add() and reads the value %i is %s", (first, second, verdict) => {
-    const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
-    expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
-  });
+  ] as const)(
+    "a history that reads the value %i, calls add() and reads the value %i is %s",
+    (first, second, verdict) => {
+      const history = [
+        at("add", 0, 1),
+        at("read", first, 2),
+        at("add", 0, 3),
+        at("read", second, 4),
+      ];
+      expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
+    },
+  );
 
   it("the checker accepts only totals from 3 to 6 after three add() calls", () => {
     const adds = [at("add", 0, 1), at("add", 0, 2), at("add", 0, 3)];

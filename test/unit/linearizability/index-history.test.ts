@@ -211,15 +211,9 @@ const bad: readonly Row[] = [
       got([5, 6], 6, { uuid: "z", version: 6, mark: "lost" }),
     ],
   ],
-  [
-    "a read of a failed write's data",
-    [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
-  ],
+  ["a read of a failed write's data", [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })]],
   ["two writes at the same cluster state version", [created([0, 9], 5), created([1, 8], 5, "b")]],
-  [
-    "a decreasing cluster state version",
-    [created([0, 1], 6), created([2, 3], 5, "b")],
-  ],
+  ["a decreasing cluster state version", [created([0, 1], 6), created([2, 3], 5, "b")]],
   [
     "a read that returns a stale cluster state version",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
@@ -252,24 +246,18 @@ function named([name, operations, catalogueReads = []]: Row): [string, IndexHist
 }
 
 describe("the linearizability check of index operations", () => {
-  it.each(good.map(named))(
-    "accepts a history with %s",
-    (_, { operations, catalogueReads }) => {
-      const judgement = judgeIndexHistory({ operations, catalogueReads });
-      expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
-      expect(judgement.ok).toBe(true);
-    },
-  );
+  it.each(good.map(named))("accepts a history with %s", (_, { operations, catalogueReads }) => {
+    const judgement = judgeIndexHistory({ operations, catalogueReads });
+    expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
+    expect(judgement.ok).toBe(true);
+  });
 
-  it.each(bad.map(named))(
-    "rejects a history with %s",
-    (_, { operations, catalogueReads }) => {
-      const judgement = judgeIndexHistory({ operations, catalogueReads });
-      expect(judgement.ok).toBe(false);
-      expect(judgement.verdict).toMatch(/^not linearizable/);
-      expect(judgement.lines.length).toBeGreaterThan(2);
-    },
-  );
+  it.each(bad.map(named))("rejects a history with %s", (_, { operations, catalogueReads }) => {
+    const judgement = judgeIndexHistory({ operations, catalogueReads });
+    expect(judgement.ok).toBe(false);
+    expect(judgement.verdict).toMatch(/^not linearizable/);
+    expect(judgement.lines.length).toBeGreaterThan(2);
+  });
 
   it("returns 'unknown' if it reaches its limit of search steps", () => {
     const history = {

@@ -90,11 +90,7 @@ describe("looking up a sample history's published verdict", () => {
     ["returns 'linearizable' for the file etcd_002.log", "etcd_002.log", true],
     ["returns 'not linearizable' for the file etcd_003.log", "etcd_003.log", false],
     ["returns nothing for the empty file etcd_095.log", "etcd_095.log", undefined],
-    [
-      "returns nothing for the unknown file etcd_103.log",
-      "etcd_103.log",
-      undefined,
-    ],
+    ["returns nothing for the unknown file etcd_103.log", "etcd_103.log", undefined],
     ["returns 'linearizable' for the file c10-ok.txt", "c10-ok.txt", true],
     ["returns 'not linearizable' for the file c10-bad.txt", "c10-bad.txt", false],
     ["returns nothing for the file README.md", "README.md", undefined],

@@ -24,21 +24,13 @@ const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
     ["fails", "is deleted", "crashes"],
     false,
   ],
-  [
-    "stops waiting for a failed shard once the node's disk is wiped",
-    ["fails", "is erased"],
-    true,
-  ],
+  ["stops waiting for a failed shard once the node's disk is wiped", ["fails", "is erased"], true],
   [
     "stops waiting for a soft-deleted index once the node's disk is wiped",
     ["fails", "is deleted", "is erased"],
     true,
   ],
-  [
-    "stays complete if a node with a wiped disk crashes",
-    ["is erased", "crashes"],
-    true,
-  ],
+  ["stays complete if a node with a wiped disk crashes", ["is erased", "crashes"], true],
 ];
 
 it.each(cases)("a node drain %s", async (_, events, isEmpty) => {

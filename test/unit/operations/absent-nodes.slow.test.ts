@@ -62,20 +62,17 @@ describe("a replica that its primary reports as failed", () => {
   it.each([
     ["its node is", ["n1"]],
     ["two nodes are", ["n1", "n2"]],
-  ])(
-    "gets the unassigned reason node_left if %s partitioned",
-    async (_label, lostIds) => {
-      const operated = await OperatedCluster.start(6);
-      await operated.createIndex("logs", 6, 2);
-      await cutUnderWrites(operated, lostIds);
-      const copies =
-        stateOf(operated)
-          .indices.get("logs")
-          ?.shards.flatMap((shard) => shard.copies) ?? [];
-      const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
-      expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
-    },
-  );
+  ])("gets the unassigned reason node_left if %s partitioned", async (_label, lostIds) => {
+    const operated = await OperatedCluster.start(6);
+    await operated.createIndex("logs", 6, 2);
+    await cutUnderWrites(operated, lostIds);
+    const copies =
+      stateOf(operated)
+        .indices.get("logs")
+        ?.shards.flatMap((shard) => shard.copies) ?? [];
+    const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
+    expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
+  });
 
   it("is rebuilt at once if its node still responds to the leader", async () => {
     const operated = await OperatedCluster.start(3);
@@ -256,27 +253,24 @@ describe("a soft-deleted index", () => {
     ["primary", "temporarily reports no shards"],
     ["replica", "stops"],
     ["replica", "temporarily reports no shards"],
-  ])(
-    "can be restored without its %s, even if the surviving node %s",
-    async (role, how) => {
-      const operated = await OperatedCluster.start(3);
-      const { cluster } = operated;
-      await operated.createIndex("logs", 1, 1);
-      await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
-      const { copies } = cluster.shard("logs");
-      const removedId = copies.find((copy) => copy.role === role)?.nodeId ?? "";
-      const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
-      await operated.propose({ kind: "index.delete", name: "logs" });
-      cluster.node(removedId).crash();
-      await cluster.clock.advance(3000);
-      await operated.call("RemoveNode", { node_id: removedId });
-      if (how !== "stops") await restartWithoutShards(operated, otherId);
-      await operated.finish(cluster.node(otherId).stop());
-      await operated.call("UndeleteIndex", { index: "logs" });
-      await operated.finish(cluster.node(otherId).start());
-      expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
-    },
-  );
+  ])("can be restored without its %s, even if the surviving node %s", async (role, how) => {
+    const operated = await OperatedCluster.start(3);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, 1);
+    await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
+    const { copies } = cluster.shard("logs");
+    const removedId = copies.find((copy) => copy.role === role)?.nodeId ?? "";
+    const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    cluster.node(removedId).crash();
+    await cluster.clock.advance(3000);
+    await operated.call("RemoveNode", { node_id: removedId });
+    if (how !== "stops") await restartWithoutShards(operated, otherId);
+    await operated.finish(cluster.node(otherId).stop());
+    await operated.call("UndeleteIndex", { index: "logs" });
+    await operated.finish(cluster.node(otherId).start());
+    expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
+  });
 
   it("is no longer reported to have lost a shard once the missing copy reappears", async () => {
     const operated = await OperatedCluster.start(1);

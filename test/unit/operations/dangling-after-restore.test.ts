@@ -53,22 +53,27 @@ it("an index with a write block rejects writes even if the node also stores a da
 it.each([
   { name: "a live index has the same name", isInBackup: true, discardsCount: 1 },
   { name: "another dangling index has the same name", isInBackup: false, discardsCount: 2 },
-])("the 'status' command suggests discarding a dangling index if $name", async ({ isInBackup, discardsCount }) => {
-  const operated = await OperatedCluster.start(1);
-  if (isInBackup) await operated.createIndex("logs", 1, 0);
-  await undo(operated, async () => {
-    if (!isInBackup) await operated.createIndex("logs", 1, 0);
-    await recreateLogs(operated);
-  });
-  const commands = (await suggestedCommands(operated)).filter((line) => line.startsWith("index"));
-  expect(commands.map((line) => line.split(" ")[1])).toEqual(Array(discardsCount).fill("discard"));
-  for (const line of commands) {
-    const result = await operated.admin(line);
-    expect(result).toMatchObject({ exit: 0 });
-  }
-  await operated.cluster.clock.advance(10_000);
-  expect(await suggestedCommands(operated)).toEqual([]);
-});
+])(
+  "the 'status' command suggests discarding a dangling index if $name",
+  async ({ isInBackup, discardsCount }) => {
+    const operated = await OperatedCluster.start(1);
+    if (isInBackup) await operated.createIndex("logs", 1, 0);
+    await undo(operated, async () => {
+      if (!isInBackup) await operated.createIndex("logs", 1, 0);
+      await recreateLogs(operated);
+    });
+    const commands = (await suggestedCommands(operated)).filter((line) => line.startsWith("index"));
+    expect(commands.map((line) => line.split(" ")[1])).toEqual(
+      Array(discardsCount).fill("discard"),
+    );
+    for (const line of commands) {
+      const result = await operated.admin(line);
+      expect(result).toMatchObject({ exit: 0 });
+    }
+    await operated.cluster.clock.advance(10_000);
+    expect(await suggestedCommands(operated)).toEqual([]);
+  },
+);
 
 it("the 'status' command suggests importing a legacy data node's dangling index", async () => {
   const operated = await OperatedCluster.start(1, { isGo: true });

@@ -39,14 +39,17 @@ it.each([
   },
 );
 
-it.each(["crash", "stop"])("after a node %s, auto_expand_replicas waits before removing a replica", async (how) => {
-  const operated = await withRange(3, "0-all");
-  if (how === "crash") operated.cluster.node("n2").crash();
-  else await operated.stopNode("n2");
-  expect(await replicasAfter(operated, 50_000)).toBe(2);
-  expect(await replicasAfter(operated, 30_000)).toBe(1);
-  expect(operated.cluster.isComplete("logs")).toBe(true);
-});
+it.each(["crash", "stop"])(
+  "after a node %s, auto_expand_replicas waits before removing a replica",
+  async (how) => {
+    const operated = await withRange(3, "0-all");
+    if (how === "crash") operated.cluster.node("n2").crash();
+    else await operated.stopNode("n2");
+    expect(await replicasAfter(operated, 50_000)).toBe(2);
+    expect(await replicasAfter(operated, 30_000)).toBe(1);
+    expect(operated.cluster.isComplete("logs")).toBe(true);
+  },
+);
 
 it("auto_expand_replicas keeps the replica count while all data nodes are down", async () => {
   const operated = await withRange(2, "0-1");
@@ -84,21 +87,18 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])(
-  "auto_expand_replicas adjusts the replica count after the command '$line'",
-  async (one) => {
-    const operated = await withRange(3, one.range);
-    await operated.cluster.clock.advance(5000);
-    expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
-    await untilMovesEnd(operated);
-    const nodeIds = (): unknown =>
-      operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
-    const atEnd = nodeIds();
-    expect(atEnd).toHaveLength(one.count + 1);
-    await operated.cluster.clock.advance(30_000);
-    expect(nodeIds()).toEqual(atEnd);
-  },
-);
+])("auto_expand_replicas adjusts the replica count after the command '$line'", async (one) => {
+  const operated = await withRange(3, one.range);
+  await operated.cluster.clock.advance(5000);
+  expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
+  await untilMovesEnd(operated);
+  const nodeIds = (): unknown =>
+    operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
+  const atEnd = nodeIds();
+  expect(atEnd).toHaveLength(one.count + 1);
+  await operated.cluster.clock.advance(30_000);
+  expect(nodeIds()).toEqual(atEnd);
+});
 
 it("a cluster upgrade does not activate a previously ignored auto_expand_replicas setting", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);

@@ -101,16 +101,13 @@ describe("a membership change", () => {
     ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
     ["updating a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
     ["removing an unknown member", "r9", { voters: [1, 2, 3], learners: [] }],
-  ])(
-    "makes the leader replicate to exactly the current members after %s",
-    (_, words, expected) => {
-      const solo = settledLeader();
-      carryOut(solo, words);
-      expect(solo.view.membership).toMatchObject(expected);
-      const followed = solo.view.progress.map(({ member }) => member);
-      expect(followed).toEqual([...expected.voters, ...expected.learners].sort((a, b) => a - b));
-    },
-  );
+  ])("makes the leader replicate to exactly the current members after %s", (_, words, expected) => {
+    const solo = settledLeader();
+    carryOut(solo, words);
+    expect(solo.view.membership).toMatchObject(expected);
+    const followed = solo.view.progress.map(({ member }) => member);
+    expect(followed).toEqual([...expected.voters, ...expected.learners].sort((a, b) => a - b));
+  });
 
   it.each([
     ["adding the same voter again", "v2", { voters: [1, 2, 3], learners: [4] }],

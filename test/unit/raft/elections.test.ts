@@ -58,17 +58,14 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     },
   );
 
-  it.each(roles)(
-    "remains a %s when it grants a pre-vote",
-    (role) => {
-      const solo = inRole(role);
-      const { term, vote, leader } = solo.view;
-      const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
-      const sent = solo.receive(3, "preVote", request);
-      expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
-      expect(solo.view).toMatchObject({ role, term, vote, leader });
-    },
-  );
+  it.each(roles)("remains a %s when it grants a pre-vote", (role) => {
+    const solo = inRole(role);
+    const { term, vote, leader } = solo.view;
+    const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
+    const sent = solo.receive(3, "preVote", request);
+    expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
+    expect(solo.view).toMatchObject({ role, term, vote, leader });
+  });
 
   it.each([
     ["candidate", "append"],
@@ -321,7 +318,12 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
         reject: false,
         does: "is granted if candidate and voter both have an empty log",
       },
-      { terms: [1], last: [1, 1], reject: false, does: "is granted if candidate and voter have equal logs" },
+      {
+        terms: [1],
+        last: [1, 1],
+        reject: false,
+        does: "is granted if candidate and voter have equal logs",
+      },
       {
         terms: [1],
         last: [2, 1],
@@ -551,20 +553,23 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
 describe("leader stickiness (Raft thesis 4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
-  it.each(voting)("a follower ignores %s requests for one election timeout after a heartbeat", (kind) => {
-    const solo = new ScriptedMember({
-      term: 3,
-      extraTimeoutTicks: 9,
-      config: { checkQuorum: true },
-    });
-    solo.heartbeat(2);
-    solo.tick(9);
-    expect(solo.receive(3, kind, request)).toEqual([]);
-    expect(solo.term).toBe(3);
-    solo.tick(1);
-    const sent = solo.receive(3, kind, request);
-    expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ reject: false }]);
-  });
+  it.each(voting)(
+    "a follower ignores %s requests for one election timeout after a heartbeat",
+    (kind) => {
+      const solo = new ScriptedMember({
+        term: 3,
+        extraTimeoutTicks: 9,
+        config: { checkQuorum: true },
+      });
+      solo.heartbeat(2);
+      solo.tick(9);
+      expect(solo.receive(3, kind, request)).toEqual([]);
+      expect(solo.term).toBe(3);
+      solo.tick(1);
+      const sent = solo.receive(3, kind, request);
+      expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ reject: false }]);
+    },
+  );
 
   it.each(voting)("a leader ignores %s requests", (kind) => {
     const solo = inRole("leader", { config: { checkQuorum: true } });

@@ -65,12 +65,7 @@ describe("a joint membership change", () => {
       "l1 v4",
       "(2 3 4)&&(1 2 3) next=(1)",
     ],
-    [
-      "adds a learner immediately",
-      three,
-      "l4",
-      "(1 2 3)&&(1 2 3) learners=(4)",
-    ],
+    ["adds a learner immediately", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
     [
       "keeps a voter that is demoted and promoted in the same change",

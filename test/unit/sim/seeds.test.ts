@@ -63,7 +63,11 @@ describe("the simulator", () => {
     ["a node creates a shard copy after the index was deleted", "raft", 435269507],
     ["a rejoined node acts on an outdated shard assignment", "raft", 435269292],
     ["a leader is re-elected between two health checks of the masters", "lost-masters", 51180654],
-    ["a lagging master rebuilds the stored cluster state after an etcd restore", "disaster", 142826166],
+    [
+      "a lagging master rebuilds the stored cluster state after an etcd restore",
+      "disaster",
+      142826166,
+    ],
     ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
     ["a master crashes while migrating the cluster state to Kubernetes", "move", 471230514],
   ] as const)(

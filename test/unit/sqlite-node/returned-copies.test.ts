@@ -29,12 +29,9 @@ it.each<[string, Scene]>([
   ["now has all its copies on other nodes", { activeIds: ["n2", "n3"] }],
   ["has no active copy on any node", { activeIds: [] }],
   ["is left over from a deleted index", { activeIds: ["n2"], uuid: "later" }],
-])(
-  "a restarted node's readiness does not wait for a shard that %s",
-  async (_title, scene) => {
-    expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
-  },
-);
+])("a restarted node's readiness does not wait for a shard that %s", async (_title, scene) => {
+  expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
+});
 
 it("a restarted node stays ready once it has become ready", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };

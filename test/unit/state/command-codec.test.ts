@@ -173,23 +173,20 @@ describe("the codec of cluster state commands", () => {
 describe("encoding a cluster state command for the Raft log", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)(
-    "is lossless for random commands of type %s",
-    (_, arbitrary) => {
-      fc.assert(
-        fc.property(arbitrary, (command) => {
-          const { text, canonical } = canonicalCommand(command);
-          const decoded = decodeCommand(text);
-          expect(text).toBe(encodeCommand(command));
-          expect(canonical).toStrictEqual(decoded);
-          // The order of keys as well, which an equality does not see.
-          expect(JSON.stringify(canonical)).toBe(JSON.stringify(decoded));
-          expect(decoded).toEqual(withoutNegativeZeros(command));
-        }),
-        { numRuns: 60, seed: 29 },
-      );
-    },
-  );
+  it.each(kinds)("is lossless for random commands of type %s", (_, arbitrary) => {
+    fc.assert(
+      fc.property(arbitrary, (command) => {
+        const { text, canonical } = canonicalCommand(command);
+        const decoded = decodeCommand(text);
+        expect(text).toBe(encodeCommand(command));
+        expect(canonical).toStrictEqual(decoded);
+        // The order of keys as well, which an equality does not see.
+        expect(JSON.stringify(canonical)).toBe(JSON.stringify(decoded));
+        expect(decoded).toEqual(withoutNegativeZeros(command));
+      }),
+      { numRuns: 60, seed: 29 },
+    );
+  });
 });
 
 function withoutNegativeZeros(value: unknown): unknown {

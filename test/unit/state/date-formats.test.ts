@@ -21,11 +21,14 @@ describe("the validation of date formats in index mappings", () => {
     }
   });
 
-  it.each(rows.filter(([, result]) => result !== "ok"))("rejects the date pattern %j", (format, result) => {
-    for (const mapping of mappingsWith(format)) {
-      expect(() => runToEnd(parseMapping(mapping))).toThrow(result.slice(1));
-    }
-  });
+  it.each(rows.filter(([, result]) => result !== "ok"))(
+    "rejects the date pattern %j",
+    (format, result) => {
+      for (const mapping of mappingsWith(format)) {
+        expect(() => runToEnd(parseMapping(mapping))).toThrow(result.slice(1));
+      }
+    },
+  );
 
   it("tolerates an invalid format that an earlier release stored in an index template", () => {
     const mapping = { properties: { d: { type: "date", format: "yyyy-MM-ddd" } } };

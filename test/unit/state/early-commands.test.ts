@@ -112,22 +112,19 @@ function replacing(): Command {
 }
 
 describe("during a rolling upgrade", () => {
-  it.each(early)(
-    "%s is not yet allowed",
-    (_label, needed, what, command) => {
-      const cluster = new StateFixture();
-      const featureVersion = needed === 6 ? 1 : needed - 1;
-      cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
-      cluster.ok(indexCreate("a"));
-      const { message } = cluster.rejects(command, "wrong_state");
-      expect(message).toBe(
-        `${what} needs feature version ${String(needed)}, and the cluster has ` +
-          `${String(featureVersion)}: run \`quidditch-admin upgrade finish\` once every master runs ` +
-          "this release",
-      );
-      expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
-    },
-  );
+  it.each(early)("%s is not yet allowed", (_label, needed, what, command) => {
+    const cluster = new StateFixture();
+    const featureVersion = needed === 6 ? 1 : needed - 1;
+    cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
+    cluster.ok(indexCreate("a"));
+    const { message } = cluster.rejects(command, "wrong_state");
+    expect(message).toBe(
+      `${what} needs feature version ${String(needed)}, and the cluster has ` +
+        `${String(featureVersion)}: run \`quidditch-admin upgrade finish\` once every master runs ` +
+        "this release",
+    );
+    expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
+  });
 
   it("a new index is stored in the previous release's format", () => {
     const cluster = new StateFixture();

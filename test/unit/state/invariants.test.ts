@@ -188,7 +188,11 @@ describe("the invariant checker for cluster states", () => {
       (c) => withNode(c, { dangling: [dangling("b"), dangling("a")] }),
     ],
     ["an index tombstone that lists no nodes", "has no holder", (c) => withTombstone(c, {})],
-    ["an index tombstone whose shard list is unsorted", "is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
+    [
+      "an index tombstone whose shard list is unsorted",
+      "is not sorted",
+      (c) => withTombstone(c, { n1: [2, 1] }),
+    ],
     ["a tombstone for an existing index", "is deleted too", (c) => withTombstone(c, { n1: [0] })],
   ];
   it.each(broken)("reports %s", (_, text, breakIt) => {

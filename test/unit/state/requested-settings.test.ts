@@ -185,9 +185,12 @@ describe("validation of settings", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("the %s setting %j, which the master ignores, is accepted with a warning", (scope, name) => {
-    expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
-  });
+  ] as const)(
+    "the %s setting %j, which the master ignores, is accepted with a warning",
+    (scope, name) => {
+      expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
+    },
+  );
 });
 
 function mistyped(

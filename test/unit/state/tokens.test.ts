@@ -37,11 +37,7 @@ describe("access tokens", () => {
 
   it.each<readonly [string, Partial<TokenSet>, number | undefined]>([
     ["stays valid for the requested grace period", { formerUntilMs: 5_000 }, 5_000],
-    [
-      "never gets a later expiry than it had before",
-      { formerUntilMs: 9_000 },
-      8_000,
-    ],
+    ["never gets a later expiry than it had before", { formerUntilMs: 9_000 }, 8_000],
     ["expires no later than the new secret", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
     ["is dropped if no grace period is requested", {}, undefined],
     ["is dropped if the grace period has already ended", { formerUntilMs: 1 }, undefined],

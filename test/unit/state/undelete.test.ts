@@ -137,19 +137,16 @@ describe("a deleted index", () => {
       indexAliases(aliasAdd("next", "all", { isWriteIndex: true })),
       "wrong_state",
     ],
-  ] as const)(
-    "can be restored only without aliases if its alias %s",
-    (_, conflict, code) => {
-      const cluster = withLogs();
-      const { indexUuid } = cluster.ok(remove);
-      cluster.ok(indexCreate("next"));
-      cluster.ok(conflict);
-      const { message } = cluster.rejects(undelete(indexUuid), code);
-      expect(message).toContain("without its aliases");
-      cluster.ok(undelete(indexUuid, true));
-      expect(cluster.index("logs").aliases).toEqual({});
-    },
-  );
+  ] as const)("can be restored only without aliases if its alias %s", (_, conflict, code) => {
+    const cluster = withLogs();
+    const { indexUuid } = cluster.ok(remove);
+    cluster.ok(indexCreate("next"));
+    cluster.ok(conflict);
+    const { message } = cluster.rejects(undelete(indexUuid), code);
+    expect(message).toContain("without its aliases");
+    cluster.ok(undelete(indexUuid, true));
+    expect(cluster.index("logs").aliases).toEqual({});
+  });
 });
 
 describe("the setting index.blocks.delete", () => {

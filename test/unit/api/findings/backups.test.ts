@@ -27,7 +27,11 @@ describe("the backup health check", () => {
     ["warns three days after the only backup", [0], 72],
     ["does not mistake a short burst of backups for a schedule", [0, minute, 2 * minute], 72],
     ["warns if hourly backups stop for three hours", rounds(20, 1), 3],
-    ["waits three hours before it warns, even for very frequent backups", rounds(20, 5 * minute), 3],
+    [
+      "waits three hours before it warns, even for very frequent backups",
+      rounds(20, 5 * minute),
+      3,
+    ],
     ["warns if daily backups stop for three days", rounds(20, 24), 72],
     ["warns if weekly backups stop for three weeks", rounds(2, 168), 504],
     ["recognizes an hourly schedule if several masters take backups", rounds(10, 1, 3), 3],

@@ -138,7 +138,11 @@ describe("the connectivity check of data nodes", () => {
       { connectionProblems: [problem({ lastsMs: 5_000 })] },
       false,
     ],
-    ["fails to connect only because the master is down", { connectionProblems: [problem({})] }, true],
+    [
+      "fails to connect only because the master is down",
+      { connectionProblems: [problem({})] },
+      true,
+    ],
   ])("reports nothing if a node %s", (_name, access, isMasterLost) => {
     expect(findings({ access: { n1: access }, isMasterLost })).toEqual([]);
   });
@@ -146,16 +150,8 @@ describe("the connectivity check of data nodes", () => {
 
 it.each([
   ["is given if the node's heartbeats still arrive", {}, "no answer at n1.example:9303"],
-  [
-    "is omitted if the node's last heartbeat is a minute old",
-    { heartbeatAgeMs: 60_000 },
-    "",
-  ],
-  [
-    "is omitted even if the node's last heartbeat is only 5 s old",
-    { heartbeatAgeMs: 5_000 },
-    "",
-  ],
+  ["is omitted if the node's last heartbeat is a minute old", { heartbeatAgeMs: 60_000 }, ""],
+  ["is omitted even if the node's last heartbeat is only 5 s old", { heartbeatAgeMs: 5_000 }, ""],
   [
     "is omitted until the leader receives the node's first heartbeat",
     { hasSentHeartbeat: false },

@@ -132,12 +132,7 @@ describe("the replica count of an index", () => {
     it.each([
       ["the index's default tier is cold", "cold", {}, 0],
       ["the index falls back from its default tier to the cold tier", "warm,cold", {}, 0],
-      [
-        "_tier_preference selects the hot tier instead",
-        "cold",
-        { [preference]: "hot" },
-        1,
-      ],
+      ["_tier_preference selects the hot tier instead", "cold", { [preference]: "hot" }, 1],
     ])("defaults to $3 if %s", (_case, defaultTier, named, replicas) => {
       const fields = { tiering: { defaultTier, tierRules: {} } };
       const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);

@@ -274,14 +274,24 @@ describe("backup restore", () => {
 
   it.each([
     ["a 'runuser' command", {}, true, ""],
-    ["a 'runuser' command with the same directory argument", { directory: "/copy" }, true, " /copy"],
+    [
+      "a 'runuser' command with the same directory argument",
+      { directory: "/copy" },
+      true,
+      " /copy",
+    ],
     [
       "a 'runuser' command with the same --new-uuid flag",
       { directory: "/copy", isCopy: true },
       true,
       " /copy --new-uuid",
     ],
-    ["a 'runuser' command with the same --endpoint flags", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
+    [
+      "a 'runuser' command with the same --endpoint flags",
+      {},
+      false,
+      " --endpoint m1:9301 --endpoint m2:9301",
+    ],
   ])(
     "suggests %s if another OS user owns the data directory",
     async (_, options, isLocal, rest) => {

@@ -112,21 +112,18 @@ describe("the state machine", () => {
     ["an accepted command", indexCreate("b")],
     ["a rejected command", indexCreate("a")],
     ["a node registration", nodeRegister("n1")],
-  ])(
-    "gives the same result for %s with and without speculative execution",
-    (_, prepared) => {
-      const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
-      const next = entry(2, command(prepared));
-      const before = machine.state;
-      machine.prepare(next);
-      expect(machine.state).toBe(before);
-      const applied = machine.applyEntry(next);
-      expect(applied).toEqual(other.applyEntry(next));
-      expect(applied.delta?.before ?? before.cluster).toBe(before.cluster);
-      expect(machine.state).toEqual(other.state);
-      expect(machine.state.hash).toBe(hashState(machine.state.cluster, hashText));
-    },
-  );
+  ])("gives the same result for %s with and without speculative execution", (_, prepared) => {
+    const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
+    const next = entry(2, command(prepared));
+    const before = machine.state;
+    machine.prepare(next);
+    expect(machine.state).toBe(before);
+    const applied = machine.applyEntry(next);
+    expect(applied).toEqual(other.applyEntry(next));
+    expect(applied.delta?.before ?? before.cluster).toBe(before.cluster);
+    expect(machine.state).toEqual(other.state);
+    expect(machine.state.hash).toBe(hashState(machine.state.cluster, hashText));
+  });
 
   const names = ["a", "b", "c"];
   const existing: readonly Command[] = [
@@ -139,25 +136,22 @@ describe("the state machine", () => {
     { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
-  ])(
-    "gives the same result for the command $kind if execution is paused and resumed",
-    (long) => {
-      const next = entry(existing.length + 1, command(long));
-      const other = machineWith(...existing);
-      const expected = other.applyEntry(next);
-      expect(expected.result?.ok).toBe(true);
-      let stepsCount = 0;
-      for (let isComplete = false; !isComplete; stepsCount += 1) {
-        const machine = machineWith(...existing);
-        const before = machine.state;
-        for (let at = 0; at < stepsCount; at += 1) isComplete = machine.compute(next, () => true);
-        expect(machine.state).toBe(before);
-        expect(machine.applyEntry(next)).toEqual(expected);
-        expect(machine.state.hash).toBe(other.state.hash);
-      }
-      expect(stepsCount).toBeGreaterThan(5);
-    },
-  );
+  ])("gives the same result for the command $kind if execution is paused and resumed", (long) => {
+    const next = entry(existing.length + 1, command(long));
+    const other = machineWith(...existing);
+    const expected = other.applyEntry(next);
+    expect(expected.result?.ok).toBe(true);
+    let stepsCount = 0;
+    for (let isComplete = false; !isComplete; stepsCount += 1) {
+      const machine = machineWith(...existing);
+      const before = machine.state;
+      for (let at = 0; at < stepsCount; at += 1) isComplete = machine.compute(next, () => true);
+      expect(machine.state).toBe(before);
+      expect(machine.applyEntry(next)).toEqual(expected);
+      expect(machine.state.hash).toBe(other.state.hash);
+    }
+    expect(stepsCount).toBeGreaterThan(5);
+  });
 
   it("abandons a speculative execution when its state is reloaded", () => {
     const machine = machineWith(indexCreate("a"));
@@ -210,10 +204,7 @@ describe("the state machine", () => {
     ["undecodable data", { ...entry(1, new Uint8Array([1])), kind: "membership" }],
     ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
     ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
-    [
-      "a client name that is not a string",
-      membershipEntry(1, "update", 1, { origin: 7 }),
-    ],
+    ["a client name that is not a string", membershipEntry(1, "update", 1, { origin: 7 })],
     [
       "a member record with missing fields",
       membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" }),

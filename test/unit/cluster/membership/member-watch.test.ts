@@ -115,21 +115,9 @@ describe("the leader's periodic health check of members", () => {
   });
 
   it.each([
-    [
-      "caps a member's recorded downtime when the member returns after a day",
-      86_400,
-      [9, 8, 7],
-    ],
-    [
-      "lets recorded downtime decay even after a member was considered lost",
-      10,
-      [9, 8, 7],
-    ],
-    [
-      "lets recorded downtime decay gradually once a short outage ends",
-      9,
-      [8, 7, 6],
-    ],
+    ["caps a member's recorded downtime when the member returns after a day", 86_400, [9, 8, 7]],
+    ["lets recorded downtime decay even after a member was considered lost", 10, [9, 8, 7]],
+    ["lets recorded downtime decay gradually once a short outage ends", 9, [8, 7, 6]],
   ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);

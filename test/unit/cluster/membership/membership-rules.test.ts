@@ -296,13 +296,7 @@ describe("a member that rejoins with a new ID", () => {
       {},
       "was removed",
     ],
-    [
-      "it already has a replacement",
-      replacing,
-      back,
-      {},
-      "m4 at h4:1 already replaces m3",
-    ],
+    ["it already has a replacement", replacing, back, {}, "m4 at h4:1 already replaces m3"],
   ])("is refused if %s", (...row) => {
     const [, view, answer, more, text] = row;
     expect(refusal(planRejoin(view, answer, { ...request, ...more }, false))).toContain(text);
@@ -461,7 +455,13 @@ describe("after a lost response", () => {
   );
   it.each([
     ["`member add` counts as done if the new member is listed", { ...addFourth }, there, true, 4],
-    ["`member add` does not count as done if the new member is not listed", { ...addFourth }, described(), false, 0],
+    [
+      "`member add` does not count as done if the new member is not listed",
+      { ...addFourth },
+      described(),
+      false,
+      0,
+    ],
     [
       "`member add` does not count as done if the address belongs to a pre-existing member",
       { ...addFourth, peerAddress: "h1:1" },
@@ -602,11 +602,7 @@ describe("a removed member", () => {
     ["shuts down when the only remaining voter confirms the removal", founders(2), [2]],
     ["shuts down when one of two remaining voters confirms the removal", founders(3), [2]],
     ["shuts down when two of three remaining voters confirm the removal", founders(4), [2, 3]],
-    [
-      "shuts down when a newly added master confirms the removal",
-      founders(5),
-      [77],
-    ],
+    ["shuts down when a newly added master confirms the removal", founders(5), [77]],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(true);
   });

@@ -327,26 +327,23 @@ describe("automatic membership management", () => {
   it.each([
     ["one member's data", revivedDirectory],
     ["a backup", restoredDirectory],
-  ])(
-    "replaces lost voters with standby masters after a restore from %s",
-    (_, restart) => {
-      const model = prepared([1, 2, 3], [4, 5]);
-      const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
-      model.directory = restart(model.directory, own);
-      const former = model.directory.members.filter(({ promotes }) => promotes);
-      expect(former.map(({ nodeId }) => nodeId)).toEqual(["m2", "m3"]);
-      model.stop(...former.map(({ memberId }) => memberId));
-      model.advanceSeconds(settling);
-      const { members, membership } = model.directory;
-      const voters = members.filter(({ memberId }) => membership.voters.includes(memberId));
-      expect(voters.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m4", "m5"]);
-      const others = members.filter((one) => !voters.includes(one));
-      expect(others).toMatchObject([
-        { nodeId: "m2", spare: true, promotes: false },
-        { nodeId: "m3", spare: true, promotes: false },
-      ]);
-    },
-  );
+  ])("replaces lost voters with standby masters after a restore from %s", (_, restart) => {
+    const model = prepared([1, 2, 3], [4, 5]);
+    const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
+    model.directory = restart(model.directory, own);
+    const former = model.directory.members.filter(({ promotes }) => promotes);
+    expect(former.map(({ nodeId }) => nodeId)).toEqual(["m2", "m3"]);
+    model.stop(...former.map(({ memberId }) => memberId));
+    model.advanceSeconds(settling);
+    const { members, membership } = model.directory;
+    const voters = members.filter(({ memberId }) => membership.voters.includes(memberId));
+    expect(voters.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m4", "m5"]);
+    const others = members.filter((one) => !voters.includes(one));
+    expect(others).toMatchObject([
+      { nodeId: "m2", spare: true, promotes: false },
+      { nodeId: "m3", spare: true, promotes: false },
+    ]);
+  });
 });
 
 describe("automatic replacement of lost voters", () => {

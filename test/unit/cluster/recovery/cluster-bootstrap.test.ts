@@ -89,12 +89,7 @@ describe("a master that starts in order to join a cluster", () => {
       2,
       "wait",
     ],
-    [
-      "does not join through an unlisted master of another cluster",
-      "another",
-      9,
-      "wait",
-    ],
+    ["does not join through an unlisted master of another cluster", "another", 9, "wait"],
   ])("%s", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { bootstrapRecord, members: [other], lineage });

@@ -30,12 +30,9 @@ describe("two members with the same node ID", () => {
     }).toThrow("the member at h3:1 already has node ID m3");
   });
 
-  it.each([3, 4])(
-    "may each start while one is replacing the other (member ID %i)",
-    (memberId) => {
-      expect(() => {
-        start(memberId, [1, 2, 3]);
-      }).not.toThrow();
-    },
-  );
+  it.each([3, 4])("may each start while one is replacing the other (member ID %i)", (memberId) => {
+    expect(() => {
+      start(memberId, [1, 2, 3]);
+    }).not.toThrow();
+  });
 });

@@ -5,11 +5,7 @@ import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
   ["is enabled in a cluster created with a recent release", 11, true],
-  [
-    "is disabled in a cluster created with an old release",
-    8,
-    false,
-  ],
+  ["is disabled in a cluster created with an old release", 8, false],
 ])("automatic rejoining of wiped masters %s", async (_, featureVersion, isOffered) => {
   const members = SimCluster.create({ size: 3 });
   onTestFinished(() => members.close());

@@ -69,10 +69,7 @@ describe("a member with possibly damaged data", () => {
     ],
     ["is not in the member list", [leader, at("m3:1", { memberId: 9 })]],
     ["reports this member's own ID", [leader, at("m1:1")]],
-    [
-      "duplicates the leader's ID",
-      [leader, { ...leader, address: "master-2:1" }],
-    ],
+    ["duplicates the leader's ID", [leader, { ...leader, address: "master-2:1" }]],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
   ])("does not count a peer as a healthy voter if that peer %s", (_, probed) => {
     const step = decideHealing(probed, old);

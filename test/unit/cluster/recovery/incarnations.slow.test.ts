@@ -84,91 +84,81 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
   });
 });
 
-describe(
-  "an old cluster that outlives a disaster recovery",
-  { timeout: 60_000 },
-  () => {
-    async function split(size: number): Promise<void> {
-      await formAndStop(size);
-      await revive(0);
-      members.isolate(0);
-      for (const at of members.others(0)) await members.restart(at);
-      await createIndexAt(members, await members.leader(members.others(0)), "old-side");
+describe("an old cluster that outlives a disaster recovery", { timeout: 60_000 }, () => {
+  async function split(size: number): Promise<void> {
+    await formAndStop(size);
+    await revive(0);
+    members.isolate(0);
+    for (const at of members.others(0)) await members.restart(at);
+    await createIndexAt(members, await members.leader(members.others(0)), "old-side");
+  }
+
+  it("joins the recovered cluster once the two can communicate", async () => {
+    await split(3);
+    members.network.heal();
+    const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
+    await members.until("both are reported", () => oldMasters().length === 2);
+    expect(oldMasters()).toContainEqual({
+      nodeId: "m2",
+      address: members.addressOf(1),
+      rejoins: true,
+    });
+    for (const at of [1, 2]) expect(members.member(at).waitsBecause).toContain("was revived");
+    await untilAllVote(members);
+    expect(indexNamesAt(members, 1)).toEqual(["first"]);
+    expect(oldMasters()).toEqual([]);
+  });
+
+  it("stops serving permanently once one old master learns of the recovery", async () => {
+    await split(5);
+    const { lineage, memberId } = members.transport(0).handlers.describe();
+    const { clusterUuid } = members.member(0);
+    const sender = lineage && {
+      ...lineage,
+      clusterUuid,
+      memberId,
+      nodeId: "m1",
+      address: members.addressOf(0),
+    };
+    await members.transport(1).probe(members.addressOf(1), 1000, { sender });
+    const old = members.others(0);
+    await members.until("all have stopped", () => old.every((at) => members.member(at).isSuspect));
+    for (const at of old) await members.stop(at);
+    for (const at of old) await members.restart(at);
+    await members.pass(4000);
+    for (const at of old) {
+      expect(await acknowledges(at)).toBe(false);
+      expect(members.member(at).waitsBecause).toContain("quidditch-admin cluster revive");
     }
+  });
 
-    it("joins the recovered cluster once the two can communicate", async () => {
-      await split(3);
-      members.network.heal();
-      const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
-      await members.until("both are reported", () => oldMasters().length === 2);
-      expect(oldMasters()).toContainEqual({
-        nodeId: "m2",
-        address: members.addressOf(1),
-        rejoins: true,
-      });
-      for (const at of [1, 2]) expect(members.member(at).waitsBecause).toContain("was revived");
-      await untilAllVote(members);
-      expect(indexNamesAt(members, 1)).toEqual(["first"]);
-      expect(oldMasters()).toEqual([]);
-    });
+  it("can be the source of a second recovery, even with the clock set back", async () => {
+    await split(3);
+    members.network.heal();
+    await members.until("m2 has stopped", () => members.member(1).isSuspect);
+    for (const at of members.members) await members.stop(at);
+    members.clock.wallOffsetMs = -3_600_000;
+    await revive(1);
+    for (const at of [0, 2]) await members.restart(at);
+    await untilAllVote(members);
+    expect(indexNamesAt(members, 0)).toEqual(["first", "old-side"]);
+  });
+});
 
-    it("stops serving permanently once one old master learns of the recovery", async () => {
-      await split(5);
-      const { lineage, memberId } = members.transport(0).handlers.describe();
-      const { clusterUuid } = members.member(0);
-      const sender = lineage && {
-        ...lineage,
-        clusterUuid,
-        memberId,
-        nodeId: "m1",
-        address: members.addressOf(0),
-      };
-      await members.transport(1).probe(members.addressOf(1), 1000, { sender });
-      const old = members.others(0);
-      await members.until("all have stopped", () =>
-        old.every((at) => members.member(at).isSuspect),
-      );
-      for (const at of old) await members.stop(at);
-      for (const at of old) await members.restart(at);
-      await members.pass(4000);
-      for (const at of old) {
-        expect(await acknowledges(at)).toBe(false);
-        expect(members.member(at).waitsBecause).toContain("quidditch-admin cluster revive");
-      }
-    });
-
-    it("can be the source of a second recovery, even with the clock set back", async () => {
-      await split(3);
-      members.network.heal();
-      await members.until("m2 has stopped", () => members.member(1).isSuspect);
-      for (const at of members.members) await members.stop(at);
-      members.clock.wallOffsetMs = -3_600_000;
-      await revive(1);
-      for (const at of [0, 2]) await members.restart(at);
-      await untilAllVote(members);
-      expect(indexNamesAt(members, 0)).toEqual(["first", "old-side"]);
-    });
-  },
-);
-
-describe(
-  "a disaster recovery",
-  { timeout: 60_000 },
-  () => {
-    it("cancels a pending replacement of the surviving member", async () => {
-      members = await SimCluster.formed({ size: 1 });
-      await createIndexAt(members, 0, "first");
-      await members.startJoining(1, { nodeId: "m1" });
-      const route = { memberId: members.idOf(0), peerAddress: members.addressOf(1) };
-      await members.settle(
-        members.admin(0).administer({ kind: "replace", ...route }, { budgetMs: 8000 }),
-      );
-      for (const at of [1, 0]) await members.stop(at);
-      await revive(0);
-      expect(members.probeResponse(0)?.members).toMatchObject([{ address: members.addressOf(0) }]);
-    });
-  },
-);
+describe("a disaster recovery", { timeout: 60_000 }, () => {
+  it("cancels a pending replacement of the surviving member", async () => {
+    members = await SimCluster.formed({ size: 1 });
+    await createIndexAt(members, 0, "first");
+    await members.startJoining(1, { nodeId: "m1" });
+    const route = { memberId: members.idOf(0), peerAddress: members.addressOf(1) };
+    await members.settle(
+      members.admin(0).administer({ kind: "replace", ...route }, { budgetMs: 8000 }),
+    );
+    for (const at of [1, 0]) await members.stop(at);
+    await revive(0);
+    expect(members.probeResponse(0)?.members).toMatchObject([{ address: members.addressOf(0) }]);
+  });
+});
 
 describe("after a disaster recovery, an old master", { timeout: 60_000 }, () => {
   it("rejoins under a new ID even if its log is empty", async () => {
@@ -200,59 +190,55 @@ describe("after a disaster recovery, an old master", { timeout: 60_000 }, () => 
   });
 });
 
-describe(
-  "the status warning about leftover masters on old releases",
-  { timeout: 60_000 },
-  () => {
-    async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
-      await members.settle(
-        members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
-      );
-    }
+describe("the status warning about leftover masters on old releases", { timeout: 60_000 }, () => {
+  async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
+    await members.settle(
+      members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
+    );
+  }
 
-    async function reviveWithLearner(): Promise<PeerAddress> {
-      await formAndStop();
-      await revive(0);
-      const learner = members.probeResponse(0)?.members.find(({ nodeId }) => nodeId === "m2");
-      return assertDefined(learner, "a revival keeps the other masters as learners");
-    }
+  async function reviveWithLearner(): Promise<PeerAddress> {
+    await formAndStop();
+    await revive(0);
+    const learner = members.probeResponse(0)?.members.find(({ nodeId }) => nodeId === "m2");
+    return assertDefined(learner, "a revival keeps the other masters as learners");
+  }
 
-    it("includes a removed master that missed a disaster recovery", async () => {
-      const old = await reviveWithLearner();
-      await remove(old, 0);
-      expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
-      expect(members.status(0).selfCheck.oldMasters).toEqual([
-        { nodeId: "m2", address: old.address, rejoins: false },
-      ]);
-    });
+  it("includes a removed master that missed a disaster recovery", async () => {
+    const old = await reviveWithLearner();
+    await remove(old, 0);
+    expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
+    expect(members.status(0).selfCheck.oldMasters).toEqual([
+      { nodeId: "m2", address: old.address, rejoins: false },
+    ]);
+  });
 
-    it("omits a removed master that had reconnected after a disaster recovery", async () => {
-      const old = await reviveWithLearner();
-      expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
-      await remove(old, 0);
-      expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
-      expect(members.status(0).selfCheck.oldMasters).toEqual([]);
-    });
+  it("omits a removed master that had reconnected after a disaster recovery", async () => {
+    const old = await reviveWithLearner();
+    expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
+    await remove(old, 0);
+    expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
+    expect(members.status(0).selfCheck.oldMasters).toEqual([]);
+  });
 
-    it("omits a removed master if there was no disaster recovery", async () => {
-      members = await SimCluster.formed({ size: 3 });
-      const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
-      await members.stop(2);
-      await remove(old, await members.leader([0, 1]));
-      await members.waitForAgreement([0, 1]);
-      await members.startJoining(3);
-      const addition = {
-        kind: "add",
-        peerAddress: members.addressOf(3),
-        suffrage: "learner",
-      } as const;
-      await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
-      await members.until(
-        "the removal is applied",
-        () => members.probeResponse(3)?.removed.length === 1,
-      );
-      expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
-      expect(members.status(3).selfCheck.oldMasters).toEqual([]);
-    });
-  },
-);
+  it("omits a removed master if there was no disaster recovery", async () => {
+    members = await SimCluster.formed({ size: 3 });
+    const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
+    await members.stop(2);
+    await remove(old, await members.leader([0, 1]));
+    await members.waitForAgreement([0, 1]);
+    await members.startJoining(3);
+    const addition = {
+      kind: "add",
+      peerAddress: members.addressOf(3),
+      suffrage: "learner",
+    } as const;
+    await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
+    await members.until(
+      "the removal is applied",
+      () => members.probeResponse(3)?.removed.length === 1,
+    );
+    expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
+    expect(members.status(3).selfCheck.oldMasters).toEqual([]);
+  });
+});

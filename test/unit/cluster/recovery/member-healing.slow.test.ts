@@ -167,22 +167,19 @@ describe("a member with a damaged log tail", () => {
     { what: "with an IP address", named: false, harm: damageTail },
     { what: "with a host name", named: true, harm: damageTail },
     { what: "with a damaged acknowledged write", named: false, harm: damageLastBatch },
-  ])(
-    "exits without deleting files if it is the only member ($what)",
-    async ({ named, harm }) => {
-      const members = await formed({ size: 1, named });
-      await members.stop(0);
-      harm(members.paths(0));
-      const before = readdirSync(members.paths(0).directory);
-      await members.restart(0);
-      const thrown: unknown = await members
-        .settle(members.joined(0))
-        .catch((error: unknown) => error);
-      expect(thrown instanceof FatalError && thrown.exit).toBe(exitCode.dataRefused);
-      expect(readdirSync(members.paths(0).directory)).toEqual(before);
-      expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
-    },
-  );
+  ])("exits without deleting files if it is the only member ($what)", async ({ named, harm }) => {
+    const members = await formed({ size: 1, named });
+    await members.stop(0);
+    harm(members.paths(0));
+    const before = readdirSync(members.paths(0).directory);
+    await members.restart(0);
+    const thrown: unknown = await members
+      .settle(members.joined(0))
+      .catch((error: unknown) => error);
+    expect(thrown instanceof FatalError && thrown.exit).toBe(exitCode.dataRefused);
+    expect(readdirSync(members.paths(0).directory)).toEqual(before);
+    expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
+  });
 
   it("recovers from its peers even if it was once the only member", async () => {
     const members = await formed({ size: 1 });

@@ -60,7 +60,12 @@ describe("the check for data loss on a restarted peer", () => {
     ["finds a loss if the peer lacks an acknowledged entry", acknowledged, at(4, 8), false],
     ["finds a loss if the peer's Raft term has decreased", acknowledged, at(3, 20), false],
     ["finds a loss if the peer has forgotten its vote", voted, at(4, 9), false],
-    ["finds no loss if the peer remembers the vote that it cast", voted, at(4, 0, { vote: 1 }), true],
+    [
+      "finds no loss if the peer remembers the vote that it cast",
+      voted,
+      at(4, 0, { vote: 1 }),
+      true,
+    ],
     [
       "finds a loss if the peer's log is longer but ends in an earlier term",
       at(4, 9),

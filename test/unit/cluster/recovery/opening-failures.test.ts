@@ -138,34 +138,31 @@ describe("a member whose disk fills up during startup or shutdown", () => {
   it.each([
     ["its first run", (): MemoryDisk => new MemoryDisk()],
     ["a later run", formed],
-  ] as const)(
-    "exits with a retryable error on %s",
-    async (_, prepare) => {
-      const before = await prepare();
-      const whole = before.restart();
-      await lifeOn(whole);
-      expect(whole.mutations).toBeGreaterThan(40);
-      const wentOn: string[] = [];
-      for (let mutation = 1; mutation <= whole.mutations; mutation += 1) {
-        const disk = before.restart();
-        disk.failure = { mutation, code: "ENOSPC" };
-        disk.onMutation = (call, path) => {
-          if (disk.mutations === mutation) wentOn.push(`${call} ${path}`);
-        };
-        const ended: unknown = await lifeOn(disk).catch((thrown: unknown) => thrown);
-        if (ended !== undefined) {
-          const message = expect.stringMatching(/ \/data.*: .*, then (re)?start/) as string;
-          const call = wentOn.pop();
-          expect([call, ended]).toMatchObject([call, { exit: exitCode.temporary, message }]);
-        }
-        await lifeOn(disk.restart());
+  ] as const)("exits with a retryable error on %s", async (_, prepare) => {
+    const before = await prepare();
+    const whole = before.restart();
+    await lifeOn(whole);
+    expect(whole.mutations).toBeGreaterThan(40);
+    const wentOn: string[] = [];
+    for (let mutation = 1; mutation <= whole.mutations; mutation += 1) {
+      const disk = before.restart();
+      disk.failure = { mutation, code: "ENOSPC" };
+      disk.onMutation = (call, path) => {
+        if (disk.mutations === mutation) wentOn.push(`${call} ${path}`);
+      };
+      const ended: unknown = await lifeOn(disk).catch((thrown: unknown) => thrown);
+      if (ended !== undefined) {
+        const message = expect.stringMatching(/ \/data.*: .*, then (re)?start/) as string;
+        const call = wentOn.pop();
+        expect([call, ended]).toMatchObject([call, { exit: exitCode.temporary, message }]);
       }
-      // A state store that cannot be opened is rebuilt.
-      expect(wentOn.filter((call) => !/^sync \/data\/state\/gen-\d+\/batches$/.test(call))).toEqual(
-        [],
-      );
-    },
-  );
+      await lifeOn(disk.restart());
+    }
+    // A state store that cannot be opened is rebuilt.
+    expect(wentOn.filter((call) => !/^sync \/data\/state\/gen-\d+\/batches$/.test(call))).toEqual(
+      [],
+    );
+  });
 });
 
 describe("a disk error during a snapshot download", () => {

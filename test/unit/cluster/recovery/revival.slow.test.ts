@@ -344,18 +344,21 @@ describe("disaster recovery of a single member with a damaged log", { timeout },
   it.each([
     ["a snapshot", 20],
     ["the state database", 1000],
-  ])("loses nothing if the affected entries were already saved in %s", async (holder, entriesCount) => {
-    const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
-    for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
-    await members.stop(0);
-    if (holder === "a snapshot") simulateUncleanReboot(members.paths(0));
-    flipBit(logEnd(members.paths(0)).file, 5 * sectorBytes + 100);
-    const { said } = await revive(members, 0);
-    expect(said).toMatch(/its log is damaged: \S+ at byte \d+/);
-    expect(said).not.toContain("would be lost, too");
-    await restartAsTold(members, said);
-    expect(namesAt(members, 0)).toHaveLength(51);
-  });
+  ])(
+    "loses nothing if the affected entries were already saved in %s",
+    async (holder, entriesCount) => {
+      const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
+      for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
+      await members.stop(0);
+      if (holder === "a snapshot") simulateUncleanReboot(members.paths(0));
+      flipBit(logEnd(members.paths(0)).file, 5 * sectorBytes + 100);
+      const { said } = await revive(members, 0);
+      expect(said).toMatch(/its log is damaged: \S+ at byte \d+/);
+      expect(said).not.toContain("would be lost, too");
+      await restartAsTold(members, said);
+      expect(namesAt(members, 0)).toHaveLength(51);
+    },
+  );
 
   it("keeps the entries that precede a missing log segment", async () => {
     const members = await formed({ size: 1, walSegmentBytes: 32 * sectorBytes });

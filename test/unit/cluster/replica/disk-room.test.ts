@@ -60,18 +60,8 @@ describe("the low-disk-space warning", () => {
     ["stays on if free space recovers only to the threshold", "low", 100, "low"],
     ["stays on while free space is less than 50% above the threshold", "low", 149, "low"],
     ["turns off once free space is 50% above the threshold", "low", 150, "room"],
-    [
-      "stops being critical once free space exceeds half the threshold",
-      "critical",
-      60,
-      "low",
-    ],
-    [
-      "stays on if a critical shortage is only partly resolved",
-      "critical",
-      149,
-      "low",
-    ],
+    ["stops being critical once free space exceeds half the threshold", "critical", 60, "low"],
+    ["stays on if a critical shortage is only partly resolved", "critical", 149, "low"],
     ["turns off if a critical shortage is fully resolved", "critical", 150, "room"],
   ] as const)("%s", (_, before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);

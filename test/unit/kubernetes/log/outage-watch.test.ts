@@ -45,20 +45,8 @@ it.each([
   [3100, "counts as an etcd outage even while a watch stays open", "nothing", true, true],
   [1400, "is tolerated even if the watch disconnects", "watch ends", true, false],
   [1600, "counts as an etcd outage if the watch disconnects", "watch ends", true, true],
-  [
-    2900,
-    "is tolerated if the watch is only throttled",
-    "watch gets 429",
-    true,
-    false,
-  ],
-  [
-    1600,
-    "counts as an etcd outage if a connection is refused",
-    "refused",
-    false,
-    true,
-  ],
+  [2900, "is tolerated if the watch is only throttled", "watch gets 429", true, false],
+  [1600, "counts as an etcd outage if a connection is refused", "refused", false, true],
   [2900, "is tolerated despite HTTP 503 while a watch stays open", "503", true, false],
   [1600, "counts as an etcd outage after HTTP 503 if no watch is open", "503", false, true],
 ] as const)("a %i ms gap between successful API calls %s", async (...row) => {

@@ -62,29 +62,26 @@ describe("cancelling a nearly finished move from Raft to Kubernetes storage", ()
     ["midway (at API write 1)", 1],
     ["midway (at API write 2)", 2],
     ["midway (at API write 3)", 3],
-  ])(
-    "causes no split brain if the Raft followers freeze %s",
-    async (_, nth) => {
-      homes = await TwoBackends.start();
-      await moveWithoutKubernetesLeader(homes);
-      const followers = homes.raft.others(homes.raftLeader());
-      const stall = (): void => {
-        for (const at of followers) homes.raft.pause(at);
-      };
-      let writesCount = 0;
-      homes.interfere = (method) => {
-        if (method !== "GET" && (writesCount += 1) === nth) stall();
-        return undefined;
-      };
-      if (nth === 0) stall();
-      const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
-      await homes.pass(7000);
-      for (const at of followers) homes.raft.resume(at);
-      await homes.raft.settle(cancelling);
-      // The first stall precedes the entry of the cancellation, which may therefore be lost.
-      expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
-    },
-  );
+  ])("causes no split brain if the Raft followers freeze %s", async (_, nth) => {
+    homes = await TwoBackends.start();
+    await moveWithoutKubernetesLeader(homes);
+    const followers = homes.raft.others(homes.raftLeader());
+    const stall = (): void => {
+      for (const at of followers) homes.raft.pause(at);
+    };
+    let writesCount = 0;
+    homes.interfere = (method) => {
+      if (method !== "GET" && (writesCount += 1) === nth) stall();
+      return undefined;
+    };
+    if (nth === 0) stall();
+    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
+    await homes.pass(7000);
+    for (const at of followers) homes.raft.resume(at);
+    await homes.raft.settle(cancelling);
+    // The first stall precedes the entry of the cancellation, which may therefore be lost.
+    expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
+  });
 
   it("is completed by the next leader after a leader change", async () => {
     homes = await TwoBackends.start();
@@ -181,25 +178,22 @@ describe("moving the cluster state to Kubernetes", () => {
     expect(state.indices.sortedKeys()).toEqual(["early", "on-kubernetes"]);
   });
 
-  it.each([1, 2])(
-    "fails instead of hanging if copied log entry %i is deleted",
-    async (nth) => {
-      homes = await TwoBackends.start();
-      await stopPods();
-      await (await leaderMoveCommands(homes)).move("kubernetes");
-      for (const name of ["a", "b", "c"]) {
-        await homes.pass(500);
-        await homes.commit(await homes.raftPlane(), indexCreate(name));
-      }
+  it.each([1, 2])("fails instead of hanging if copied log entry %i is deleted", async (nth) => {
+    homes = await TwoBackends.start();
+    await stopPods();
+    await (await leaderMoveCommands(homes)).move("kubernetes");
+    for (const name of ["a", "b", "c"]) {
       await homes.pass(500);
-      const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
-      const place = String(((snapshot?.base ?? 0) + nth) % 512).padStart(4, "0");
-      const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
-      expect(homes.server.respond("DELETE", path).status).toBe(200);
-      await startPods();
-      await expect(homes.moveToKubernetes()).rejects.toThrow("is damaged");
-    },
-  );
+      await homes.commit(await homes.raftPlane(), indexCreate(name));
+    }
+    await homes.pass(500);
+    const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
+    const place = String(((snapshot?.base ?? 0) + nth) % 512).padStart(4, "0");
+    const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
+    expect(homes.server.respond("DELETE", path).status).toBe(200);
+    await startPods();
+    await expect(homes.moveToKubernetes()).rejects.toThrow("is damaged");
+  });
 
   it("succeeds despite a stale Lease from a deleted cluster", async () => {
     homes = await TwoBackends.start();
@@ -245,27 +239,22 @@ describe("a migration to Kubernetes storage that another cluster occupies", () =
   it.each([
     ["with", true],
     ["without", false],
-  ])(
-    "reports the conflict to a client that polls %s the migration's ID",
-    async (_, hasId) => {
-      homes = await TwoBackends.start();
-      await homes.commit(
-        homes.kubernetes.plane(await homes.kubernetes.leader()),
-        indexCreate("other"),
-      );
-      const move = await leaderMoveCommands(homes);
-      const { moveId } = await move.move("kubernetes");
-      await homes.pass(1000);
-      await expect(move.move("kubernetes", hasId ? moveId : undefined)).rejects.toThrow(
-        "other data",
-      );
-      await stopPods();
-      deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
-      await startPods();
-      await homes.moveToKubernetes();
-      expect(await writableBackends(homes)).toEqual(["kubernetes"]);
-    },
-  );
+  ])("reports the conflict to a client that polls %s the migration's ID", async (_, hasId) => {
+    homes = await TwoBackends.start();
+    await homes.commit(
+      homes.kubernetes.plane(await homes.kubernetes.leader()),
+      indexCreate("other"),
+    );
+    const move = await leaderMoveCommands(homes);
+    const { moveId } = await move.move("kubernetes");
+    await homes.pass(1000);
+    await expect(move.move("kubernetes", hasId ? moveId : undefined)).rejects.toThrow("other data");
+    await stopPods();
+    deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+    await startPods();
+    await homes.moveToKubernetes();
+    expect(await writableBackends(homes)).toEqual(["kubernetes"]);
+  });
 });
 
 describe("after the state that was moved from Raft is deleted from Kubernetes", () => {

@@ -164,19 +164,16 @@ it.each([403, 429, 500])(
 it.each([
   ["starts", "its own cluster's log", "quidditch-0001", false],
   ["refuses to start", "only another cluster's log", "quidditch-test-0001", true],
-])(
-  "a restarted master %s if the namespace contains %s",
-  async (_verb, _owner, name, isStopped) => {
-    const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
-    const call = (_: string, path: string): Promise<KubeResponse> => {
-      const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];
-      return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: undefined });
-    };
-    const founder = { mode: "kubernetes", namespace: "search", cluster: "quidditch" } as const;
-    const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
-      ...founder,
-      clusterUuid: undefined,
-    });
-    expect((await guard.whyNotFound(0)) !== undefined).toBe(isStopped);
-  },
-);
+])("a restarted master %s if the namespace contains %s", async (_verb, _owner, name, isStopped) => {
+  const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
+  const call = (_: string, path: string): Promise<KubeResponse> => {
+    const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];
+    return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: undefined });
+  };
+  const founder = { mode: "kubernetes", namespace: "search", cluster: "quidditch" } as const;
+  const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
+    ...founder,
+    clusterUuid: undefined,
+  });
+  expect((await guard.whyNotFound(0)) !== undefined).toBe(isStopped);
+});

@@ -64,16 +64,13 @@ it.each([
   ["the leader removes", "m1", []],
   ["any master of a leaderless cluster removes", "", []],
   ["a follower does not remove", "m2", names],
-])(
-  "%s index finalizers in a terminating namespace",
-  async (_who, leaderId, left) => {
-    masterWith(leaderId);
-    await kubectl.pass(4_100);
-    kubectl.server.terminatingNamespaces.add("search");
-    await kubectl.pass(3_000);
-    expect(protectedNames()).toEqual(left);
-  },
-);
+])("%s index finalizers in a terminating namespace", async (_who, leaderId, left) => {
+  masterWith(leaderId);
+  await kubectl.pass(4_100);
+  kubectl.server.terminatingNamespaces.add("search");
+  await kubectl.pass(3_000);
+  expect(protectedNames()).toEqual(left);
+});
 
 it("a master removes index finalizers in a terminating namespace despite concurrent changes", async () => {
   kubectl.leader.plane.setLeading(false);
@@ -95,25 +92,18 @@ it.each([
     403,
     'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
   ],
-  [
-    "a terminating CRD",
-    403,
-    "create not allowed while custom resource definition is terminating",
-  ],
+  ["a terminating CRD", 403, "create not allowed while custom resource definition is terminating"],
   ["an HTTP 404 error", 404, "404 page not found"],
   ["a terminating API server", 503, "the server is terminating"],
-])(
-  "a master does not mistake %s for a terminating namespace",
-  async (_, status, message) => {
-    kubectl.leader.plane.setLeading(false);
-    const master = masterWith("", (method, path, options) =>
-      method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
-    );
-    await kubectl.pass(5_000);
-    await stop(master);
-    expect(protectedNames()).toEqual(names);
-  },
-);
+])("a master does not mistake %s for a terminating namespace", async (_, status, message) => {
+  kubectl.leader.plane.setLeading(false);
+  const master = masterWith("", (method, path, options) =>
+    method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
+  );
+  await kubectl.pass(5_000);
+  await stop(master);
+  expect(protectedNames()).toEqual(names);
+});
 
 it.each([403, 409])(
   "a master still shuts down if its requests to remove finalizers get HTTP %i",

@@ -120,7 +120,11 @@ describe("a user's QuidditchIndex resource", () => {
       { mappings: { properties: { a: { type: 7 } } } },
       /a.type must be a string/,
     ],
-    ["a mapped field without a type", { mappings: { properties: { a: {} } } }, /a.type is required/],
+    [
+      "a mapped field without a type",
+      { mappings: { properties: { a: {} } } },
+      /a.type is required/,
+    ],
   ])("is rejected with a reason if its spec has %s", async (_, spec, reason) => {
     kubectl.create("products", { shards: 1, ...spec });
     await kubectl.pass(1_000);

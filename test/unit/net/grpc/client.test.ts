@@ -332,11 +332,7 @@ describe("after a call times out", () => {
 
   it.each([
     ["a pending connection attempt", connectMsMax, false],
-    [
-      "a new connection to a silent server",
-      firstResponseMsMax,
-      true,
-    ],
+    ["a new connection to a silent server", firstResponseMsMax, true],
   ])("the client does not abandon %s too early", async (_name, patienceMs, isTaken) => {
     server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);

@@ -67,12 +67,7 @@ describe("shard copies that must leave their node", () => {
 
   it.each([
     ["are not reported as stuck if other moves free enough disk space", 40, 2, 0],
-    [
-      "are reported as stuck if they fit on no other node",
-      1,
-      3,
-      1,
-    ],
+    ["are reported as stuck if they fit on no other node", 1, 3, 1],
   ])("%s", (_title, bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);

@@ -247,28 +247,25 @@ describe("applying a what-if allocation plan", () => {
     ],
     ["0", "together with a drain", { drain: ["n1"] }],
     ["1", "together with a drain", { drain: ["n1"] }],
-  ])(
-    "can set number_of_replicas to %s %s",
-    (replicas, _changes, more) => {
-      const world = settledWorld();
-      const indexSettings = { logs: { "index.number_of_replicas": replicas } };
-      const plan = ask(world, { indexSettings, ...more });
-      const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
-      if (!applied.ok) throw new Error(applied.problem);
-      for (const command of applied.commands) world.ok(command);
-      expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
-      const assignments = applied.batches[0]?.assignments ?? [];
-      expect(assignments).not.toEqual([]);
-      world.ok({
-        kind: "shard.assign",
-        epoch: 0,
-        reason: "r",
-        plan: "",
-        origin: "plan",
-        assignments,
-      });
-    },
-  );
+  ])("can set number_of_replicas to %s %s", (replicas, _changes, more) => {
+    const world = settledWorld();
+    const indexSettings = { logs: { "index.number_of_replicas": replicas } };
+    const plan = ask(world, { indexSettings, ...more });
+    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
+    if (!applied.ok) throw new Error(applied.problem);
+    for (const command of applied.commands) world.ok(command);
+    expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
+    const assignments = applied.batches[0]?.assignments ?? [];
+    expect(assignments).not.toEqual([]);
+    world.ok({
+      kind: "shard.assign",
+      epoch: 0,
+      reason: "r",
+      plan: "",
+      origin: "plan",
+      assignments,
+    });
+  });
 
   it("is refused as stale only if a shard that the plan moves has changed", () => {
     const world = settledWorld();

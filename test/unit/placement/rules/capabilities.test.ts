@@ -30,7 +30,13 @@ describe("the placement rule that checks for peer recovery support", () => {
     ],
     ["rejects a replica on a node that does not support peer recovery", "n1", "g1", 1, target],
     ["allows a replica if source and target support peer recovery", "n1", "n2", 1, "yes"],
-    ["rejects a replica if the primary's node does not support peer recovery", "g1", "n1", 1, source],
+    [
+      "rejects a replica if the primary's node does not support peer recovery",
+      "g1",
+      "n1",
+      1,
+      source,
+    ],
     [
       "rejects moving a primary to a node that does not support peer recovery",
       "n1",

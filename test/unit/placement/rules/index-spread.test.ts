@@ -34,14 +34,14 @@ function over(here: number, share: number): string {
 describe("the rule that spreads an index evenly over nodes", () => {
   it.each([
     ["accepts a node that holds less than an even share of the index", 1, 0, "yes"],
-    [
-      "avoids a node that already holds its share of the index (no replicas)",
-      2,
-      0,
-      over(2, 2),
-    ],
+    ["avoids a node that already holds its share of the index (no replicas)", 2, 0, over(2, 2)],
     ["includes replicas in the average number of copies per node", 2, 1, "yes"],
-    ["avoids a node that already holds its share of the index (one replica per shard)", 3, 1, over(3, 3)],
+    [
+      "avoids a node that already holds its share of the index (one replica per shard)",
+      3,
+      1,
+      over(3, 3),
+    ],
   ])("%s", (_, onN1, replicas, expected) => {
     expect(answer(spread(onN1, replicas))).toBe(expected);
   });

@@ -36,7 +36,11 @@ describe("the placement rule for CPU load", () => {
     ["avoids a busy node if the mean load is just below 70 %", heats(100, 54, 55), hot(100, 70)],
     ["does not avoid a busy node if the mean load is also high", heats(90, 60, 60), "yes"],
     ["omits nodes with unknown CPU usage from the mean", heats(95, 5, undefined), hot(95, 50)],
-    ["does not avoid a busy node if the load of all other nodes is unknown", heats(95, undefined, undefined), "yes"],
+    [
+      "does not avoid a busy node if the load of all other nodes is unknown",
+      heats(95, undefined, undefined),
+      "yes",
+    ],
   ])("%s", (_, leaderStats, expected) => {
     expect(answer(leaderStats)).toBe(expected);
   });

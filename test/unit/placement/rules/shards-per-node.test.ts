@@ -49,7 +49,13 @@ describe("total_shards_per_node", () => {
       no(2, " of index logs", ofIndex, "2"),
       "yes",
     ],
-    ["rejects new copies on a node that has reached the cluster-level setting", "-1", "3", no(3, "", ofCluster, "3"), "yes"],
+    [
+      "rejects new copies on a node that has reached the cluster-level setting",
+      "-1",
+      "3",
+      no(3, "", ofCluster, "3"),
+      "yes",
+    ],
     [
       "evicts copies from a node that exceeds the index-level setting",
       "1",

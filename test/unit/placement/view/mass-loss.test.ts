@@ -71,10 +71,34 @@ function finish<T>(steps: Generator<undefined, T>): T {
 
 describe("delayed allocation after node loss", () => {
   it.each([
-    { effect: "extends the delay", name: "a fifth of the nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
-    { effect: "does not extend the delay", name: "less than a fifth of the nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
-    { effect: "does not extend the delay", name: "a single node out of five", nodes: 5, lost: [2], waiting: 0 },
-    { effect: "extends the delay", name: "two nodes out of five", nodes: 5, lost: [2, 3], waiting: 2 },
+    {
+      effect: "extends the delay",
+      name: "a fifth of the nodes",
+      nodes: 15,
+      lost: [2, 3, 4],
+      waiting: 3,
+    },
+    {
+      effect: "does not extend the delay",
+      name: "less than a fifth of the nodes",
+      nodes: 16,
+      lost: [2, 3, 4],
+      waiting: 0,
+    },
+    {
+      effect: "does not extend the delay",
+      name: "a single node out of five",
+      nodes: 5,
+      lost: [2],
+      waiting: 0,
+    },
+    {
+      effect: "extends the delay",
+      name: "two nodes out of five",
+      nodes: 5,
+      lost: [2, 3],
+      waiting: 2,
+    },
     {
       effect: "extends the delay",
       name: "a whole zone",
@@ -107,18 +131,15 @@ describe("delayed allocation after node loss", () => {
       lost: [2, 3, 4],
       waiting: 2,
     },
-  ])(
-    "losing $name $effect",
-    ({ nodes, zone = [], lost, waiting }) => {
-      const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
-      lose(life, ...lost);
-      expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
-      expect(missingAfter(life, 1)).toBe(waiting);
-      expect(life.view.awaitsNodes(life.nowMs)).toBe(waiting > 0);
-      expect(missingAfter(life, delayMs - minuteMs - 1)).toBe(waiting);
-      expect(missingAfter(life, 1)).toBe(0);
-    },
-  );
+  ])("losing $name $effect", ({ nodes, zone = [], lost, waiting }) => {
+    const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
+    lose(life, ...lost);
+    expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
+    expect(missingAfter(life, 1)).toBe(waiting);
+    expect(life.view.awaitsNodes(life.nowMs)).toBe(waiting > 0);
+    expect(missingAfter(life, delayMs - minuteMs - 1)).toBe(waiting);
+    expect(missingAfter(life, 1)).toBe(0);
+  });
 
   it.each([
     ["within a minute extends the delay", 59_000, 2],

@@ -13,7 +13,12 @@ import { newCertificate } from "../../../support/security/tls/certificate-maker.
 const certificate = new X509Certificate(newCertificate({ name: "test", serial: "01" }).cert);
 
 it.each([
-  ["accepts a master's ordinary server certificate if the address matches", "127.0.0.1", "2", undefined],
+  [
+    "accepts a master's ordinary server certificate if the address matches",
+    "127.0.0.1",
+    "2",
+    undefined,
+  ],
   [
     "rejects a master's ordinary server certificate if the address differs",
     "127.0.0.2",

@@ -94,12 +94,7 @@ it.each(placements)(
 );
 
 const masters: readonly (readonly [string, IssuedCertificate, chain: string, reason: RegExp])[] = [
-  [
-    "intermediate CA",
-    master,
-    intermediateCa.cert,
-    /^the intermediate certificate is missing$/,
-  ],
+  ["intermediate CA", master, intermediateCa.cert, /^the intermediate certificate is missing$/],
   ["root CA", masterCertificate(), "", /, or the intermediate certificate is missing$/],
 ];
 

@@ -115,7 +115,10 @@ describe("the saved configuration of a demo cluster", () => {
     ["has no list of nodes", { masters: [] }],
     ["has a master without ports", { masters: [{ id: "m1" }], nodes: [] }],
     ["has a port above 65535", { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] }],
-    ["has a port that is a string", { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] }],
+    [
+      "has a port that is a string",
+      { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] },
+    ],
     ["has a numeric node ID", { masters: [], nodes: [{ id: 1, grpcPort: 7 }] }],
   ])("is rejected if it %s", (_, value) => {
     expect(parsePlan(value)).toBeUndefined();
