@@ -41,7 +41,6 @@ export const noVersions: VersionRange = { after: 0, until: 0 };
 
 interface Entry {
   readonly event: JournalEvent;
-  readonly key: string;
   /** The version of the state that the event describes, if this master has applied it. */
   readonly version: number | undefined;
   /** Position in the order of arrival, from 1. */
@@ -57,7 +56,6 @@ export class EventJournal {
     node: [],
     index: [],
   };
-  readonly #keys = new Set<string>();
   #lastSequence = 0;
 
   /** `runId` distinguishes the cursors of this process from those of earlier ones. */
@@ -68,21 +66,18 @@ export class EventJournal {
   add({ atMs: exactMs, kind, subject, text: wholeText }: JournalEvent, version?: number): void {
     const atMs = Math.floor(exactMs);
     const text = shortened(wholeText, eventTextLengthMax);
-    const key = `${String(atMs)} ${kind} ${subject} ${text}`;
-    if (this.#keys.has(key)) return;
     const entries = this.#entries[kind];
     // Without this, two full journals would exchange their oldest events forever.
     if (entries.length === eventsPerKindMax && atMs <= (entries[0]?.event.atMs ?? 0)) return;
+    const event = { atMs, kind, subject, text };
+    const position = entries.findLastIndex((one) => one.event.atMs <= atMs) + 1;
+    if (isListedBefore(position, entries, event)) return;
     this.#lastSequence += 1;
-    const entry = {
-      event: { atMs, kind, subject, text },
-      key,
-      version,
-      sequence: this.#lastSequence,
-    };
-    entries.splice(entries.findLastIndex(({ event }) => event.atMs <= atMs) + 1, 0, entry);
-    this.#keys.add(key);
-    if (entries.length > eventsPerKindMax) this.#keys.delete(entries.shift()?.key ?? "");
+    const entry = { event, version, sequence: this.#lastSequence };
+    // This runs for each new index, and `push` is much faster than `splice`.
+    if (position === entries.length) entries.push(entry);
+    else entries.splice(position, 0, entry);
+    if (entries.length > eventsPerKindMax) entries.shift();
   }
 
   /** Grouped by kind, and oldest first within each kind. */
@@ -109,4 +104,14 @@ export class EventJournal {
       hasMore: newer.length > page.length,
     };
   }
+}
+
+/** Only the entries with the time of `event` can equal it, and they end at `position`. */
+function isListedBefore(position: number, entries: readonly Entry[], event: JournalEvent): boolean {
+  for (let at = position - 1; at >= 0; at -= 1) {
+    const listed = entries[at]?.event;
+    if (listed?.atMs !== event.atMs) return false;
+    if (listed.subject === event.subject && listed.text === event.text) return true;
+  }
+  return false;
 }

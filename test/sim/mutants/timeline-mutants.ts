@@ -29,7 +29,7 @@ export const timelineMutants: readonly Mutant[] = [
   {
     name: "journal-keeps-duplicates",
     file: "api/event-journal.ts",
-    find: "    if (this.#keys.has(key)) return;\n",
+    find: "    if (isListedBefore(position, entries, event)) return;\n",
     replace: "",
     foundBy: "events once",
     seedsMax: 10,
