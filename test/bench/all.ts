@@ -53,7 +53,8 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
   return [...clusters, scale, memory].map(({ title, run: benchmark }) => ({
     title,
     run: (part) => compareWithBaseline(benchmark, part, folder),
-    roundsFactor: 1,
+    // These two cannot alternate in short steps, so they need more turns.
+    roundsFactor: benchmark === benchScale || benchmark === benchMemory ? 2 : 1,
   }));
 }
 

@@ -22,7 +22,7 @@ interface Turn {
 }
 
 /** Default number of turns. Two processes of one build can differ in speed for their whole life. */
-export const baselineTurnsCount = 10;
+export const baselineTurnsCount = 8;
 
 /** Rounds in each turn. Other benchmarks have one. */
 const turnRounds = new Map<Benchmark, number>([
@@ -41,7 +41,7 @@ export async function compareWithBaseline(
 ): Promise<Part> {
   const turns: Turn[] = [];
   for (let turn = 1; turn <= run.rounds; turn += 1) {
-    const order = new Turns();
+    const order = new Turns(turn);
     const measure = (build: string | undefined): Promise<readonly Figure[]> => {
       const who = build === undefined ? "this build" : "baseline";
       const say = (text: string): void => {
@@ -52,7 +52,7 @@ export async function compareWithBaseline(
         figuresOf(benchmark, { ...run, rounds, build, say, giveTurn }),
       );
     };
-    // The build that runs second may find a warmer machine.
+    // The build that starts second may find a warmer machine.
     const early = turn % 2 === 1 ? measure(undefined) : undefined;
     const other = measure(folder);
     const [own, figures] = await Promise.all([early ?? measure(undefined), other]);

@@ -36,23 +36,21 @@ process.on("exit", () => {
   originalsLifetime.killNow();
 });
 
-/** `npm run bench -- scale`. */
+/**
+ * `npm run bench -- scale`. It gives no turns to another build, because V8 returns memory during
+ * idle seconds.
+ */
 export async function benchScale(run: Run): Promise<Part> {
   run.say("filling members with 10 000 and 500 000 shards");
   const directories = [await fill(run, small), await fill(run, large)] as const;
-  await run.giveTurn?.();
   const few = await LoneMember.start(run, directories[0]);
   const many = await LoneMember.start(run, directories[1]);
   run.say("starting shards in both, by turns");
   await few.startSome(warmUpCount);
   await many.startSome(warmUpCount);
-  // Read before the other build runs: V8 returns memory after some idle seconds.
-  const [fewMemory, manyMemory] = [residentOf(few.pid), residentOf(many.pid)];
-  await run.giveTurn?.();
   const fewMs: number[] = [];
   const manyMs: number[] = [];
   while (manyMs.length < startsCount) {
-    await run.giveTurn?.();
     fewMs.push(...(await few.startSome(startsPerTurnCount)));
     manyMs.push(...(await many.startSome(startsPerTurnCount)));
   }
@@ -64,8 +62,8 @@ export async function benchScale(run: Run): Promise<Part> {
       { name: "shard started, 500 000 shards, p50 ms", values: [percentile(manyMs, 50)] },
       { name: "restart with 500 000 shards, ms", values: [many.opened.openedMs] },
       { name: "  processor time, ms", values: [many.opened.processorMs] },
-      { name: "memory with 10 000 shards, MiB", values: [fewMemory.nowMib] },
-      { name: "memory with 500 000 shards, MiB", values: [manyMemory.nowMib] },
+      { name: "memory with 10 000 shards, MiB", values: [residentOf(few.pid).nowMib] },
+      { name: "memory with 500 000 shards, MiB", values: [residentOf(many.pid).nowMib] },
     ],
   };
 }

@@ -2,35 +2,58 @@
  * Lets the loads of two builds take turns. The speed of a shared machine changes several times in a
  * second, so only short turns give both builds the same conditions.
  */
+import { createRandom, type Random } from "../../src/base/random.js";
 
-/** Lets the other task run, and resolves when that task pauses or ends. */
+/** Ends a step of a task, and resolves when its next step may run. */
 export type GiveTurn = () => Promise<void>;
 
 const sliceMs = 50;
 
-/** Runs only one of its tasks at any time. */
-export class Turns {
-  #last: Promise<void> = Promise.resolve();
+interface Waiting {
+  /** Number of times that the task has called `giveTurn`. */
+  readonly step: number;
+  readonly resume: () => void;
+}
 
-  /** Runs `task` after the earlier ones. It calls `giveTurn` to let waiting tasks run first. */
+/**
+ * Runs only one of two tasks at any time. They start in the order of the calls to `run`. For each
+ * later step, the order is random, because a load is measurably slower after a pause than after
+ * another load.
+ */
+export class Turns {
+  readonly #random: Random;
+  readonly #waiting: Waiting[] = [];
+  #isBusy = false;
+
+  constructor(seed: number) {
+    this.#random = createRandom(seed);
+  }
+
+  /** `task` calls `giveTurn` between its steps. No task gets more than one step ahead. */
   async run<T>(task: (giveTurn: GiveTurn) => Promise<T>): Promise<T> {
-    let release = await this.#acquire();
+    let step = 0;
+    const wait = (): Promise<void> => new Promise((resume) => this.#waiting.push({ step, resume }));
+    const start = wait();
+    if (!this.#isBusy) this.#resumeNext();
+    await start;
     try {
-      return await task(async () => {
-        release();
-        release = await this.#acquire();
+      return await task(() => {
+        step += 1;
+        const next = wait();
+        this.#resumeNext();
+        return next;
       });
     } finally {
-      release();
+      this.#resumeNext();
     }
   }
 
-  async #acquire(): Promise<() => void> {
-    const previous = this.#last;
-    let release = (): void => undefined;
-    this.#last = new Promise((resolve) => (release = resolve));
-    await previous;
-    return release;
+  #resumeNext(): void {
+    const [first, second] = this.#waiting;
+    if (first?.step === second?.step && this.#random.below(2) === 0) this.#waiting.reverse();
+    const next = this.#waiting.shift();
+    this.#isBusy = next !== undefined;
+    next?.resume();
   }
 }
 

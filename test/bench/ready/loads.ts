@@ -1,6 +1,6 @@
 /**
  * Creates indices through the REST API and measures the time until they are ready. Each load
- * deletes its indices at the end, unless two builds are compared.
+ * deletes its indices at the end.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -29,6 +29,7 @@ export interface Measured {
 }
 
 const clientsCount = 16;
+const remainingWorkMs = 100;
 const settleMs = 300;
 const settlesCountMax = 30;
 /** Processor time that idle data nodes use at most in `settleMs`. */
@@ -81,12 +82,13 @@ async function measured(
   await site.giveTurn?.();
   const before = site.processorTime();
   const tookMs = await load(prefix);
-  // The processor time includes the work that remains after the last response.
+  // The other build finishes its load, and both finish the work after their last response.
   await site.giveTurn?.();
+  if (site.giveTurn !== undefined) await pauseTogether(site.giveTurn, pause(remainingWorkMs));
   const after = site.processorTime();
   const cancelledCount = await site.cancelledCount();
-  // After a deletion, ext4 can take several times as long to create a file, in either cluster.
-  if (site.giveTurn === undefined) await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
+  await site.giveTurn?.();
+  await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
   await pauseTogether(site.giveTurn, untilQuiet(site));
   return { tookMs, processorTime: perIndex(before, after, indicesCount), cancelledCount };
 }

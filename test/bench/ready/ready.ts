@@ -62,7 +62,9 @@ export async function benchReady(run: Run): Promise<Part> {
   };
 }
 
-function loadsOf({ isQuick }: Run): readonly Load[] {
+function loadsOf({ isQuick, giveTurn }: Run): readonly Load[] {
+  // With few requests, one garbage collection would outweigh the difference between two builds.
+  const singlyCount = giveTurn === undefined ? 12 : 36;
   const together = isQuick ? quickIndicesCount : indicesCount;
   const singly = (
     title: string,
@@ -72,7 +74,7 @@ function loadsOf({ isQuick }: Run): readonly Load[] {
   ): Pick<Load, "title" | "measure"> => ({
     title,
     measure: (site, isWarmUp) => {
-      const requestsCount = isQuick || isWarmUp ? 6 : 12;
+      const requestsCount = isQuick || isWarmUp ? 6 : singlyCount;
       return createSingly(site, { title, shards, replicas, requestsCount, endsWithDocument });
     },
   });

@@ -5,8 +5,9 @@ import { expect, it, onTestFinished, vi } from "vitest";
 
 import { runInSlices, Turns } from "../../bench/turns.js";
 
-it("two benchmark tasks take turns without overlapping, even if one of them fails", async () => {
-  const turns = new Turns();
+/** Runs two tasks, of which the first fails at its end, and returns the order of their steps. */
+async function traceOf(firstStepsCount: number, secondStepsCount: number): Promise<string> {
+  const turns = new Turns(1);
   let trace = "";
   const task = (name: string, stepsCount: number): Promise<void> =>
     turns.run(async (giveTurn) => {
@@ -18,9 +19,23 @@ it("two benchmark tasks take turns without overlapping, even if one of them fail
       }
       if (name === "a") throw new Error("failed");
     });
-  const results = await Promise.allSettled([task("a", 2), task("b", 4)]);
+  const results = await Promise.allSettled([
+    task("a", firstStepsCount),
+    task("b", secondStepsCount),
+  ]);
   expect(results.map(({ status }) => status)).toEqual(["rejected", "fulfilled"]);
-  expect(trace).toBe("(a)(b)(a)(b)(b)(b)");
+  return trace;
+}
+
+it("two benchmark tasks take turns without overlapping, even if one of them fails", async () => {
+  expect(await traceOf(2, 4)).toMatch(/^\(a\)\(b\)(\(a\)\(b\)|\(b\)\(a\))\(b\)\(b\)$/);
+});
+
+it("each of two benchmark tasks runs first in about half of the steps", async () => {
+  const pairs = (await traceOf(200, 200)).match(/.{6}/g) ?? [];
+  expect(new Set(pairs)).toEqual(new Set(["(a)(b)", "(b)(a)"]));
+  const firstCount = pairs.filter((pair) => pair === "(a)(b)").length;
+  expect(Math.abs(firstCount - 100)).toBeLessThan(20);
 });
 
 it("the duration of a benchmark load excludes the turns of the other build", async () => {
