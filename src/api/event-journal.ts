@@ -7,6 +7,8 @@
  * given, whatever their order of arrival, apart from ties at the oldest time.
  */
 import { eventsPerKindMax, eventsPerPageMax, eventTextLengthMax } from "./limits.js";
+import { assertDefined } from "../base/assert.js";
+import { compareStrings } from "../base/sorted.js";
 import { shortened } from "../base/text.js";
 
 export const journalKinds = ["leader", "master", "node", "index"] as const;
@@ -49,7 +51,10 @@ interface Entry {
 
 export class EventJournal {
   readonly #runId: string;
-  /** Oldest first. Each kind has its own bound, so that new indices do not displace elections. */
+  /**
+   * Sorted by time, subject and text. Each kind has its own bound, so that new indices do not
+   * displace elections.
+   */
   readonly #entries: Readonly<Record<JournalKind, Entry[]>> = {
     leader: [],
     master: [],
@@ -70,8 +75,8 @@ export class EventJournal {
     // Without this, two full journals would exchange their oldest events forever.
     if (entries.length === eventsPerKindMax && atMs <= (entries[0]?.event.atMs ?? 0)) return;
     const event = { atMs, kind, subject, text };
-    const position = entries.findLastIndex((one) => one.event.atMs <= atMs) + 1;
-    if (isListedBefore(position, entries, event)) return;
+    const position = positionOf(event, entries);
+    if (position === undefined) return;
     this.#lastSequence += 1;
     const entry = { event, version, sequence: this.#lastSequence };
     // This runs for each new index, and `push` is much faster than `splice`.
@@ -80,9 +85,15 @@ export class EventJournal {
     if (entries.length > eventsPerKindMax) entries.shift();
   }
 
-  /** Grouped by kind, and oldest first within each kind. */
+  /** Grouped by kind, then sorted by time and arrival. */
   all(): JournalEvent[] {
-    return journalKinds.flatMap((kind) => this.#entries[kind].map(({ event }) => event));
+    return journalKinds
+      .flatMap((kind) =>
+        this.#entries[kind].toSorted(
+          (a, b) => a.event.atMs - b.event.atMs || a.sequence - b.sequence,
+        ),
+      )
+      .map(({ event }) => event);
   }
 
   /**
@@ -106,12 +117,19 @@ export class EventJournal {
   }
 }
 
-/** Only the entries with the time of `event` can equal it, and they end at `position`. */
-function isListedBefore(position: number, entries: readonly Entry[], event: JournalEvent): boolean {
-  for (let at = position - 1; at >= 0; at -= 1) {
-    const listed = entries[at]?.event;
-    if (listed?.atMs !== event.atMs) return false;
-    if (listed.subject === event.subject && listed.text === event.text) return true;
+/** Returns the place of a new event, or undefined if it is listed. Many events can share a time. */
+function positionOf(event: JournalEvent, entries: readonly Entry[]): number | undefined {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const { atMs, subject, text } = assertDefined(entries[middle], "it is in range").event;
+    const order =
+      event.atMs - atMs ||
+      compareStrings(event.subject, subject) ||
+      compareStrings(event.text, text);
+    if (order === 0) return undefined;
+    if (order > 0) low = middle + 1;
+    else high = middle;
   }
-  return false;
+  return low;
 }

@@ -102,7 +102,9 @@ export class EventRecorder {
           this.#onDelta(delta);
         },
         // The skipped events arrive with the journals of the other masters.
-        onSnapshot: () => undefined,
+        onSnapshot: () => {
+          this.#recordedVersions = noVersions;
+        },
         onEnd: () => {
           this.#watch = undefined;
         },

@@ -14,7 +14,7 @@ export const timelineMutants: readonly Mutant[] = [
     name: "journal-claims-skipped-versions",
     file: "api/timeline/recorder.ts",
     find: "previous === until ? after : previous",
-    replace: "after",
+    replace: "0",
     foundBy: "complete journals",
     seedsMax: 40,
   },
@@ -29,7 +29,7 @@ export const timelineMutants: readonly Mutant[] = [
   {
     name: "journal-keeps-duplicates",
     file: "api/event-journal.ts",
-    find: "    if (isListedBefore(position, entries, event)) return;\n",
+    find: "    if (order === 0) return undefined;\n",
     replace: "",
     foundBy: "events once",
     seedsMax: 10,

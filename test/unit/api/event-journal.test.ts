@@ -87,6 +87,13 @@ describe("a master's history of cluster events", () => {
   });
 });
 
+it("the journal keeps events with the same time once, in the order of their arrival", () => {
+  const journal = new EventJournal("run");
+  const events = ["b", "c", "a"].map((subject) => ({ ...eventAt(5), subject }));
+  for (const event of [...events, ...events]) journal.add(event);
+  expect(journal.all()).toEqual(events);
+});
+
 describe("ListEvents", () => {
   const context = {} as CallContext;
 
