@@ -41,7 +41,8 @@ export async function compareWithBaseline(
 ): Promise<Part> {
   const turns: Turn[] = [];
   for (let turn = 1; turn <= run.rounds; turn += 1) {
-    const order = new Turns(turn);
+    // Two successive turns have the same random order, with the builds swapped.
+    const order = new Turns(Math.ceil(turn / 2));
     const measure = (build: string | undefined): Promise<readonly Figure[]> => {
       const who = build === undefined ? "this build" : "baseline";
       const say = (text: string): void => {
@@ -55,7 +56,10 @@ export async function compareWithBaseline(
     // The build that starts second may find a warmer machine.
     const early = turn % 2 === 1 ? measure(undefined) : undefined;
     const other = measure(folder);
-    const [own, figures] = await Promise.all([early ?? measure(undefined), other]);
+    const both = [early ?? measure(undefined), other] as const;
+    // If one build fails, the other must still stop its processes.
+    await Promise.allSettled(both);
+    const [own, figures] = await Promise.all(both);
     turns.push({ own, baseline: figures });
   }
   return {

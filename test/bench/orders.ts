@@ -40,7 +40,7 @@ export async function benchOrders(run: Run): Promise<Part> {
     await node.register(client);
   }
   const { pid } = masters.cluster.master(leader);
-  const createdCount = createdInRoundCount * run.rounds;
+  const createdCount = createdInRoundCount * (run.giveTurn === undefined ? 1 : run.rounds);
   const samples: Sample[] = [];
   for (let i = 0; i < warmUpCount + createdCount; i += 1) {
     await run.giveTurn?.();
