@@ -1,4 +1,6 @@
 /** `/_openapi.json` describes every route completely, and the server's answers match it. */
+import { readFileSync } from "node:fs";
+
 import fastify from "fastify";
 import { beforeAll, describe, expect, it } from "vitest";
 
@@ -72,6 +74,20 @@ describe("the OpenAPI document", () => {
     }
   });
 
+  it("has no route for changes that docs/rest.md omits", () => {
+    const page = readFileSync(new URL("../../../docs/rest.md", import.meta.url), "utf8");
+    const routes = [...operations()]
+      .map(([route]) => route)
+      .filter((one) => /^(PUT|POST|DELETE) /.test(one));
+    const omitted = routes.filter((route) =>
+      route
+        .split("/")
+        .slice(1)
+        .some((part) => !part.startsWith("{") && !page.includes(part)),
+    );
+    expect(omitted, "add them to docs/rest.md").toEqual([]);
+  });
+
   it("describes the purpose, parameters and responses of each operation", () => {
     for (const [route, { summary, parameters = [], responses }] of operations()) {
       expect(summary, route).toMatch(/^[A-Z`].{3,}/);
@@ -84,7 +100,8 @@ describe("the OpenAPI document", () => {
       ).toBe(true);
       const own = parameters.filter((one) => one["$ref"] === undefined);
       for (const { name, description } of own) {
-        expect(description, `${route}: ${String(name)}`).toMatch(/^[A-Z]/);
+        const advice = `describe ${String(name)} of ${route} in src/api/http/openapi.ts`;
+        expect(description ?? "", advice).toMatch(/^[A-Z]/);
       }
       const inPath = own.filter((one) => one["in"] === "path").map(({ name }) => name);
       expect(inPath.sort()).toEqual(

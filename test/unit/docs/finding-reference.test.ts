@@ -54,7 +54,7 @@ it("each cluster problem in docs/findings.md is named in a test", () => {
       ),
   );
   const untested = kinds.filter((kind) => !words.has(kind));
-  expect(untested, "add a row to test/unit/api/findings/kinds.test.ts").toEqual([]);
+  expect(untested, "add a row to test/unit/api/findings.test.ts").toEqual([]);
 });
 
 it("the remedies in docs/findings.md use only commands and flags that exist", () => {

@@ -20,7 +20,8 @@ import { rules } from "../../../../src/placement/rules/rule-table.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
-import type { NodeRecord } from "../../../../src/state/model/model.js";
+import { isUnassignedByNodeLoss } from "../../../../src/state/nodes/mass-loss.js";
+import type { NodeRecord, ShardRecord } from "../../../../src/state/model/model.js";
 import type { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import {
   carryOut,
@@ -100,6 +101,12 @@ describe.each([
       settle(cluster, planner);
       const { moves } = planToEnd(plannerOf(cluster));
       expect(moves, `seed ${String(seed)}`).toEqual([]);
+      const advice = "the planner ignores a rule with canRemain";
+      // The planner reserves the zone of a replica whose node may still return.
+      const left = new Judge(cluster).leavable(
+        ({ copies }) => !copies.some(isUnassignedByNodeLoss),
+      );
+      expect(left, `seed ${String(seed)}: ${advice}`).toEqual([]);
     });
   });
 
@@ -330,11 +337,11 @@ class Judge {
   }
 
   /** Copies that may not stay where they are although there is a node for them. */
-  leavable(): string[] {
+  leavable(isChecked: (shard: ShardRecord) => boolean = () => true): string[] {
     return [...this.#questions()]
       .filter(({ copy, shard }) => {
         const primary = shard.copies.find(({ role }) => role === "primary");
-        return copy.state === "STARTED" && primary?.state === "STARTED";
+        return copy.state === "STARTED" && primary?.state === "STARTED" && isChecked(shard);
       })
       .filter((question) => {
         const node = this.#node(question.copy.nodeId);
