@@ -33,7 +33,7 @@ async function indicesOf({ grpcPort }: MasterProcessConfig): Promise<Set<string>
   }
 }
 
-it("a cluster loses no write when three of its five masters fail in turn and then rejoin with empty disks", async () => {
+it("a cluster of five masters keeps all writes if three masters are lost, one after the other", async () => {
   masters = await LostMasters.create();
   const running = masters;
   await running.start();

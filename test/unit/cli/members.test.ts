@@ -419,7 +419,7 @@ describe("after a leader failure during a membership change", () => {
     "member add m3",
     "member add m4",
     "member replace m3 m4",
-  ])("'%s' reports an unknown outcome if it has no visible effect", async (line) => {
+  ])("'%s' reports an unknown outcome if the member list is unchanged", async (line) => {
     admin.edit(103, { suffrage: "learner" });
     lose({ isDone: false });
     const { exit, message } = await failure(line);

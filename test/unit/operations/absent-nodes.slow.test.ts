@@ -173,7 +173,7 @@ it("a shard regains its replica if the replica's node hangs but still sends hear
 });
 
 it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
-  "the leader limits the rate of health checks that fail with the gRPC status %s",
+  "the leader does not flood a node with retries after the gRPC status %s",
   async (code) => {
     const { cluster } = await OperatedCluster.start(3);
     const calls = vi

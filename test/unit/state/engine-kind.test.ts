@@ -33,7 +33,7 @@ function assignment(nodeId: string, slot = 0): PartialAssignment {
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
 
-describe("a data node that registers with a storage engine", () => {
+describe("a data node that declares its storage engine at registration", () => {
   it("is rejected until the cluster's rolling upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });

@@ -484,7 +484,7 @@ describe("after a lost response", () => {
       4,
     ],
     [
-      "`member replace` does not count as done if the new member replaces the wrong member",
+      "`member replace` took no effect if a different member was replaced",
       { ...replaceThird, memberId: 5 },
       there,
       false,

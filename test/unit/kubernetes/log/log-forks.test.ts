@@ -408,8 +408,8 @@ describe("the Kubernetes objects that masters preallocate for future log entries
   });
 });
 
-describe("a previously repaired cluster state log", () => {
-  it("rejects writes if only its snapshot remains", async () => {
+describe("a master that restarts after the log entries in Kubernetes were deleted", () => {
+  it("rejects writes even if it finds the snapshot of an earlier repair", async () => {
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;

@@ -49,7 +49,7 @@ it.each([
   [1600, "counts as an etcd outage if a connection is refused", "refused", false, true],
   [2900, "is tolerated despite HTTP 503 while a watch stays open", "503", true, false],
   [1600, "counts as an etcd outage after HTTP 503 if no watch is open", "503", false, true],
-] as const)("a %i ms gap between successful API calls %s", async (...row) => {
+] as const)("a %i ms gap between successful Kubernetes calls %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);
 });
