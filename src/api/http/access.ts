@@ -24,7 +24,7 @@ declare module "fastify" {
      * Details for the audit log, such as the new cluster version, which the handler of a change
      * fills in.
      */
-    changeFacts?: ChangeFacts;
+    changeFacts?: ChangeFacts & { code?: string };
   }
 }
 
@@ -108,25 +108,18 @@ export function checkPermissions(
   });
 }
 
-interface RecordedRequest extends ChangeFacts {
-  code?: string;
-}
-
 /**
  * Records changes and denied requests in the audit log. Requests that fail authentication or
  * authorization are not recorded here, but by `Admission` (admission.ts).
  */
 export function auditChanges(app: FastifyInstance, audit: Audit | undefined): void {
   if (audit === undefined) return;
-  const recorded = new WeakMap<FastifyRequest, RecordedRequest>();
   app.addHook("preHandler", (request, _reply, done) => {
     if (!isChange(request)) {
       done();
       return;
     }
-    const facts: RecordedRequest = {};
-    recorded.set(request, facts);
-    request.changeFacts = facts;
+    request.changeFacts = {};
     const wait = audit.beforeChange();
     if (wait === undefined) done();
     else {
@@ -136,16 +129,14 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
     }
   });
   app.addHook("onError", (request, _reply, error, done) => {
-    const facts = recorded.get(request) ?? {};
-    recorded.set(request, facts);
-    facts.code = codeOf(error);
+    request.changeFacts ??= {};
+    request.changeFacts.code = codeOf(error);
     done();
   });
   app.addHook("onResponse", (request, { statusCode }, done) => {
     done();
-    const { caller, method, routeOptions, params, body, raw } = request;
+    const { caller, method, routeOptions, params, body, raw, changeFacts: facts = {} } = request;
     const isDenied = statusCode === 401 || statusCode === 403;
-    const facts = recorded.get(request) ?? {};
     const isRecorded = isDenied || isChange(request);
     // `caller` is undefined, despite its type, if `Admission` rejected the request. `isElsewhere`
     // is true if this master forwarded the change to the leader, which then records it.

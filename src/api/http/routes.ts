@@ -53,7 +53,6 @@ function tableListRoute(path: string): ApiRoute {
     paths: [path],
     permission: "read",
     summary: "List the table endpoints",
-    parameters: [],
     response: plainText,
     respond: () => () => {
       const all = routes.flatMap(({ paths }) => paths);

@@ -1,5 +1,6 @@
 /** The HTTP server of a master: connections, the hooks that every request runs, and shutdown. */
 import type { IncomingMessage, Server } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import fastify from "fastify";
 import type { FastifyInstance } from "fastify";
 
@@ -97,8 +98,8 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsPerHostMax };
   limitConnectionsPerHost(app.server, bounds, deps);
   const connections = countConnections(app.server);
-  const phase = { stopping: false };
-  addResponseHeaders(app, () => phase.stopping || retiredTo(deps) !== undefined);
+  let isStopping = false;
+  addResponseHeaders(app, () => isStopping || retiredTo(deps) !== undefined);
   closeIdleAtRetirement(app, deps);
   respondToErrors(app, deps.log);
   checkOrigins(app, openness);
@@ -123,17 +124,17 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
     texts,
     coordinationUrl,
     connections,
-    isStopping: () => phase.stopping,
+    isStopping: () => isStopping,
   };
   addRoutes(app, routes, shared);
   addDashboard(app, shared);
   return {
     bind: () => bind(app, options),
     setStopping: () => {
-      phase.stopping = true;
+      isStopping = true;
     },
     stop: async (graceMs) => {
-      phase.stopping = true;
+      isStopping = true;
       gate?.close();
       const remainingMs = await awaitIdleClients(app.server, graceMs);
       await close(app, remainingMs, deps);
@@ -266,30 +267,24 @@ async function bind(app: FastifyInstance, options: HttpServerOptions): Promise<n
   return typeof address === "object" && address !== null ? address.port : port;
 }
 
-function close(
+async function close(
   app: FastifyInstance,
   graceMs: number,
-  deps: Pick<ServerDeps, "clock" | "log">,
+  { clock, log }: Pick<ServerDeps, "clock" | "log">,
 ): Promise<void> {
   const forceCloseTimer = setTimeout(() => {
     app.server.closeAllConnections();
   }, graceMs);
-  return new Promise<void>((resolve) => {
-    const timer = deps.clock.after(graceMs, resolve);
-    app.close().then(
-      () => {
-        timer.cancel();
-        resolve();
-      },
-      (error: unknown) => {
-        deps.log.warn({ event: "http-close-failed", error }, "failed to close the HTTP server");
-        timer.cancel();
-        resolve();
-      },
-    );
-  }).finally(() => {
-    clearTimeout(forceCloseTimer);
+  const graceEnd = Promise.withResolvers<undefined>();
+  const timer = clock.after(graceMs, () => {
+    graceEnd.resolve(undefined);
   });
+  const closed = app.close().catch((error: unknown) => {
+    log.warn({ event: "http-close-failed", error }, "failed to close the HTTP server");
+  });
+  await Promise.race([closed, graceEnd.promise]);
+  timer.cancel();
+  clearTimeout(forceCloseTimer);
 }
 
 /**
@@ -299,9 +294,7 @@ function close(
 async function awaitIdleClients(server: Server, graceMs: number): Promise<number> {
   const waitMs = Math.min(httpIdleNoticeMs, graceMs / 2);
   if (waitMs === 0 || (await connectionsCountOf(server)) === 0) return graceMs;
-  await new Promise((resolve) => {
-    setTimeout(resolve, waitMs);
-  });
+  await sleep(waitMs);
   return graceMs - waitMs;
 }
 

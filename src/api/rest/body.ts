@@ -224,13 +224,11 @@ function* requireJson(text: string, parserKind: ParserKind): Steps<void> {
   throw new RestError(400, outerType, reason, { caused_by: { type, reason } });
 }
 
-const decoders = {
-  gzip: promisify(gunzip),
-  "x-gzip": promisify(gunzip),
-  deflate: promisify(inflate),
-  identity: undefined,
-  "": undefined,
-} as const;
+const decoders: ReadonlyMap<string, typeof gunzip> = new Map([
+  ["gzip", gunzip],
+  ["x-gzip", gunzip],
+  ["deflate", inflate],
+]);
 
 /**
  * Decompresses the body, and fails as soon as the result exceeds `httpBodyBytesMax`.
@@ -239,18 +237,18 @@ const decoders = {
  */
 async function uncompressed(body: Buffer, header: string | undefined): Promise<Buffer> {
   const name = (header ?? "").trim().toLowerCase();
-  if (!Object.hasOwn(decoders, name)) {
+  if (name === "" || name === "identity") return body;
+  const decoder = decoders.get(name);
+  if (decoder === undefined) {
     const text = `Content-Encoding [${name}] is not supported; use [gzip], [deflate] or none`;
     throw new RestError(415, "media_type_header_exception", text);
   }
-  const decoder = decoders[name as keyof typeof decoders];
-  if (decoder === undefined || body.length === 0) return body;
+  if (body.length === 0) return body;
   // Some clients omit the zlib header, whose first byte has 8 in its low four bits.
   const isRaw = name === "deflate" && ((body[0] ?? 0) & 0x0f) !== 8;
   try {
-    return await (isRaw ? promisify(inflateRaw) : decoder)(body, {
-      maxOutputLength: httpBodyBytesMax,
-    });
+    const decode = promisify(isRaw ? inflateRaw : decoder);
+    return await decode(body, { maxOutputLength: httpBodyBytesMax });
   } catch (thrown) {
     throw decompressionError(thrown as NodeJS.ErrnoException, name);
   }

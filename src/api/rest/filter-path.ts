@@ -3,7 +3,7 @@ import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { filterPathLengthMax } from "../limits.js";
-import { withoutRuns, LazyJson, type Member } from "./lazy-json.js";
+import { chained, withoutRuns, LazyJson, type Member } from "./lazy-json.js";
 import type { Query } from "./parameters.js";
 
 /**
@@ -126,19 +126,11 @@ function* selectedLazyJson(
   // Returning from a `for...of` loop would close `members`, which the result still reads.
   for (let next = members.next(); next.done !== true; next = members.next()) {
     if (next.value !== undefined) {
-      return new LazyJson(value.brackets, prepended(next.value, members));
+      return new LazyJson(value.brackets, chained([next.value], members));
     }
     yield undefined;
   }
   return undefined;
-}
-
-function* prepended(
-  first: Member,
-  others: Iterable<Member | undefined>,
-): Generator<Member | undefined, undefined> {
-  yield first;
-  yield* others;
 }
 
 function filterBelow({ included, excluded }: Filter, name: string): Filter {

@@ -47,6 +47,15 @@ export class LazyJson {
   }
 }
 
+/** An object whose values can be {@link LazyJson}. No value may be undefined. */
+export function lazyObject(members: JsonObject): LazyJson {
+  return new LazyJson("{}", Object.entries(members));
+}
+
+export function* chained<Item>(...lists: readonly Iterable<Item>[]): Generator<Item, undefined> {
+  for (const list of lists) yield* list;
+}
+
 /** Returns a large object or array as a {@link LazyJson}, and any other value unchanged. */
 export function lazyIfLarge(value: unknown): unknown {
   if (value instanceof LazyJson || !isCollection(value)) return value;

@@ -5,7 +5,7 @@
  */
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
-import { type ErrorCode, MasterError } from "../../base/errors.js";
+import { hasErrorCode, type ErrorCode } from "../../base/errors.js";
 import { clusterHealth, indexHealth } from "../../state/health.js";
 import { type ClusterState, type IndexRecord, isActive } from "../../state/model/model.js";
 import { type CallContext, withLimits } from "../call-context.js";
@@ -40,32 +40,36 @@ export class RestStats {
 
   /** Omits shards that no data node has reported. */
   shards(callerContext: CallContext): Promise<ShardStatsByIndex> {
-    return this.#shards.get("", (last = new Map()) =>
-      orLastIfUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
-    );
+    return this.#cached(this.#shards, listShards, callerContext);
   }
 
   nodes(callerContext: CallContext): Promise<NodeStatsById> {
-    return this.#nodes.get("", (last = new Map()) =>
-      orLastIfUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
-    );
+    return this.#cached(this.#nodes, listNodes, callerContext);
   }
 
   /** Omits recoveries that no data node has reported. */
   async recoveries(state: ClusterState, callerContext: CallContext): Promise<RecoveredBytes> {
     if (clusterHealth(state).initializingShards === 0) return new Map();
-    return this.#recoveries.get("", (last = new Map()) =>
-      orLastIfUnavailable(listRecoveries(this.#deps, this.#contextOf(callerContext)), last),
-    );
+    return this.#cached(this.#recoveries, listRecoveries, callerContext);
   }
 
   /**
    * Replaces the deadline and abort signal of the caller's context, because other requests wait for
    * the same call to the leader and must not fail when this caller cancels.
    */
-  #contextOf(callerContext: CallContext): CallContext {
-    const deadlineMs = this.#deps.clock.monotonicMs() + statsWaitMs;
-    return withLimits(callerContext, { deadlineMs, signal: new AbortController().signal });
+  #cached<Value>(
+    cache: Cache<ReadonlyMap<string, Value>>,
+    list: (deps: RestStatsDeps, context: CallContext) => Promise<ReadonlyMap<string, Value>>,
+    callerContext: CallContext,
+  ): Promise<ReadonlyMap<string, Value>> {
+    return cache.get("", (last = new Map()) => {
+      const deadlineMs = this.#deps.clock.monotonicMs() + statsWaitMs;
+      const limits = { deadlineMs, signal: new AbortController().signal };
+      return list(this.#deps, withLimits(callerContext, limits)).catch((thrown: unknown) => {
+        if (hasErrorCode(thrown, ...unavailableCodes)) return last;
+        throw thrown;
+      });
+    });
   }
 }
 
@@ -82,15 +86,6 @@ const unavailableCodes: readonly ErrorCode[] = [
   ...(["no_leader", "not_leader", "leader_lost", "deadline", "stopping"] as const),
   ...(["overloaded", "unimplemented", "wrong_state", "cluster_moved", "falling_behind"] as const),
 ];
-
-async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {
-  try {
-    return await listing;
-  } catch (thrown) {
-    if (thrown instanceof MasterError && unavailableCodes.includes(thrown.code)) return last;
-    throw thrown;
-  }
-}
 
 export type ShardStatsByIndex = ReadonlyMap<string, ReportedShardStats>;
 
