@@ -25,15 +25,13 @@ interface KnownPath {
 export function respondToUnserved(app: FastifyInstance, coordinationUrl: string | undefined): void {
   const known = new Map<string, KnownPath>();
   const pathOf = (pattern: string): KnownPath => {
-    const found = known.get(pattern);
-    if (found !== undefined) return found;
-    const added = {
+    const path = known.get(pattern) ?? {
       parts: partsOf(pattern),
-      methods: new Set<string>(),
-      served: new Set<string>(),
+      methods: new Set(),
+      served: new Set(),
     };
-    known.set(pattern, added);
-    return added;
+    known.set(pattern, path);
+    return path;
   };
   for (const [pattern, methods] of openSearchPaths) {
     for (const method of methods) pathOf(pattern).methods.add(method);

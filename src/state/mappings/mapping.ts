@@ -185,7 +185,8 @@ function* mergeField(old: JsonObject, field: JsonObject, path: string): Steps<Me
   return { merged: Object.keys(fields).length === 0 ? field : { ...field, fields } };
 }
 
-function multiFieldsOf({ fields = {} }: { readonly fields?: unknown }): JsonObject {
+/** Returns the multi-fields of a field as the `properties` of a group. */
+export function multiFieldsOf({ fields = {} }: { readonly fields?: unknown }): JsonObject {
   return { properties: fields };
 }
 

@@ -26,11 +26,12 @@ import { limits } from "../limits.js";
 import {
   isGroup,
   mappingTextSteps,
-  type MappingTree,
   mappingTreeSteps,
   mergeMappings,
   propertiesOf,
   typeOf,
+  multiFieldsOf,
+  type MappingTree,
 } from "./mapping.js";
 
 /**
@@ -188,7 +189,7 @@ function withoutMultiFields(field: JsonObject): JsonObject {
 }
 
 /** PHP writes an empty object as an empty list. */
-function isEmptyCollection(value: unknown): boolean {
+export function isEmptyCollection(value: unknown): boolean {
   return (Array.isArray(value) || isJsonObject(value)) && keysOf(value).length === 0;
 }
 
@@ -271,8 +272,7 @@ export function fieldAt(
   parent: JsonObject,
   [name = "", ...rest]: readonly string[],
 ): JsonObject | undefined {
-  const { fields = {} } = parent;
-  const groups = [propertiesOf(parent), propertiesOf({ properties: fields })];
+  const groups = [propertiesOf(parent), propertiesOf(multiFieldsOf(parent))];
   const field = groups.find((group) => Object.hasOwn(group, name))?.[name];
   return field === undefined || rest.length === 0 ? field : fieldAt(field, rest);
 }

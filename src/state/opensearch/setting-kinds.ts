@@ -17,7 +17,6 @@ interface ErrorCause {
   readonly type: string;
   readonly reason: string;
   readonly caused_by?: ErrorCause;
-  readonly suppressed?: readonly ErrorCause[];
 }
 
 interface SettingValue {

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import { CopiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
+import { copiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
 import type { IndexRecord } from "../../../src/state/model/model.js";
 
 it("grouping shard copies by node also covers nodes that are missing from the given node list", () => {
@@ -26,13 +26,14 @@ it("grouping shard copies by node also covers nodes that are missing from the gi
       });
       return { name, shards };
     });
-    const steps = CopiesByNode.of(indices as unknown as IndexRecord[], ["n0", "n1"]);
+    const steps = copiesByNode(indices as unknown as IndexRecord[], ["n0", "n1"]);
     let step = steps.next();
     while (step.done !== true) step = steps.next();
-    const found = step.value.nodeIds.map((nodeId, at) => {
-      const { names, shards } = step.value.shardsOf(at);
+    const found = step.value.nodeIds.map((nodeId) => {
+      const { names, shards } = step.value.shardsOn(nodeId);
       return [nodeId, shards.map(({ number }, i) => `${String(names[i])} ${String(number)}`)];
     });
     expect(found).toEqual([...expected]);
+    expect(step.value.shardsOn("unknown")).toEqual({ names: [], shards: [] });
   }
 });

@@ -4,7 +4,7 @@ import { parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps, withConvertedErrors } from "../../../base/steps.js";
 import type { GivenAlias } from "../../../state/indices/requested-aliases.js";
-import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import {
   anyObject,
   type Field,
@@ -37,20 +37,20 @@ export type RequestedAction =
     }
   | { readonly kind: "removeIndex"; readonly indices: readonly string[] };
 
-const routingFields = {
+const optionFields: Fields = {
+  filter: anyObject,
   routing: textOrNumberField,
   index_routing: textOrNumberField,
   search_routing: textOrNumberField,
+  is_write_index: flagField,
+  is_hidden: flagField,
 };
 
 const fieldsOfActions: Readonly<Record<string, Fields>> = {
   add: {
     ...nameFields("index", "indices"),
     ...nameFields("alias", "aliases"),
-    filter: anyObject,
-    ...routingFields,
-    is_write_index: flagField,
-    is_hidden: flagField,
+    ...optionFields,
   },
   remove: {
     ...nameFields("index", "indices"),
@@ -78,11 +78,8 @@ const bodyFields: Fields = {
   },
 };
 
-const nameKeys: readonly string[] = ["index", "indices", "alias", "aliases"];
-
 /** Parses the body of `POST /_aliases`. @throws RestError */
 export function* actionsOf(body: unknown): Steps<readonly RequestedAction[]> {
-  if (body === undefined) throw parseError("request body is required");
   const { actions = [] } = parseObject("aliases", body, bodyFields) as {
     readonly actions?: readonly unknown[];
   };
@@ -115,7 +112,7 @@ function actionOf(given: unknown): RequestedAction {
     return { kind: "remove", indices, aliases, mustExist };
   }
   requireSmallFilter(fields);
-  const options = Object.entries(fields).filter(([name]) => !nameKeys.includes(name));
+  const options = Object.entries(fields).filter(([name]) => Object.hasOwn(optionFields, name));
   return { kind: "add", indices, aliases, options: Object.fromEntries(options) };
 }
 
@@ -216,16 +213,7 @@ function singleAliasOf(body: unknown): JsonObject {
   return Object.fromEntries(entries) as JsonObject;
 }
 
-const singleAliasFields: readonly string[] = [
-  "index",
-  "alias",
-  "filter",
-  "routing",
-  "index_routing",
-  "search_routing",
-  "is_write_index",
-  "is_hidden",
-];
+const singleAliasFields: readonly string[] = ["index", "alias", ...Object.keys(optionFields)];
 
 /** If a field is a list, its last value counts, as in OpenSearch. Only `index` keeps its list. */
 function valueOf(name: string, given: unknown): unknown {

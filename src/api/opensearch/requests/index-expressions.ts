@@ -49,31 +49,20 @@ interface SelectionRules {
 }
 
 /**
- * Returns the sorted names of the selected indices, and yields so that other work can run.
+ * Returns the sorted names of the selected indices, and yields so that other work can run. Follows
+ * OpenSearch, which first replaces patterns by names, and then aliases by their indices.
  *
  * @throws MasterError or RestError
  */
-export function selectNames(
+export function* selectNames(
   expression: string,
   query: Query,
-  scope: Pick<SelectionRules, "catalog" | "hasAliases">,
+  { catalog, hasAliases }: Pick<SelectionRules, "catalog" | "hasAliases">,
 ): Generator<undefined, readonly string[]> {
-  return select(expression, {
-    kinds: expandWildcardsOf(query),
-    skipsMissing: flagOf(query, "ignore_unavailable"),
-    allowsNone: query["allow_no_indices"] !== "false",
-    ...scope,
-  });
-}
-
-/**
- * Follows OpenSearch, which first replaces patterns by names, and then aliases by their indices.
- */
-function* select(
-  expression: string,
-  rules: SelectionRules,
-): Generator<undefined, readonly string[]> {
-  const { catalog, kinds, allowsNone, skipsMissing } = rules;
+  const kinds = expandWildcardsOf(query);
+  const skipsMissing = flagOf(query, "ignore_unavailable");
+  const allowsNone = query["allow_no_indices"] !== "false";
+  const rules = { catalog, kinds, skipsMissing, allowsNone, hasAliases };
   const parts = partsOf(expression);
   yield;
   const expandsPatterns = kinds.has("open") || kinds.has("closed");

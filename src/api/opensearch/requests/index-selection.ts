@@ -16,20 +16,22 @@ import { indexChangesCountMax, longValidationMs } from "../../limits.js";
 import { RestError } from "../../rest/errors.js";
 import { type IndexCatalog, selectNames } from "./index-expressions.js";
 import { LazyJson, membersInSteps } from "../../rest/lazy-json.js";
-import type { Query } from "../../rest/parameters.js";
+import { flagOf, type Query } from "../../rest/parameters.js";
 import type { ReadRequest, RouteResponse } from "../../rest/route.js";
 
 /**
  * Selects the indices that the path of a request names, or all indices if it names none, sorted by
- * name.
+ * name. `defaults` has values for parameters that the request omits.
  *
  * @throws MasterError or RestError, also if one of the indices has a block that rejects `access`
  */
 export async function selectedIndices(
   { view: { state }, part, query, slicer }: Pick<ReadRequest, "view" | "part" | "query" | "slicer">,
   access: Access = "none",
+  defaults: Query = {},
 ): Promise<readonly IndexRecord[]> {
-  const indices = await slicer.runAll(selectIndices(part("index") || "_all", query, state));
+  const expression = part("index") || "_all";
+  const indices = await slicer.runAll(selectIndices(expression, { ...defaults, ...query }, state));
   requireUnblocked(indices, access);
   return indices;
 }
@@ -44,21 +46,19 @@ export async function selectedOpenIndices(
   access?: Access,
 ): Promise<readonly IndexRecord[]> {
   const query = { ...request.query, expand_wildcards: "open" };
-  const indices = await selectedIndices({ ...request, query }, access);
+  return withoutClosed(await selectedIndices({ ...request, query }, access));
+}
+
+/** @throws RestError if an index is closed, unless `query` sets `ignore_unavailable` */
+export function withoutClosed(
+  indices: readonly IndexRecord[],
+  query: Query = {},
+): readonly IndexRecord[] {
   const closed = indices.find(({ state }) => state === "closed");
   if (closed === undefined) return indices;
-  throw indexClosed(closed);
-}
-
-export function indexClosed({ name, uuid }: IndexRecord): RestError {
-  return new RestError(400, "index_closed_exception", "closed", { index: name, index_uuid: uuid });
-}
-
-export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(
-  request: R,
-  kinds: string,
-): R {
-  return { ...request, query: { expand_wildcards: kinds, ...request.query } };
+  if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
+  const details = { index: closed.name, index_uuid: closed.uuid };
+  throw new RestError(400, "index_closed_exception", "closed", details);
 }
 
 export function eachIndexInSteps(

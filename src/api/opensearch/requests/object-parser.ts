@@ -35,20 +35,13 @@ export function parseObject(name: string, given: unknown, fields: Fields): JsonO
       const allowed = kinds.join(" or ");
       throw parseFailure(`[${name}] [${key}] must be of type ${allowed}, not ${shown(value)}`);
     }
-    return [
-      key,
-      withErrorContext(`[${name}] failed to parse field [${key}]`, () => parse(value)),
-    ] as const;
+    try {
+      return [key, parse(value)] as const;
+    } catch (thrown) {
+      throw parseFailure(`[${name}] failed to parse field [${key}]`, thrown);
+    }
   });
   return Object.fromEntries(entries);
-}
-
-function withErrorContext<T>(what: string, parse: () => T): T {
-  try {
-    return parse();
-  } catch (thrown) {
-    throw parseFailure(what, thrown);
-  }
 }
 
 /** Returns a parse error whose reason is `what`, followed by the reason of the root cause. */
@@ -89,11 +82,7 @@ function kindOf(value: unknown): Kind {
   return Array.isArray(value) ? "list" : "object";
 }
 
-function unchanged(value: unknown): unknown {
-  return value;
-}
-
-export const anyObject: Field = { kinds: ["object"], parse: unchanged };
+export const anyObject: Field = { kinds: ["object"], parse: (given) => given };
 
 export const textOrNumberField: Field = { kinds: ["text", "number"], parse: String };
 

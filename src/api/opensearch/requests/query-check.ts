@@ -8,6 +8,7 @@ import { parseJsonSteps } from "../../../base/exact-number.js";
 import { findJsonFault } from "../../../base/json-fault.js";
 import type { Steps } from "../../../base/steps.js";
 import { limits } from "../../../state/limits.js";
+import { words } from "../../../state/mappings/field-types.js";
 import { type MappingTree, typeOf } from "../../../state/mappings/mapping.js";
 import { fieldAt } from "../../../state/mappings/requested-mapping.js";
 import { shown } from "../../rest/body.js";
@@ -285,8 +286,4 @@ function cannotMatch(query: JsonObject, mapping: MappingTree): boolean {
   const isFieldQuery =
     name === "terms" || (name !== "match" && fieldQueryOptions[name] !== undefined);
   return isFieldQuery && isUnmapped(field);
-}
-
-function words(text: string): readonly string[] {
-  return text.split(" ");
 }

@@ -3,18 +3,19 @@
  * "part" of a template is its settings, mappings and aliases: at the top level of a legacy
  * template, and under the key `template` in the other kinds.
  */
-import { canonicalJsonSteps, isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
+import { canonicalJsonSteps, type JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { asInteger, isJsonNumber, parseJsonSteps } from "../../../base/exact-number.js";
 import { keysOf, objectSteps } from "../../../base/large-json.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import { limits } from "../../../state/limits.js";
 import { parseAlias } from "../../../state/indices/requested-aliases.js";
+import { isEmptyCollection } from "../../../state/mappings/requested-mapping.js";
 import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
 import type { Template, TemplateKind } from "../../../state/model/template.js";
 import { shownAlias } from "./alias-bodies.js";
 import { objectAt, requireKnown, shown } from "../../rest/body.js";
-import { illegalArgument, invalidRequest, parseError, RestError } from "../../rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import {
   anyObject,
   failureBecauseOf,
@@ -66,7 +67,6 @@ export function* templateBodyOf(
   given: unknown,
   order?: string,
 ): Steps<JsonObject> {
-  if (given === undefined) throw parseError("request body is required");
   requireShortTemplateLists(given);
   if (kind === "legacy") return yield* legacyBody(objectAt(given, "request body"), order);
   const required = kind === "component" ? "template" : "index_patterns";
@@ -149,7 +149,7 @@ function* partOf({ settings, mappings, aliases }: JsonObject): Steps<JsonObject>
   yield* requireSmallIndexParts({ settings, aliases });
   return {
     ...(settings === undefined ? {} : { settings: settingsOf(settings) }),
-    ...(mappings === undefined || isEmpty(mappings) ? {} : { mappings }),
+    ...(mappings === undefined || isEmptyCollection(mappings) ? {} : { mappings }),
     ...(aliases === undefined ? {} : { aliases: yield* aliasesOf(objectAt(aliases, "aliases")) }),
   };
 }
@@ -169,12 +169,6 @@ export function* aliasesOf(given: JsonObject): Steps<JsonObject> {
     shownAlias(parseAlias(name, given[name])),
   ];
   return yield* objectSteps(yield* mapSteps(keysOf(given), toEntry));
-}
-
-function isEmpty(value: unknown): boolean {
-  return Array.isArray(value)
-    ? value.length === 0
-    : isJsonObject(value) && keysOf(value).length === 0;
 }
 
 export function* shownTemplate({ kind, body }: Template, query: Query): Steps<JsonObject> {

@@ -9,6 +9,7 @@ import { constantMembers, zeros } from "./joined-properties.js";
 import type { CopyStats } from "../../rest/stats.js";
 import type { Query } from "../../rest/parameters.js";
 import { LazyJson, type Member, type Step, type TextRun } from "../../rest/lazy-json.js";
+import { relocationPartnerOf } from "./shard-routing.js";
 
 const uploadOfSegments = {
   total_upload_size: zeros("started_bytes succeeded_bytes failed_bytes"),
@@ -146,10 +147,12 @@ export class IndexStatistics {
 
   /** Returns the node ID and the statistics of each active copy of a shard. */
   ofShard(shard: ShardRecord, stats: CopyStats): readonly (readonly [string, LazyJson])[] {
+    const targetOf = (copy: ShardCopy): string | null =>
+      relocationPartnerOf(shard, copy)?.nodeId ?? null;
     return activeCopiesByNode(shard).map((copy) => [
       copy.nodeId,
       new LazyJson("{}", [
-        ["routing", { ...routingOf(copy), relocating_node: targetOf(copy, shard) }],
+        ["routing", { ...routingOf(copy), relocating_node: targetOf(copy) }],
         ...this.#reported(stats),
         ...this.#idleCopy,
         ...commitMembers(shard, stats),
@@ -174,11 +177,6 @@ export function activeCopiesByNode({ copies }: ShardRecord): readonly ShardCopy[
 
 export function routingOf({ state, role, nodeId }: ShardCopy): object {
   return { state, primary: role === "primary", node: nodeId };
-}
-
-function targetOf(copy: ShardCopy, { copies }: ShardRecord): string | null {
-  if (copy.state !== "RELOCATING") return null;
-  return copies.find(({ slot }) => slot === copy.targetSlot)?.nodeId ?? null;
 }
 
 const unknownCheckpoints = { local_checkpoint: "-1", max_seq_no: "-1" };

@@ -18,21 +18,7 @@ export interface Volume {
   readonly mount: string;
   readonly type: string;
   /** Undefined if the volume is not on a block device. */
-  readonly device: DeviceStats | undefined;
-}
-
-/** Counters of a block device since the machine started. */
-export interface DeviceStats {
-  readonly name: string;
-  readonly readsCount: number;
-  readonly readBytes: number;
-  readonly readMs: number;
-  readonly writesCount: number;
-  readonly writtenBytes: number;
-  readonly writeMs: number;
-  readonly busyMs: number;
-  /** Sum of the durations of all operations. */
-  readonly queuedMs: number;
+  readonly device: { readonly name: string; readonly counters: object } | undefined;
 }
 
 export interface ControlGroup {
@@ -138,23 +124,26 @@ async function volumeOf(directory: string): Promise<Volume> {
   return { directory, mount: `${point} (${source})`, type, device: device && deviceOf(device) };
 }
 
-const sectorBytes = 512;
+const sectorsPerKilobyte = 2;
 
-function deviceOf([, , name = "", ...fields]: readonly string[]): DeviceStats {
+/** Returns the counters since the machine started, with OpenSearch's names. */
+function deviceOf([, , name = "", ...fields]: readonly string[]): Volume["device"] {
   const [readsCount = 0, , readSectors = 0, readMs = 0, writesCount = 0, ...rest] =
     fields.map(Number);
   const [, writtenSectors = 0, writeMs = 0, , busyMs = 0, queuedMs = 0] = rest;
-  return {
-    name,
-    readsCount,
-    readMs,
-    writesCount,
-    writeMs,
-    busyMs,
-    queuedMs,
-    readBytes: sectorBytes * readSectors,
-    writtenBytes: sectorBytes * writtenSectors,
+  const counters = {
+    operations: readsCount + writesCount,
+    read_operations: readsCount,
+    write_operations: writesCount,
+    read_kilobytes: readSectors / sectorsPerKilobyte,
+    write_kilobytes: writtenSectors / sectorsPerKilobyte,
+    read_time: readMs,
+    write_time: writeMs,
+    // Sum of the durations of all operations.
+    queue_size: queuedMs,
+    io_time_in_millis: busyMs,
   };
+  return { name, counters };
 }
 
 const groupsDirectory = "/sys/fs/cgroup";

@@ -7,7 +7,7 @@ import { constantMembers, joinedMembers, zeros } from "./joined-properties.js";
 import type { ConnectionCounts } from "../../rest/connections.js";
 import { sizeText } from "../../rest/human.js";
 import type { Member, TextRun } from "../../rest/lazy-json.js";
-import { unknownMachine, type DeviceStats, type MachineStats } from "./machine-stats.js";
+import { unknownMachine, type MachineStats } from "./machine-stats.js";
 import { unknownProcess, type ProcessStats } from "./process-stats.js";
 import { hasWaitTime, threadPools } from "./thread-pools.js";
 
@@ -73,13 +73,12 @@ const measuredSections: Readonly<Record<string, Section>> = {
       available_in_bytes: freeBytes,
       cache_reserved_in_bytes: 0,
     };
-    const io = device && deviceBody(device);
+    const devices = device && [{ device_name: device.name, ...device.counters }];
     return {
       timestamp,
       total: sizes,
       data: totalBytes === 0 ? [] : [{ path, mount, type, ...sizes }],
-      io_stats:
-        io === undefined ? {} : { devices: [{ device_name: device?.name, ...io }], total: io },
+      io_stats: device === undefined ? {} : { devices, total: device.counters },
     };
   },
   http: ({ connections }) => ({
@@ -171,20 +170,6 @@ function poolBody(usedBytes: number, maxBytes: number): object {
     peak_used_in_bytes: usedBytes,
     peak_max_in_bytes: maxBytes,
     last_gc_stats: { used_in_bytes: 0, max_in_bytes: 0, usage_percent: -1 },
-  };
-}
-
-function deviceBody(device: DeviceStats): object {
-  return {
-    operations: device.readsCount + device.writesCount,
-    read_operations: device.readsCount,
-    write_operations: device.writesCount,
-    read_kilobytes: device.readBytes / 1024,
-    write_kilobytes: device.writtenBytes / 1024,
-    read_time: device.readMs,
-    write_time: device.writeMs,
-    queue_size: device.queuedMs,
-    io_time_in_millis: device.busyMs,
   };
 }
 
@@ -300,43 +285,23 @@ const dataNodeMetrics: readonly string[] = ["os", "process", "fs"];
  * Builds the selected sections for this master (`ofSelf`), which measures all `measuredSections`,
  * or for another node (`ofOther`), where only `dataNodeMetrics` vary.
  */
-export class NodeStatistics {
-  readonly #timestamp: number;
-  readonly #measured: readonly (readonly [name: string, section: Section])[];
-  readonly #reported: readonly (readonly [name: string, section: Section])[];
-  readonly #idle: readonly TextRun[];
-  readonly #unreported: readonly TextRun[];
-
-  constructor(metrics: readonly string[], timestamp: number) {
-    this.#timestamp = timestamp;
-    const selected = Object.entries(measuredSections).filter(([metric]) =>
-      metrics.includes(metric),
-    );
-    const isReported = ([metric]: readonly [string, Section]): boolean =>
-      dataNodeMetrics.includes(metric);
-    this.#measured = selected.map(([metric, section]) => [
+export function nodeStatistics(
+  metrics: readonly string[],
+  timestamp: number,
+): Readonly<Record<"ofSelf" | "ofOther", (measures: NodeMeasures) => readonly TextRun[]>> {
+  const bodies = (sections: readonly [string, Section][], measures: NodeMeasures): Member[] =>
+    sections.map(([metric, section]) => [
       metric === "breaker" ? "breakers" : metric,
-      section,
+      section(measures, timestamp),
     ]);
-    this.#reported = selected.filter(isReported);
-    const members = Object.entries(idleSections).filter(([metric]) => metrics.includes(metric));
-    const unreported = this.#measured.filter((section) => !isReported(section));
-    this.#idle = constantMembers(members);
-    this.#unreported = constantMembers([...this.#bodies(unreported, unknownNode), ...members]);
-  }
-
-  ofSelf(measures: NodeMeasures): readonly TextRun[] {
-    return [...joinedMembers(this.#bodies(this.#measured, measures)), ...this.#idle];
-  }
-
-  ofOther(measures: NodeMeasures): readonly TextRun[] {
-    return [...joinedMembers(this.#bodies(this.#reported, measures)), ...this.#unreported];
-  }
-
-  #bodies(
-    sections: readonly (readonly [name: string, section: Section])[],
-    measures: NodeMeasures,
-  ): readonly Member[] {
-    return sections.map(([name, section]) => [name, section(measures, this.#timestamp)]);
-  }
+  const measured = Object.entries(measuredSections).filter(([metric]) => metrics.includes(metric));
+  const reported = measured.filter(([metric]) => dataNodeMetrics.includes(metric));
+  const unreported = measured.filter(([metric]) => !dataNodeMetrics.includes(metric));
+  const idle = Object.entries(idleSections).filter(([metric]) => metrics.includes(metric));
+  const restOfSelf = constantMembers(idle);
+  const restOfOther = constantMembers([...bodies(unreported, unknownNode), ...idle]);
+  return {
+    ofSelf: (measures) => [...joinedMembers(bodies(measured, measures)), ...restOfSelf],
+    ofOther: (measures) => [...joinedMembers(bodies(reported, measures)), ...restOfOther],
+  };
 }

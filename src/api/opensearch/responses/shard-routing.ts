@@ -4,6 +4,7 @@
  * undefined to let other work run. A `TextRun` is the JSON text of a batch of shards, which is
  * cached until one of them changes.
  */
+import type { Steps } from "../../../base/steps.js";
 import {
   type IndexRecord,
   isRelocationTarget,
@@ -15,7 +16,14 @@ import {
 } from "../../../state/model/model.js";
 import { indexHealth } from "../../../state/health.js";
 import { keptTextCopiesMax } from "../../limits.js";
-import { compactText, type Member, TextRun, type Step, LazyJson } from "../../rest/lazy-json.js";
+import {
+  compactText,
+  TextRun,
+  LazyJson,
+  lazyObject,
+  type Member,
+  type Step,
+} from "../../rest/lazy-json.js";
 import type { TextCache } from "../../rest/text-cache.js";
 import type { ListedNode } from "./node-list.js";
 
@@ -74,7 +82,11 @@ function sourceOf({ everStarted }: ShardRecord, copy: UnassignedCopy): object {
   return { type: recoverySources[everStarted ? "stale" : "empty"] };
 }
 
-function relocationPartnerOf({ copies }: ShardRecord, copy: ShardCopy): ShardCopy | undefined {
+/** Returns the target of a moving copy, or the source of such a target. */
+export function relocationPartnerOf(
+  { copies }: ShardRecord,
+  copy: ShardCopy,
+): ShardCopy | undefined {
   if (copy.state === "RELOCATING") return copies.find(({ slot }) => slot === copy.targetSlot);
   if (copy.state !== "INITIALIZING" || !isRelocationTarget(copy)) return undefined;
   return copies.find(({ slot }) => slot === copy.relocatesSlot);
@@ -87,11 +99,10 @@ function allocationIdOf({ allocationId: id }: ShardCopy, partner: ShardCopy | un
 export function routingTable(indices: readonly IndexRecord[], texts: TextCache): LazyJson {
   function* members(): Generator<Member, undefined> {
     for (const index of indices) {
-      const shards: Member = ["shards", new LazyJson("{}", shardsOf(index, texts))];
-      yield [index.name, new LazyJson("{}", [shards])];
+      yield [index.name, lazyObject({ shards: new LazyJson("{}", shardsOf(index, texts)) })];
     }
   }
-  return new LazyJson("{}", [["indices", new LazyJson("{}", members())]]);
+  return lazyObject({ indices: new LazyJson("{}", members()) });
 }
 
 function* shardsOf(
@@ -123,19 +134,12 @@ export function routingNodes(
   texts: TextCache,
 ): LazyJson {
   function* members(): Generator<Step, undefined> {
-    const dataNodes = nodes.filter(({ roles }) => roles.includes("data"));
-    const copiesByNode = yield* CopiesByNode.of(
-      indices,
-      dataNodes.map(({ id }) => id),
-    );
-    for (const [at, id] of copiesByNode.nodeIds.entries()) {
-      yield [id, new LazyJson("[]", copiesOn(id, copiesByNode.shardsOf(at), texts))];
-    }
+    const dataNodeIds = nodes.filter(({ roles }) => roles.includes("data")).map(({ id }) => id);
+    const { nodeIds, shardsOn } = yield* copiesByNode(indices, dataNodeIds);
+    for (const id of nodeIds) yield [id, new LazyJson("[]", copiesOn(id, shardsOn(id), texts))];
   }
-  return new LazyJson("{}", [
-    ["unassigned", new LazyJson("[]", unassignedOf(indices))],
-    ["nodes", new LazyJson("{}", members())],
-  ]);
+  const unassigned = new LazyJson("[]", unassignedOf(indices));
+  return lazyObject({ unassigned, nodes: new LazyJson("{}", members()) });
 }
 
 function* copiesOn(
@@ -183,98 +187,72 @@ interface NamedShards {
 
 /**
  * Groups shards by data node, whereas the state stores them by index. There can be a million
- * copies, so the result uses three typed arrays instead of objects.
+ * copies, so the result uses three typed arrays instead of objects. The nodes in `firstNodeIds`
+ * come first in the result, even if they have no copies.
  */
-export class CopiesByNode {
-  readonly #indices: readonly IndexRecord[];
-  readonly nodeIds: readonly string[];
-  /**
-   * Global number of the first shard of each index. Global numbers run from 0 through the shards of
-   * all indices, in the order of `#indices`.
-   */
-  readonly #firstShards: Uint32Array;
-  /** Position in `#shards` of each node's first shard, followed by the length of `#shards`. */
-  readonly #starts: Uint32Array;
-  /** Global shard numbers, grouped by node. */
-  readonly #shards: Uint32Array;
-
-  private constructor(
-    indices: readonly IndexRecord[],
-    nodeIds: readonly string[],
-    lists: Record<"firstShards" | "starts" | "shards", Uint32Array>,
-  ) {
-    this.#indices = indices;
-    this.nodeIds = nodeIds;
-    this.#firstShards = lists.firstShards;
-    this.#starts = lists.starts;
-    this.#shards = lists.shards;
-  }
-
-  /**
-   * Groups the shards of `indices`, and yields after each index so that other work can run. The
-   * nodes in `nodeIds` come first in the result, even if they have no copies.
-   */
-  static *of(
-    indices: readonly IndexRecord[],
-    nodeIds: Iterable<string>,
-  ): Generator<undefined, CopiesByNode> {
-    const positions = new Map<string, number>();
-    for (const nodeId of nodeIds) positions.set(nodeId, positions.size);
-    let copiesCount = 0;
-    for (const { shards } of indices) for (const { copies } of shards) copiesCount += copies.length;
-    yield;
-    // Collects the shard and the node of each copy, in the order of the state.
-    const [shardOf, nodeOf] = [new Uint32Array(copiesCount), new Uint32Array(copiesCount)];
-    const firstShards = new Uint32Array(indices.length);
-    let [shardsCount, count] = [0, 0];
-    for (const [at, { shards }] of indices.entries()) {
-      firstShards[at] = shardsCount;
-      for (const { copies } of shards) {
-        for (const copy of copies) {
-          if (copy.state === "UNASSIGNED") continue;
-          const { size } = positions;
-          const node = positions.get(copy.nodeId) ?? size;
-          if (node === size) positions.set(copy.nodeId, node);
-          shardOf[count] = shardsCount;
-          nodeOf[count] = node;
-          count += 1;
-        }
-        shardsCount += 1;
+export function* copiesByNode(
+  indices: readonly IndexRecord[],
+  firstNodeIds: readonly string[],
+): Steps<{ readonly nodeIds: string[]; readonly shardsOn: (nodeId: string) => NamedShards }> {
+  const positions = new Map(firstNodeIds.map((nodeId, at) => [nodeId, at]));
+  let copiesCount = 0;
+  for (const { shards } of indices) for (const { copies } of shards) copiesCount += copies.length;
+  yield;
+  // Collects the shard and the node of each copy, in the order of the state.
+  const [shardOf, nodeOf] = [new Uint32Array(copiesCount), new Uint32Array(copiesCount)];
+  // Global number of the first shard of each index. Global numbers run from 0 through the shards of
+  // all indices, in the order of `indices`.
+  const firstShards = new Uint32Array(indices.length);
+  let [shardsCount, count] = [0, 0];
+  for (const [at, { shards }] of indices.entries()) {
+    firstShards[at] = shardsCount;
+    for (const { copies } of shards) {
+      for (const copy of copies) {
+        if (copy.state === "UNASSIGNED") continue;
+        const { size } = positions;
+        const node = positions.get(copy.nodeId) ?? size;
+        if (node === size) positions.set(copy.nodeId, node);
+        shardOf[count] = shardsCount;
+        nodeOf[count] = node;
+        count += 1;
       }
-      yield;
+      shardsCount += 1;
     }
-    const lists = sortedByNode(shardOf.subarray(0, count), nodeOf, positions.size);
-    return new CopiesByNode(indices, [...positions.keys()], { firstShards, ...lists });
+    yield;
   }
-
-  shardsOf(positionInNodeIds: number): NamedShards {
+  const { starts, numbers } = sortedByNode(shardOf.subarray(0, count), nodeOf, positions.size);
+  const shardsOn = (nodeId: string): NamedShards => {
     const names: string[] = [];
     const shards: ShardRecord[] = [];
-    const end = this.#starts[positionInNodeIds + 1] ?? 0;
+    // An unknown node gets an empty range.
+    const node = positions.get(nodeId) ?? positions.size;
+    const end = starts[node + 1] ?? 0;
     let index = 0;
-    for (let at = this.#starts[positionInNodeIds] ?? 0; at < end; at += 1) {
-      const number = this.#shards[at] ?? 0;
+    for (let at = starts[node] ?? 0; at < end; at += 1) {
+      const number = numbers[at] ?? 0;
       // A node's shard numbers ascend, so the search for the shard's index only moves forward.
-      while ((this.#firstShards[index + 1] ?? Infinity) <= number) index += 1;
-      const record = this.#indices[index];
-      const shard = record?.shards[number - (this.#firstShards[index] ?? 0)];
+      while ((firstShards[index + 1] ?? Infinity) <= number) index += 1;
+      const record = indices[index];
+      const shard = record?.shards[number - (firstShards[index] ?? 0)];
       if (record === undefined || shard === undefined) continue;
       names.push(record.name);
       shards.push(shard);
     }
     return { names, shards };
-  }
+  };
+  return { nodeIds: [...positions.keys()], shardsOn };
 }
 
 /**
  * Sorts the shard numbers by node with a stable counting sort: counts the copies of each node, sums
- * the counts into start positions, then puts each shard at its node's next position.
+ * the counts into start positions, then puts each shard at its node's next position. `starts` has
+ * the position in `numbers` of each node's first shard, followed by the length of `numbers`.
  */
 function sortedByNode(
   shardOf: Uint32Array,
   nodeOf: Uint32Array,
   nodesCount: number,
-): Record<"starts" | "shards", Uint32Array> {
+): Record<"starts" | "numbers", Uint32Array> {
   const starts = new Uint32Array(nodesCount + 1);
   for (let at = 0; at < shardOf.length; at += 1) {
     const next = (nodeOf[at] ?? 0) + 1;
@@ -283,13 +261,13 @@ function sortedByNode(
   for (let node = 0; node < nodesCount; node += 1) {
     starts[node + 1] = (starts[node + 1] ?? 0) + (starts[node] ?? 0);
   }
-  const shards = new Uint32Array(shardOf.length);
+  const numbers = new Uint32Array(shardOf.length);
   const nextOffsets = starts.slice();
   for (let at = 0; at < shardOf.length; at += 1) {
     const node = nodeOf[at] ?? 0;
     const offset = nextOffsets[node] ?? 0;
-    shards[offset] = shardOf[at] ?? 0;
+    numbers[offset] = shardOf[at] ?? 0;
     nextOffsets[node] = offset + 1;
   }
-  return { starts, shards };
+  return { starts, numbers };
 }

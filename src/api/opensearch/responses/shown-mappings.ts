@@ -9,9 +9,10 @@ import type { Steps } from "../../../base/steps.js";
 import { withDefaults } from "../../../state/mappings/field-types.js";
 import {
   isGroup,
-  type MappingTree,
   mappingTreeSteps,
   propertiesOf,
+  multiFieldsOf,
+  type MappingTree,
 } from "../../../state/mappings/mapping.js";
 import { metadataFields } from "../../../state/mappings/requested-mapping.js";
 import type { Mappings } from "../../../state/model/model.js";
@@ -89,7 +90,7 @@ export function* selectedFields(
       { full_name: name, mapping: parameters === undefined ? {} : { [name]: parameters } },
     ];
   });
-  for (const [name, field] of fieldsIn(propertiesOf(tree), "")) {
+  for (const [name, field] of fieldsIn(tree, "")) {
     yield;
     if (!isSelected(name)) continue;
     const last = name.slice(name.lastIndexOf(".") + 1);
@@ -100,15 +101,11 @@ export function* selectedFields(
 }
 
 function* fieldsIn(
-  fields: Readonly<Record<string, JsonObject>>,
+  group: JsonObject,
   path: string,
 ): Generator<readonly [string, JsonObject], undefined> {
-  for (const [name, field] of entriesOf(fields)) {
-    const { fields: multiFields } = field as { readonly fields?: unknown };
+  for (const [name, field] of entriesOf(propertiesOf(group))) {
     if (!isGroup(field)) yield [path + name, field];
-    yield* fieldsIn(
-      propertiesOf(isGroup(field) ? field : { properties: multiFields }),
-      `${path}${name}.`,
-    );
+    yield* fieldsIn(isGroup(field) ? field : multiFieldsOf(field), `${path}${name}.`);
   }
 }

@@ -18,12 +18,8 @@ import {
   missingAliasNames,
 } from "../requests/alias-checks.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import {
-  eachIndexInSteps,
-  selectedIndices,
-  withDefaultWildcards,
-} from "../requests/index-selection.js";
-import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { eachIndexInSteps, selectedIndices } from "../requests/index-selection.js";
+import { LazyJson, chained, type Member } from "../../rest/lazy-json.js";
 import {
   changeRoute,
   readRoute,
@@ -127,21 +123,17 @@ export const aliasRoutes: readonly ApiRoute[] = [
     summary: "Remove aliases from indices",
     response: acknowledged,
     respond: (change, deps) => {
-      const [indices, aliases] = [change.part("index"), change.part("name")].map((names) => {
-        return names.split(",").filter((name) => name !== "");
-      }) as [string[], string[]];
-      return updateAliases(
-        [{ kind: "remove", indices, aliases, mustExist: undefined }],
-        change,
-        deps,
-      );
+      const namesIn = (part: string): string[] => change.part(part).split(",").filter(Boolean);
+      const names = { indices: namesIn("index"), aliases: namesIn("name") };
+      return updateAliases([{ kind: "remove", ...names, mustExist: undefined }], change, deps);
     },
   }),
 ];
 
 /** If a named alias is missing, the status is 404, but the body still lists the existing ones. */
 async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
-  const indices = await selectedIndices(withHiddenIndices(request), "read");
+  // Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them.
+  const indices = await selectedIndices(request, "read", { expand_wildcards: "all" });
   const expression = request.part("name");
   const names = aliasNamesIn(expression);
   const isSelected = aliasMatcher(names);
@@ -168,16 +160,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
     ["error", `alias${missing.length > 1 ? "es" : ""} [${missing.join(",")}] missing`],
     ["status", 404],
   ];
-  const withError = (function* (): Generator<Step, undefined> {
-    yield* head;
-    yield* members;
-  })();
-  return { ...response, body: new LazyJson("{}", withError), status: 404 };
-}
-
-/** Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them. */
-export function withHiddenIndices<R extends Pick<ReadRequest, "query">>(request: R): R {
-  return withDefaultWildcards(request, "all");
+  return { body: new LazyJson("{}", chained(head, members)), status: 404 };
 }
 
 export function* aliasesOf(

@@ -5,7 +5,6 @@ import { aliasMatcher, aliasNamesIn } from "../requests/alias-checks.js";
 import { listed, tableRoute, type Row } from "../responses/cat-table.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import type { ApiRoute } from "../../rest/route.js";
-import { withHiddenIndices } from "./aliases.js";
 
 export const catAliases: ApiRoute = tableRoute({
   paths: ["/_cat/aliases", "/_cat/aliases/:alias"],
@@ -22,7 +21,7 @@ export const catAliases: ApiRoute = tableRoute({
   find: async (request) => {
     const { part, slicer } = request;
     const isSelected = aliasMatcher(aliasNamesIn(part("alias")));
-    const indices = await selectedIndices(withHiddenIndices(request), "read");
+    const indices = await selectedIndices(request, "read", { expand_wildcards: "all" });
     const rows: Row[] = [];
     await slicer.runAll(
       (function* (): Generator<undefined, undefined> {

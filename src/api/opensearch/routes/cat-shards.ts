@@ -4,7 +4,6 @@ import {
   type IndexRecord,
   isActive,
   isRelocationTarget,
-  type RelocatingCopy,
   type ShardCopy,
   type ShardRecord,
 } from "../../../state/model/model.js";
@@ -23,7 +22,7 @@ import {
 import { shownStats, type CopyStats, type KnownStats } from "../../rest/stats.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
-import { reasonNames, recoverySources } from "../responses/shard-routing.js";
+import { reasonNames, recoverySources, relocationPartnerOf } from "../responses/shard-routing.js";
 
 interface TableContext extends KnownStats {
   readonly state: ClusterState;
@@ -154,17 +153,10 @@ function sizeOf(stats: CopyStats | undefined): SizeCells {
 
 function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
   if (copy.state === "UNASSIGNED") return null;
-  return copy.state === "RELOCATING" ? relocationText(copy, shard, state) : copy.nodeId;
-}
-
-/** The target appears twice, because OpenSearch shows both its ID and its name. */
-function relocationText(
-  { nodeId, targetSlot }: RelocatingCopy,
-  { copies }: ShardRecord,
-  state: ClusterState,
-): string {
-  const to = copies.find(({ slot }) => slot === targetSlot)?.nodeId ?? "";
-  return `${nodeId} -> ${ipOf(state, to)} ${to} ${to}`;
+  if (copy.state !== "RELOCATING") return copy.nodeId;
+  const to = relocationPartnerOf(shard, copy)?.nodeId ?? "";
+  // The target appears twice, because OpenSearch shows both its ID and its name.
+  return `${copy.nodeId} -> ${ipOf(state, to)} ${to} ${to}`;
 }
 
 function sourceCell({ copy, shard }: ShardRow): string | null {

@@ -20,6 +20,8 @@ import {
   compactText,
   LazyJson,
   TextRun,
+  chained,
+  lazyObject,
   type Member,
   type Step,
 } from "../../rest/lazy-json.js";
@@ -120,12 +122,8 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
       const needsIndices = indexMetrics.some((name) => metrics.has(name));
       const selection = selectIndices(expression, selectionQuery(query, isFiltered), view.state);
       const indices = needsIndices ? await slicer.runAll(selection) : [];
-      const selected = { metrics, indices, isFiltered, query };
-      function* members(): Generator<Step, undefined> {
-        yield* head;
-        yield* stateMembers(view, selected, deps);
-      }
-      return { body: new LazyJson("{}", members()) };
+      const members = stateMembers(view, { metrics, indices, isFiltered, query }, deps);
+      return { body: new LazyJson("{}", chained(head, members)) };
     },
   }),
 ];
@@ -337,13 +335,10 @@ function metadataBody(
 }
 
 function composableTemplateMembers(state: ClusterState): readonly Member[] {
-  return [
-    [
-      "component_template",
-      new LazyJson("{}", [["component_template", templatesOf(state, "component")]]),
-    ],
-    ["index_template", new LazyJson("{}", [["index_template", templatesOf(state, "index")]])],
-  ];
+  return ["component", "index"].map((kind) => {
+    const name = `${kind}_template`;
+    return [name, lazyObject({ [name]: templatesOf(state, kind) })];
+  });
 }
 
 function* indexMember(index: IndexRecord, query: Query): Generator<Member, undefined> {

@@ -9,7 +9,7 @@ import { indexTotals, type NodeStatsById, type ShardStatsByIndex } from "../../r
 import { idleStatistics, noTimestamp } from "../responses/index-statistics.js";
 import { MappingStats } from "../responses/mapping-stats.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
-import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
+import { measureProcess, unknownProcess, type ProcessStats } from "../responses/process-stats.js";
 import { durationMsOf } from "../../rest/parameters.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import {
@@ -169,6 +169,8 @@ interface MinMaxSum {
   sum: number;
 }
 
+type Distributions = Readonly<Record<"shards" | "primaries" | "replication", MinMaxSum>>;
+
 interface IndexScope {
   readonly stats: ShardStatsByIndex;
   /** Counts only copies on these nodes. Undefined for all. */
@@ -228,14 +230,7 @@ function selected(parts: Readonly<Record<string, unknown>>, metrics: Metrics): o
   return Object.fromEntries(Object.entries(parts).filter(([name]) => metrics.has(name)));
 }
 
-function shardsBody(
-  {
-    shards,
-    primaries,
-    replication,
-  }: Readonly<Record<"shards" | "primaries" | "replication", MinMaxSum>>,
-  count: number,
-): object {
+function shardsBody({ shards, primaries, replication }: Distributions, count: number): object {
   const { sum: total } = shards;
   return {
     total,
@@ -333,12 +328,12 @@ function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
     versions: [...new Set(versions)].sort(),
     ...selected(
       {
-        ...(total === 0 ? noProcess : processBody(known.own, total)),
+        ...processBody(total === 0 ? unknownProcess : known.own, total),
         fs: diskBody(nodes, known.nodeStats),
         plugins: [],
         network_types: { transport_types: {}, http_types: {} },
         discovery_types: {},
-        packaging_types: total === 0 ? [] : [{ type: "unknown", count: total }],
+        packaging_types: soleKind({ type: "unknown" }, total),
         ingest: { number_of_pipelines: 0, processor_stats: {} },
       },
       known.metrics,
@@ -346,44 +341,33 @@ function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
   };
 }
 
-const noMemory = {
-  total_in_bytes: 0,
-  free_in_bytes: 0,
-  used_in_bytes: 0,
-  free_percent: 0,
-  used_percent: 0,
-};
-const noProcess = {
-  os: {
-    available_processors: 0,
-    allocated_processors: 0,
-    names: [],
-    pretty_names: [],
-    mem: noMemory,
-  },
-  process: { cpu: { percent: 0 }, open_file_descriptors: { min: 0, max: 0, avg: 0 } },
-  jvm: {
-    max_uptime_in_millis: 0,
-    versions: [],
-    mem: { heap_used_in_bytes: 0, heap_max_in_bytes: 0 },
-    threads: 0,
-  },
-};
+/** Returns a list of kinds of nodes, in which all nodes have the same kind. */
+function soleKind(kind: object, nodesCount: number): readonly object[] {
+  return nodesCount === 0 ? [] : [{ ...kind, count: nodesCount }];
+}
 
 function processBody(own: ProcessStats, nodesCount: number): object {
   const { processorsCount, memory, files, heap } = own;
   const { openCount } = files;
+  const runtime = {
+    version: process.versions.node,
+    vm_name: "none",
+    vm_version: process.versions.node,
+    vm_vendor: "none",
+    bundled_jdk: false,
+    using_bundled_jdk: false,
+  };
   return {
     os: {
       available_processors: processorsCount,
       allocated_processors: processorsCount,
-      names: [{ name: "Linux", count: nodesCount }],
-      pretty_names: [{ pretty_name: "Linux", count: nodesCount }],
+      names: soleKind({ name: "Linux" }, nodesCount),
+      pretty_names: soleKind({ pretty_name: "Linux" }, nodesCount),
       mem: {
         total_in_bytes: memory.totalBytes,
         free_in_bytes: memory.freeBytes,
         used_in_bytes: memory.totalBytes - memory.freeBytes,
-        free_percent: 100 - memory.usedPercent,
+        free_percent: nodesCount === 0 ? 0 : 100 - memory.usedPercent,
         used_percent: memory.usedPercent,
       },
     },
@@ -394,17 +378,7 @@ function processBody(own: ProcessStats, nodesCount: number): object {
     jvm: {
       max_uptime_in_millis: own.uptimeMs,
       // There is no JVM, but clients read the first entry.
-      versions: [
-        {
-          version: process.versions.node,
-          vm_name: "none",
-          vm_version: process.versions.node,
-          vm_vendor: "none",
-          bundled_jdk: false,
-          using_bundled_jdk: false,
-          count: nodesCount,
-        },
-      ],
+      versions: soleKind(runtime, nodesCount),
       mem: { heap_used_in_bytes: heap.usedBytes, heap_max_in_bytes: heap.maxBytes },
       threads: 0,
     },

@@ -5,9 +5,9 @@
  * default settings, and as many shards as the nodes report.
  */
 import { MasterError } from "../../../base/errors.js";
-import { sortedStrings } from "../../../base/sorted.js";
+import { sortedBy, sortedStrings } from "../../../base/sorted.js";
 import type { ClusterState, DanglingShard } from "../../../state/model/model.js";
-import { LazyJson, type Member } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Member } from "../../rest/lazy-json.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   changeRoute,
@@ -69,8 +69,8 @@ export const danglingRoutes: readonly ApiRoute[] = [
 ];
 
 interface DanglingIndex {
-  readonly indexName: string;
-  readonly indexUuid: string;
+  readonly index_name: string;
+  readonly index_uuid: string;
   readonly shards: { readonly node_id: string; readonly shard: number }[];
 }
 
@@ -79,84 +79,64 @@ function* danglingBody(state: ClusterState): Generator<undefined, LazyJson> {
   for (const node of state.nodes.sortedValues()) {
     for (const { indexName, indexUuid, shard } of node.dangling) {
       const key = JSON.stringify([indexName, indexUuid]);
-      const entry = entries.get(key) ?? { indexName, indexUuid, shards: [] };
+      const entry = entries.get(key) ?? {
+        index_name: indexName,
+        index_uuid: indexUuid,
+        shards: [],
+      };
       entries.set(key, entry);
       entry.shards.push({ node_id: node.nodeId, shard });
     }
     yield;
   }
   const nodesCount = state.nodes.size;
-  const members: Member[] = [
-    ["_nodes", { total: nodesCount, successful: nodesCount, failed: 0 }],
-    ["cluster_name", state.clusterName],
-    ["dangling_indices", new LazyJson("[]", entryMembers(entries))],
-  ];
-  return new LazyJson("{}", members);
+  return lazyObject({
+    _nodes: { total: nodesCount, successful: nodesCount, failed: 0 },
+    cluster_name: state.clusterName,
+    dangling_indices: new LazyJson("[]", entryMembers(entries)),
+  });
 }
 
 function* entryMembers(entries: ReadonlyMap<string, DanglingIndex>): Generator<Member, undefined> {
-  for (const key of sortedStrings(entries.keys())) {
-    const entry = entries.get(key);
-    if (entry !== undefined) yield ["", entryBody(entry)];
+  for (const [, { shards, ...names }] of sortedBy(entries, ([key]) => key)) {
+    const nodeIds = sortedStrings(new Set(shards.map((shard) => shard.node_id)));
+    yield ["", { ...names, node_ids: nodeIds, shards }];
   }
-}
-
-function entryBody(entry: DanglingIndex): object {
-  return {
-    index_name: entry.indexName,
-    index_uuid: entry.indexUuid,
-    node_ids: sortedStrings(new Set(entry.shards.map((shard) => shard.node_id))),
-    shards: entry.shards,
-  };
 }
 
 async function adopt(change: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
-  const { query, context } = change;
-  if (!flagOf(query, "accept_data_loss")) {
-    const text =
-      "accept_data_loss must be set to true: documents are routed by the number of shards, and the " +
-      "index gets only as many shards as data nodes report now; to set the number, use " +
-      "`quidditch-admin index adopt`";
-    throw new MasterError("invalid_argument", text);
-  }
-  const { state } = await change.read();
-  const index = change.part("index_uuid");
-  const found = danglingOf(index, state);
-  if (found === undefined) throw notDangling(index);
-  const { indexName, indexUuid } = found;
+  const loss =
+    "documents are routed by the number of shards, and the index gets only as many shards as " +
+    "data nodes report now; to set the number, use `quidditch-admin index adopt`";
+  const { indexName, indexUuid } = await requestedIndex(change, loss);
   const request = { index_name: indexName, index_uuid: indexUuid, accept_data_loss: true };
-  await api.call("AdoptIndex", request, context);
+  await api.call("AdoptIndex", request, change.context);
   return { acknowledged: true };
 }
 
 async function discard(change: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
-  const { query, context } = change;
-  if (!flagOf(query, "accept_data_loss")) {
-    const text = "accept_data_loss must be set to true: the documents are deleted permanently";
-    throw new MasterError("invalid_argument", text);
-  }
-  const { state } = await change.read();
-  const index = change.part("index_uuid");
-  if (danglingOf(index, state) === undefined) throw notDangling(index);
-  const request = { index_name: index, accept_data_loss: true };
-  await api.call("DiscardIndex", request, context);
+  await requestedIndex(change, "the documents are deleted permanently");
+  const request = { index_name: change.part("index_uuid"), accept_data_loss: true };
+  await api.call("DiscardIndex", request, change.context);
   return { acknowledged: true };
-}
-
-/** OpenSearch clients expect status 400 and the words "No dangling index found for UUID". */
-function notDangling(index: string): MasterError {
-  const text = `No dangling index found for UUID [${index}]; GET /_dangling lists them`;
-  return new MasterError("invalid_argument", text);
 }
 
 /**
  * Searches by UUID or by name, because existing releases of the data node report no UUID. After a
- * match by name, `indexUuid` is empty in the result.
+ * match by name, `indexUuid` is empty in the result. `loss` explains why the request must set
+ * `accept_data_loss`.
  */
-function danglingOf(index: string, { nodes }: ClusterState): DanglingShard | undefined {
-  for (const { dangling } of nodes.values()) {
+async function requestedIndex(change: ChangeRequest, loss: string): Promise<DanglingShard> {
+  if (!flagOf(change.query, "accept_data_loss")) {
+    throw new MasterError("invalid_argument", `accept_data_loss must be set to true: ${loss}`);
+  }
+  const { state } = await change.read();
+  const index = change.part("index_uuid");
+  for (const { dangling } of state.nodes.values()) {
     const found = dangling.find((one) => one.indexUuid === index || one.indexName === index);
     if (found !== undefined) return found.indexUuid === index ? found : { ...found, indexUuid: "" };
   }
-  return undefined;
+  // OpenSearch clients expect status 400 and the words "No dangling index found for UUID".
+  const text = `No dangling index found for UUID [${index}]; GET /_dangling lists them`;
+  throw new MasterError("invalid_argument", text);
 }

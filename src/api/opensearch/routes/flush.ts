@@ -5,7 +5,7 @@
 import { indexHealth } from "../../../state/health.js";
 import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import { indexClosed, selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
+import { selectedIndices, withoutClosed } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   readRoute,
@@ -39,11 +39,8 @@ async function countCopies(request: ReadRequest): Promise<RouteResponse> {
     throw invalidRequest("wait_if_ongoing must be true for a force flush");
   }
   const counts = { total: 0, successful: 0, failed: 0 };
-  for (const index of await selectedIndices(withDefaultWildcards(request, "open"))) {
-    if (index.state === "closed") {
-      if (flagOf(query, "ignore_unavailable")) continue;
-      throw indexClosed(index);
-    }
+  const indices = await selectedIndices(request, "none", { expand_wildcards: "open" });
+  for (const index of withoutClosed(indices, query)) {
     counts.total += index.shards.length * (index.settings.numberOfReplicas + 1);
     counts.successful += indexHealth(index).activeShards;
     if (slicer.due()) await slicer.pause();

@@ -2,11 +2,7 @@
 import { MasterError } from "../../../base/errors.js";
 import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import {
-  requireExplicitIndexNames,
-  selectedIndices,
-  withDefaultWildcards,
-} from "../requests/index-selection.js";
+import { requireExplicitIndexNames, selectedIndices } from "../requests/index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";
 import { writeSettings } from "./index-settings.js";
@@ -36,10 +32,9 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const key = `index.blocks.${blockOf(change.part("block"))}`;
   const view = await change.read();
   requireExplicitIndexNames(change.part("index"), view.state);
-  const selected = await selectedIndices(
-    withDefaultWildcards({ ...change, view }, "open"),
-    "write",
-  );
+  const selected = await selectedIndices({ ...change, view }, "write", {
+    expand_wildcards: "open",
+  });
   const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
   const updates = indices.map((index) => ({ index, custom: { [key]: "true" } }));
   await writeSettings(updates, change, deps);

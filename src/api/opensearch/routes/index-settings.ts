@@ -17,7 +17,6 @@ import {
   matcherOf,
   requireUnblocked,
   selectedIndices,
-  withDefaultWildcards,
 } from "../requests/index-selection.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
@@ -60,7 +59,7 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "flat_settings", "include_defaults"],
     response: responseBody("IndexSettings", mapOf(object({ settings: open, "defaults?": open }))),
     respond: async (request) => {
-      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
       const isSelected = matcherOf(request.part("name"));
       return eachIndexInSteps(indices, function* (index) {
         const body = yield* settingsBody(index, request.query, isSelected);
@@ -126,15 +125,13 @@ export async function writeSettings(
   change: ChangeRequest,
   deps: HttpDeps,
 ): Promise<void> {
-  const warnings = new Set<string>();
   await changeEach(updates, deps.clock, async ({ index, custom }) => {
     if (Object.keys(custom).length === 0) return;
     const settings = { ...unchangedSettings, custom };
     const request = { index_name: index.name, expected_index_uuid: index.uuid, settings };
     const response = await deps.api.call("UpdateIndexSettings", request, change.context);
-    for (const text of response.warnings) warnings.add(text);
+    change.warn(response.warnings);
   });
-  change.warn([...warnings]);
 }
 
 async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
@@ -145,11 +142,8 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   if (given.size === 0) throw invalidRequest("no settings to update");
   const keepsExisting = flagOf(query, "preserve_existing");
   const { state } = deps.controlPlane.local();
-  const indices = await selectedIndices({
-    ...change,
-    query: { allow_no_indices: "false", ...query },
-    view: await change.read(),
-  });
+  const view = await change.read();
+  const indices = await selectedIndices({ ...change, view }, "none", { allow_no_indices: "false" });
   checkChangedSettings(given, (name) =>
     indices.some(({ settings }) => Object.hasOwn(settings.custom, name)),
   );

@@ -13,7 +13,7 @@ import {
   type ShardStatsByIndex,
 } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import { indexClosed, selectedIndices } from "../requests/index-selection.js";
+import { selectedIndices, withoutClosed } from "../requests/index-selection.js";
 import {
   hasFields,
   indexMetrics,
@@ -21,9 +21,9 @@ import {
   routingOf,
   activeCopiesByNode,
 } from "../responses/index-statistics.js";
-import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Member, type Step } from "../../rest/lazy-json.js";
 import { selectMetrics } from "../requests/metric-selection.js";
-import { choiceOf, flagOf, type Query } from "../../rest/parameters.js";
+import { choiceOf } from "../../rest/parameters.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import {
   count,
@@ -80,13 +80,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
         sum.activeCount === 0 ? new LazyJson("{}", []) : toBody(of);
       const members: Member[] = [
         ["_shards", shardsSummary(sum)],
-        [
-          "_all",
-          new LazyJson(
-            "{}",
-            Object.entries({ primaries: ofAll(sum.primaries), total: ofAll(sum.total) }),
-          ),
-        ],
+        ["_all", lazyObject({ primaries: ofAll(sum.primaries), total: ofAll(sum.total) })],
       ];
       if (level !== "cluster") {
         const bodies = indexBodies(indices, (index) => {
@@ -119,11 +113,8 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const indices = await selectIndicesForStats(request);
       const sum = await request.slicer.runAll(sumOf(indices, new Map()));
       const bodies = indexBodies(indices, (index) => [["shards", segmentsOf(index)]]);
-      const members: Member[] = [
-        ["_shards", shardsSummary(sum)],
-        ["indices", new LazyJson("{}", bodies)],
-      ];
-      return { body: new LazyJson("{}", members) };
+      const body = { _shards: shardsSummary(sum), indices: new LazyJson("{}", bodies) };
+      return { body: lazyObject(body) };
     },
   }),
 ];
@@ -133,13 +124,9 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
  * the request sets `ignore_unavailable` or `forbid_closed_indices=false`.
  */
 async function selectIndicesForStats(request: ReadRequest): Promise<readonly IndexRecord[]> {
-  const query: Query = { expand_wildcards: "open", ...request.query };
-  const indices = await selectedIndices({ ...request, query }, "read");
-  if (query["forbid_closed_indices"] === "false") return indices;
-  const closed = indices.find(({ state }) => state === "closed");
-  if (closed === undefined) return indices;
-  if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
-  throw indexClosed(closed);
+  const { query } = request;
+  const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
+  return query["forbid_closed_indices"] === "false" ? indices : withoutClosed(indices, query);
 }
 
 interface Sum extends IndexTotals {

@@ -33,7 +33,6 @@ import {
   requireUnblocked,
   selectedIndices,
   selectNamedIndices,
-  withDefaultWildcards,
 } from "../requests/index-selection.js";
 import { requireValidMergedMapping } from "../requests/merged-mapping-checks.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
@@ -75,7 +74,7 @@ export const indexRoutes: readonly ApiRoute[] = [
       mapOf(object({ aliases: mapOf(open), mappings: open, settings: open })),
     ),
     respond: async (request) => {
-      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
       return eachIndexInSteps(indices, function* (index) {
         return {
           aliases: yield* aliasesOf(index, () => true),
@@ -235,7 +234,7 @@ async function indicesToChange(
 ): Promise<readonly IndexRecord[]> {
   requireExplicitIndexNames(change.part("index"), deps.controlPlane.local().state);
   const view = await change.read();
-  return selectedIndices(withDefaultWildcards({ ...change, view }, defaultWildcards), "write");
+  return selectedIndices({ ...change, view }, "write", { expand_wildcards: defaultWildcards });
 }
 
 /**

@@ -13,7 +13,7 @@ import {
 } from "../responses/cat-table.js";
 import { illegalArgument, invalidNumber, parseError } from "../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { LazyJson } from "../../rest/lazy-json.js";
+import { LazyJson, chained, lazyObject } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import {
   PlainText,
@@ -22,7 +22,7 @@ import {
   type HttpDeps,
   type ReadRequest,
 } from "../../rest/route.js";
-import { object, orNull, text, type ResponseBody } from "../../rest/schema.js";
+import { object, orNull, text } from "../../rest/schema.js";
 import { indexRows, indicesTable } from "./cat-indices.js";
 import { shardRows, shardsTable } from "./cat-shards.js";
 
@@ -145,8 +145,11 @@ async function pageOfShards(request: ReadRequest): Promise<Page> {
 }
 
 interface PagedTable<T> {
-  /** Name of the table in JSON and YAML. */
+  /** Name of the table in its paths, and in JSON and YAML. */
   readonly name: string;
+  readonly summary: string;
+  /** Query parameters besides those of every page. */
+  readonly parameters: readonly string[];
   readonly table: Pick<Table<T>, "columns" | "defaultColumns">;
   readonly pageOf: (request: ReadRequest) => Promise<Page>;
   readonly rowsOf: (
@@ -166,51 +169,37 @@ async function pageBody<T>(
   const find = (): Promise<Rows<T>> => rowsOf(indices, request, deps);
   const body = await tableBody({ ...table, find }, request, deps);
   if (isHelp) return body;
-  if (body instanceof LazyJson) {
-    return new LazyJson("{}", [
-      ["next_token", next ?? null],
-      [name, body],
-    ]);
-  }
-  function* withToken({ pieces }: PlainText): Generator<string, undefined> {
-    yield* pieces;
-    yield `next_token ${next ?? "null"}\n`;
-  }
-  return new PlainText(withToken(body));
+  if (body instanceof LazyJson) return lazyObject({ next_token: next ?? null, [name]: body });
+  return new PlainText(chained(body.pieces, [`next_token ${next ?? "null"}\n`]));
 }
 
-function pageResponse(name: string): ResponseBody {
+function pageRoute<T>(paged: PagedTable<T>): ApiRoute {
+  const { name, summary, parameters } = paged;
   const schema = object({ next_token: orNull(text), [name]: tableResponse.schema });
-  return { name: `PageOf${name}`, schema, isText: true };
+  return readRoute({
+    paths: [`/_list/${name}`, `/_list/${name}/:index`],
+    summary,
+    parameters: [...new Set([...tableParameters, "next_token", "sort", "index", ...parameters])],
+    response: { name: `PageOf${name}`, schema, isText: true },
+    respond: async (request, deps) => ({ body: await pageBody(paged, request, deps) }),
+  });
 }
-
-const pageParameters: readonly string[] = [...tableParameters, "next_token", "sort", "index"];
 
 export const listPageRoutes: readonly ApiRoute[] = [
-  readRoute({
-    paths: ["/_list/indices", "/_list/indices/:index"],
+  pageRoute({
+    name: "indices",
     summary: "A page of the indices",
-    parameters: [...new Set([...pageParameters, ...(indicesTable.parameters ?? [])])],
-    response: pageResponse("indices"),
-    respond: async (request, deps) => ({
-      body: await pageBody(
-        { name: "indices", table: indicesTable, pageOf: pageOfIndices, rowsOf: indexRows },
-        request,
-        deps,
-      ),
-    }),
+    parameters: indicesTable.parameters ?? [],
+    table: indicesTable,
+    pageOf: pageOfIndices,
+    rowsOf: indexRows,
   }),
-  readRoute({
-    paths: ["/_list/shards", "/_list/shards/:index"],
+  pageRoute({
+    name: "shards",
     summary: "A page of the copies of all shards",
-    parameters: [...pageParameters, "cancel_after_time_interval"],
-    response: pageResponse("shards"),
-    respond: async (request, deps) => ({
-      body: await pageBody(
-        { name: "shards", table: shardsTable, pageOf: pageOfShards, rowsOf: shardRows },
-        request,
-        deps,
-      ),
-    }),
+    parameters: ["cancel_after_time_interval"],
+    table: shardsTable,
+    pageOf: pageOfShards,
+    rowsOf: shardRows,
   }),
 ];

@@ -8,11 +8,12 @@ import { textOf } from "../../../state/mappings/field-types.js";
 import { aliasProblem } from "../../../state/mappings/requested-mapping.js";
 import {
   isGroup,
-  type MappingTree,
   mappingTreeSteps,
   mergeSteps,
   propertiesOf,
   typeOf,
+  multiFieldsOf,
+  type MappingTree,
 } from "../../../state/mappings/mapping.js";
 import { requireDefined, requireWithinLimits } from "../../../state/mappings/mapping-references.js";
 import type { IndexRecord } from "../../../state/model/model.js";
@@ -23,9 +24,7 @@ import {
   changeEach,
   eachIndexInSteps,
   matcherOf,
-  requireUnblocked,
   selectedIndices,
-  withDefaultWildcards,
   writeIndexNameOf,
 } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
@@ -56,7 +55,7 @@ export const mappingRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "index"],
     response: responseBody("IndexMappings", mapOf(object({ mappings: open }))),
     respond: async (request) => {
-      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
       return eachIndexInSteps(indices, function* ({ mappings }) {
         return { mappings: yield* shownMapping(mappings) };
       });
@@ -71,7 +70,7 @@ export const mappingRoutes: readonly ApiRoute[] = [
       mapOf(object({ mappings: mapOf(object({ full_name: text, mapping: open })) })),
     ),
     respond: async (request) => {
-      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
       const isSelected = matcherOf(request.part("fields"));
       const hasDefaults = flagOf(request.query, "include_defaults");
       const response = eachIndexInSteps(indices, function* ({ mappings }) {
@@ -102,9 +101,8 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
     isWriteIndexOnly ? writeIndexNameOf(name, view.state) : name,
   );
   const part = (): string => expression.join(",");
-  const query = { allow_no_indices: "false", ...change.query };
-  const indices = await selectedIndices({ ...change, query, view, part });
-  requireUnblocked(indices, "write");
+  const defaults = { allow_no_indices: "false" };
+  const indices = await selectedIndices({ ...change, view, part }, "write", defaults);
   // The changes of all indices are validated before any index is changed.
   for (const index of indices) await change.slicer.runAll(requireMergeable(index, added));
   await changeEach(indices, deps.clock, ({ name, uuid: expectedUuid }) => {
@@ -172,12 +170,7 @@ function* requireSameObjects(existing: JsonObject, added: JsonObject, path: stri
     if (old === undefined || typeOf(old) !== typeOf(field)) continue;
     requireSameParameters(old, field, `${path}${name}`);
     if (!isGroup(old)) {
-      const [oldFields, newFields] = [old["fields"], field["fields"]];
-      yield* requireSameObjects(
-        { properties: oldFields },
-        { properties: newFields },
-        `${path}${name}.`,
-      );
+      yield* requireSameObjects(multiFieldsOf(old), multiFieldsOf(field), `${path}${name}.`);
       continue;
     }
     const [changed] =

@@ -14,7 +14,7 @@ import { selectMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes } from "../responses/node-list.js";
 import {
   nodeMetrics,
-  NodeStatistics,
+  nodeStatistics,
   unknownNode,
   type NodeMeasures,
 } from "../responses/node-statistics.js";
@@ -27,7 +27,7 @@ import {
   type RouteResponse,
 } from "../../rest/route.js";
 import { count, disk, listOf, object, open, responseBody } from "../../rest/schema.js";
-import { CopiesByNode } from "../responses/shard-routing.js";
+import { copiesByNode } from "../responses/shard-routing.js";
 import { headOf, nodeHead, nodesResponse, nodesSchema } from "./nodes.js";
 
 export const nodeStatsRoutes: readonly ApiRoute[] = [
@@ -87,7 +87,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   };
   const indices = ofIndices && (await indicesOfNodes(request, deps, { metrics: ofIndices, level }));
   const timestamp = deps.clock.wallMs();
-  const statistics = new NodeStatistics(metrics, timestamp);
+  const statistics = nodeStatistics(metrics, timestamp);
   return nodesResponse(request, deps, nodes, (node) => [
     ...joinedMembers(Object.entries({ timestamp, ...headOf(node), ip: node.address })),
     ...(indices === undefined ? [] : [indices(node.id)]),
@@ -155,27 +155,23 @@ async function indicesOfNodes(
   const sums = await slicer.runAll(sumsByNode(state.indices.values(), known));
   const hasCopies = state.indices.size > 0;
   const statistics = new IndexStatistics(metrics, { hasCopies, hasFields: hasFields(query) });
-  const details = level === "node" ? undefined : await detailsOf();
+  const copies =
+    level === "node"
+      ? undefined
+      : await slicer.runAll(copiesByNode(state.indices.sortedValues(), []));
+  const toBody = level === "shards" ? shardBodies : indexBody;
   return (nodeId) => {
-    const members = statistics.ofNode(sums.get(nodeId) ?? emptyStats);
-    return ["indices", new LazyJson("{}", [...members, ...(details?.(nodeId) ?? [])])];
-  };
-
-  async function detailsOf(): Promise<(nodeId: string) => readonly Step[]> {
-    const indices = state.indices.sortedValues();
-    const copies = await slicer.runAll(CopiesByNode.of(indices, []));
-    const positions = new Map(copies.nodeIds.map((id, position) => [id, position]));
-    return (nodeId) => {
-      const position = positions.get(nodeId);
-      const { names = [], shards = [] } = position === undefined ? {} : copies.shardsOf(position);
+    const members: Step[] = [...statistics.ofNode(sums.get(nodeId) ?? emptyStats)];
+    if (copies !== undefined) {
+      const { names, shards } = copies.shardsOn(nodeId);
       const byIndex = Map.groupBy(shards, (_, at) => names[at] ?? "");
-      const toBody = level === "shards" ? shardBodies : indexBody;
-      const members = [...byIndex].map(([name, ofIndex]): Member => {
+      const details = [...byIndex].map(([name, ofIndex]): Member => {
         return [name, toBody(ofIndex, { nodeId, known: known.get(name), statistics })];
       });
-      return [[level, new LazyJson("{}", members)]];
-    };
-  }
+      members.push([level, new LazyJson("{}", details)]);
+    }
+    return ["indices", new LazyJson("{}", members)];
+  };
 }
 
 interface IndexOnNode {

@@ -21,7 +21,7 @@ import {
   type ListedNode,
 } from "../responses/node-list.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
-import { measureProcess, unknownProcess, type ProcessStats } from "../responses/process-stats.js";
+import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
 import {
   readRoute,
   type ApiRoute,
@@ -194,8 +194,26 @@ const infoSections: Readonly<Record<string, Section>> = {
     allocated_processors: isSelf ? processorsCount : 0,
   }),
   process: ({ isSelf }) => ({ ...refreshInterval, id: isSelf ? process.pid : 0, mlockall: false }),
+  // Describes Node.js in the fields that OpenSearch uses for its Java virtual machine.
   jvm: ({ isSelf }, { deps, process: own }) => ({
-    ...runtimeBody(isSelf ? own : unknownProcess, isSelf ? runtimeOfSelf() : unknownRuntime),
+    pid: isSelf ? process.pid : 0,
+    version: isSelf ? process.versions.node : "unknown",
+    vm_name: "V8",
+    vm_version: isSelf ? process.versions.v8 : "unknown",
+    vm_vendor: "Node.js",
+    bundled_jdk: false,
+    using_bundled_jdk: null,
+    mem: {
+      heap_init_in_bytes: 0,
+      heap_max_in_bytes: isSelf ? own.heap.maxBytes : 0,
+      non_heap_init_in_bytes: 0,
+      non_heap_max_in_bytes: 0,
+      direct_max_in_bytes: 0,
+    },
+    gc_collectors: isSelf ? ["Scavenger", "Mark-Compact"] : [],
+    memory_pools: isSelf ? getHeapSpaceStatistics().map(({ space_name: name }) => name) : [],
+    using_compressed_ordinary_object_pointers: "unknown",
+    input_arguments: isSelf ? process.execArgv : [],
     start_time_in_millis: isSelf ? Math.round(deps.clock.wallMs() - own.uptimeMs) : 0,
   }),
   transport: ({ address }) => ({
@@ -217,56 +235,3 @@ const infoSections: Readonly<Record<string, Section>> = {
 const infoMetrics: readonly string[] = [...Object.keys(infoSections), ...featureMetrics, "indices"];
 
 const javaArchNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
-
-interface Runtime {
-  readonly pid: number;
-  readonly version: string;
-  readonly engineVersion: string;
-  readonly collectors: readonly string[];
-  readonly pools: readonly string[];
-  readonly options: readonly string[];
-}
-
-const unknownRuntime: Runtime = {
-  pid: 0,
-  version: "unknown",
-  engineVersion: "unknown",
-  collectors: [],
-  pools: [],
-  options: [],
-};
-
-function runtimeOfSelf(): Runtime {
-  return {
-    pid: process.pid,
-    version: process.versions.node,
-    engineVersion: process.versions.v8,
-    collectors: ["Scavenger", "Mark-Compact"],
-    pools: getHeapSpaceStatistics().map(({ space_name: name }) => name),
-    options: process.execArgv,
-  };
-}
-
-/** Describes Node.js in the fields that OpenSearch uses for its Java virtual machine. */
-function runtimeBody({ heap }: ProcessStats, runtime: Runtime): object {
-  return {
-    pid: runtime.pid,
-    version: runtime.version,
-    vm_name: "V8",
-    vm_version: runtime.engineVersion,
-    vm_vendor: "Node.js",
-    bundled_jdk: false,
-    using_bundled_jdk: null,
-    mem: {
-      heap_init_in_bytes: 0,
-      heap_max_in_bytes: heap.maxBytes,
-      non_heap_init_in_bytes: 0,
-      non_heap_max_in_bytes: 0,
-      direct_max_in_bytes: 0,
-    },
-    gc_collectors: runtime.collectors,
-    memory_pools: runtime.pools,
-    using_compressed_ordinary_object_pointers: "unknown",
-    input_arguments: runtime.options,
-  };
-}

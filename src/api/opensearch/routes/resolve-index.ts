@@ -11,8 +11,8 @@ import {
   selectionParameters,
 } from "../requests/index-expressions.js";
 import { isHiddenAlias } from "../requests/index-selection.js";
-import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
-import { readRoute, type ApiRoute } from "../../rest/route.js";
+import { LazyJson, lazyObject, type Step } from "../../rest/lazy-json.js";
+import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import { listOf, object, open, responseBody, text } from "../../rest/schema.js";
 import { missingIndex } from "../responses/shard-errors.js";
 
@@ -29,53 +29,37 @@ export const resolveIndexRoutes: readonly ApiRoute[] = [
         data_streams: listOf(open),
       }),
     ),
-    respond: async ({ part, query, slicer, view: { state } }, { clock }) => {
-      const allowsNone = query["allow_no_indices"] !== "false";
-      const selection = {
-        state,
-        kinds: expandWildcardsOf(query, openOnly),
-        allowsNone,
-        nowMs: clock.wallMs(),
-      };
-      const names = await slicer.runAll(selectedNames(part("name"), selection));
-      const lists: readonly Member[] = [
-        ["indices", new LazyJson("[]", listOfIndices(names, state))],
-        ["aliases", new LazyJson("[]", listOfAliases(names, state))],
-        ["data_streams", []],
-      ];
-      return { body: new LazyJson("{}", lists) };
+    respond: async (request, { clock }) => {
+      const { state } = request.view;
+      const names = await request.slicer.runAll(selectedNames(request, clock.wallMs()));
+      const indices = new LazyJson("[]", listOfIndices(names, state));
+      const aliases = new LazyJson("[]", listOfAliases(names, state));
+      return { body: lazyObject({ indices, aliases, data_streams: [] }) };
     },
   }),
 ];
-
-const openOnly: ReturnType<typeof expandWildcardsOf> = new Set(["open"]);
-
-interface Selection {
-  readonly state: ClusterState;
-  readonly kinds: ReturnType<typeof expandWildcardsOf>;
-  readonly allowsNone: boolean;
-  readonly nowMs: number;
-}
 
 /**
  * Unlike other routes, this one treats `_all` as an ordinary name, and accepts a missing name
  * unless it was given with date math.
  */
 function* selectedNames(
-  expression: string,
-  { state, kinds, allowsNone, nowMs }: Selection,
+  { part: partOfPath, query, view: { state } }: ReadRequest,
+  nowMs: number,
 ): Generator<undefined, readonly string[]> {
+  const kinds = expandWildcardsOf(query, new Set(["open"]));
+  const allowsNone = query["allow_no_indices"] !== "false";
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const selected = new Set<string>();
   let isAfterPattern = false;
-  const parts = expression.split(",");
+  const parts = partOfPath("name").split(",");
   // Repeating a part changes nothing, and each pattern is compared with all names.
   for (const part of parts.filter((one, at) => one !== parts[at - 1] || one.startsWith("-"))) {
     const isExcluded = isAfterPattern && part.startsWith("-");
     const given = isExcluded ? part.slice(1) : part;
     const name = resolveNames(given, nowMs);
     const isPattern = expandsPatterns && name.includes("*");
-    const names = isPattern ? yield* matching(name, { state, kinds }) : [name];
+    const names = isPattern ? yield* matching(name, kinds, state) : [name];
     isAfterPattern ||= isPattern;
     // `given` differs from `name` if it contains date math.
     const mustExist = isPattern ? names.length === 0 && !allowsNone : given !== name;
@@ -91,7 +75,8 @@ function* selectedNames(
 
 function* matching(
   pattern: string,
-  { state, kinds }: Pick<Selection, "state" | "kinds">,
+  kinds: ReturnType<typeof expandWildcardsOf>,
+  state: ClusterState,
 ): Generator<undefined, readonly string[]> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);

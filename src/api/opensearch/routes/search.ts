@@ -5,7 +5,7 @@ import { keysOf } from "../../../base/large-json.js";
 import { indexHealth } from "../../../state/health.js";
 import { coordinationError } from "../../rest/errors.js";
 import { indexTotals } from "../../rest/stats.js";
-import { selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
+import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   readRoute,
@@ -70,7 +70,7 @@ async function countDocuments(
   const reported = await stats.shards(context);
   let value = 0;
   let shards = 0;
-  for (const index of await selectedIndices(withDefaultWildcards(request, "open"))) {
+  for (const index of await selectedIndices(request, "none", { expand_wildcards: "open" })) {
     if (index.state === "closed") continue;
     value += indexTotals(index, reported)?.primaries.docsCount ?? 0;
     shards += indexHealth(index).activePrimaryShards;

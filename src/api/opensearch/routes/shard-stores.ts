@@ -11,7 +11,7 @@ import {
 import { addressOf } from "../../../state/nodes/node-attributes.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { LazyJson, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Step } from "../../rest/lazy-json.js";
 import { attributesOf } from "../responses/node-list.js";
 import type { Query } from "../../rest/parameters.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
@@ -30,7 +30,7 @@ export const shardStoreRoutes: readonly ApiRoute[] = [
       const statuses = statusesOf(request.query);
       const indices = await selectedIndices(request, "read");
       const found = new LazyJson("{}", storesOf(indices, statuses, request.view.state));
-      return { body: new LazyJson("{}", [["indices", found]]) };
+      return { body: lazyObject({ indices: found }) };
     },
   }),
 ];
