@@ -52,6 +52,11 @@ export class AllocationSetup {
     }
   }
 
+  startPrimary(name: string, nodeId = "n1"): void {
+    this.assign(name, 0, nodeId);
+    this.start(name, 0);
+  }
+
   assign(name: string, slot: number, nodeId: string): void {
     const source = slot === 0 ? "empty" : "peer";
     this.#commitAssignment(name, {

@@ -3,8 +3,8 @@
  * first. The cluster state has an index, a recovering replica and templates. Tests validate the
  * responses against schemas.
  */
+import { AllocationSetup } from "./allocation-setup.js";
 import { HttpHarness } from "./http-harness.js";
-import { assignCopy, startPrimary } from "./start-primary.js";
 
 export interface RouteResponse {
   /** Method and path template, such as `GET /{index}/_settings`. */
@@ -25,7 +25,6 @@ export interface OpenApiDocument {
 export interface Operation {
   readonly summary?: string;
   readonly parameters?: readonly Readonly<Record<string, unknown>>[];
-  readonly requestBody?: object;
   readonly responses: Readonly<Record<string, ResponseSchema>>;
 }
 
@@ -203,8 +202,9 @@ export async function requestEveryRoute(): Promise<{
       aliases: { all: {} },
     };
     await send("PUT ", "/logs?wait_for_active_shards=0", { ...index, mappings: mapping });
-    startPrimary(server.controlPlane, "logs", { allocationId: "logs-n1" });
-    assignCopy(server.controlPlane, "logs", { nodeId: "n2", allocationId: "logs-n2", slot: 1 });
+    const setup = new AllocationSetup(server.controlPlane);
+    setup.startPrimary("logs");
+    setup.assign("logs", 1, "n2");
     const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
     const responses: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {

@@ -1,8 +1,8 @@
 /** Every route takes the parameters that OpenSearch's clients send with it. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { HttpHarness } from "../../support/api/http-harness.js";
-import { startPrimary } from "../../support/api/start-primary.js";
 import { indexCreate } from "../../support/state/commands.js";
 
 const always = "pretty human error_trace filter_path cluster_manager_timeout=30s";
@@ -96,7 +96,8 @@ describe("OpenSearch query parameters", () => {
       return Object.keys(((await ask(path)) as { indices: object }).indices);
     };
     http.controlPlane.accept(indexCreate("open"));
-    for (const name of ["open", "closed"]) startPrimary(http.controlPlane, name);
+    const setup = new AllocationSetup(http.controlPlane);
+    for (const name of ["open", "closed"]) setup.startPrimary(name);
     const health = "/_cluster/health?level=indices";
     expect(await indices(health)).toEqual(["closed", "open"]);
     expect(await indices(`${health}&expand_wildcards=open`)).toEqual(["open"]);
@@ -134,7 +135,7 @@ it.each([
   onTestFinished(() => own.stop());
   const custom = { "index.hidden": String(kind === "hidden") };
   own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
-  startPrimary(own.controlPlane, "logs");
+  new AllocationSetup(own.controlPlane).startPrimary("logs");
   if (kind === "closed")
     own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
   const { json } = await own.sendJson(`POST /_search?${query}`, { size: 0 });

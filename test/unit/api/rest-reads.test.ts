@@ -5,12 +5,12 @@ import { createHttpServer, type HttpServer } from "../../../src/api/http/server.
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { startPrimary } from "../../support/api/start-primary.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { aliasAdd, indexAliases, indexCreate, nodeRegister } from "../../support/state/commands.js";
 
 let clock: VirtualClock;
 let controlPlane: FakeControlPlane;
+let setup: AllocationSetup;
 let server: HttpServer;
 let port: number;
 
@@ -44,7 +44,8 @@ beforeEach(async () => {
   controlPlane.accept(nodeRegister("n1"));
   controlPlane.accept(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
   controlPlane.accept(indexCreate("other"));
-  startPrimary(controlPlane, "logs");
+  setup = new AllocationSetup(controlPlane);
+  setup.startPrimary("logs");
 });
 
 afterEach(async () => {
@@ -173,7 +174,7 @@ describe("/_cluster/health/{pattern}", () => {
       await untilWaiting();
       controlPlane.accept(indexCreate("new-1"));
       await untilWaiting();
-      startPrimary(controlPlane, "new-1");
+      setup.startPrimary("new-1");
       clock.advanceSync(5_000);
       expect(await waiting).toMatchObject({ status: 200, json: { timed_out: false } });
     },
@@ -211,7 +212,7 @@ describe("statistics APIs", () => {
     const { attributes } = nodeRegister("n2");
     const labelled = { ...attributes, labels: { zone: "b" } };
     controlPlane.accept(nodeRegister("n2", { attributes: labelled }));
-    startPrimary(controlPlane, "other", { nodeId: "n2" });
+    setup.startPrimary("other", "n2");
     const { json } = await ask("/_cluster/health?level=awareness_attributes");
     const zone = { b: { active_shards: 1, data_nodes: 1, unassigned_shards: 0 } };
     expect(json).toMatchObject({ awareness_attributes: { zone } });
@@ -251,9 +252,8 @@ describe("statistics APIs", () => {
   });
 
   it("/_nodes/stats does not count the documents of recovering copies", async () => {
-    const scene = new AllocationSetup(controlPlane);
-    scene.registerNodes("n2");
-    scene.assign("logs", 1, "n2");
+    setup.registerNodes("n2");
+    setup.assign("logs", 1, "n2");
     const { json } = await ask("/_nodes/stats/indices/docs?level=indices");
     const docs = (count: number): object => ({
       indices: { docs: { count }, indices: { logs: { docs: { count } } } },
