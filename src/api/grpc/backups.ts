@@ -5,6 +5,8 @@
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 
+import type { CancelSignal } from "../../base/cancel-signal.js";
+import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { BackupPiece, RunningBackup } from "../../cluster/member.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
@@ -31,84 +33,67 @@ export function readBackup(
     }
     runningCount += 1;
     try {
-      await new BackupSender(call, context, { deps, gate }).run();
+      await sendBackup(call, context, deps, gate);
     } finally {
       runningCount -= 1;
     }
   };
 }
 
-class BackupSender {
-  readonly #call: BackupCall;
-  readonly #context: CallContext;
-  readonly #deps: ServerDeps;
-  readonly #gate: Gate;
-  readonly #readDeadlineMs: number;
-
-  constructor(
-    call: BackupCall,
-    context: CallContext,
-    { deps, gate }: { readonly deps: ServerDeps; readonly gate: Gate },
-  ) {
-    this.#call = call;
-    this.#context = context;
-    this.#deps = deps;
-    this.#gate = gate;
-    this.#readDeadlineMs = deps.clock.monotonicMs() + backupMsMax;
-  }
-
-  async run(): Promise<void> {
-    const { backups, log, clock } = this.#deps;
-    if (backups === undefined)
-      throw new MasterError("unimplemented", "this program cannot create backups");
-    const { deadlineMs, signal, origin } = this.#context;
-    const startedMs = clock.monotonicMs();
-    const backup = await backups.backup({ deadlineMs, signal });
-    const { version } = backup;
-    const { changeFacts } = this.#context;
-    if (changeFacts !== undefined) changeFacts.version = version;
-    let bytes = 0;
-    for (const piece of backup.pieces) {
-      this.#throwIfEnded();
-      await this.#send(messageOf(piece, bytes === 0 ? backup : undefined));
-      bytes += piece.bytes.byteLength;
+async function sendBackup(
+  call: BackupCall,
+  { deadlineMs, signal, origin, changeFacts }: CallContext,
+  { backups, log, clock }: ServerDeps,
+  gate: Gate,
+): Promise<void> {
+  if (backups === undefined)
+    throw new MasterError("unimplemented", "this program cannot create backups");
+  const startedMs = clock.monotonicMs();
+  const backup = await backups.backup({ deadlineMs, signal });
+  const { version } = backup;
+  if (changeFacts !== undefined) changeFacts.version = version;
+  let bytes = 0;
+  for (const piece of backup.pieces) {
+    if (signal.aborted) throw cancelledError();
+    if (gate.stopping) throw stoppingError("leader_lost");
+    if (clock.monotonicMs() >= startedMs + backupMsMax) {
+      const text = `the backup was not read within ${String(backupMsMax / 60_000)} minutes`;
+      throw new MasterError("leader_lost", text);
     }
-    const elapsedMs = Math.round(clock.monotonicMs() - startedMs);
-    log.info({ event: "backup-sent", version, bytes, elapsedMs, origin }, "a backup was sent");
+    await send(call, messageOf(piece, bytes === 0 ? backup : undefined), signal, clock);
+    bytes += piece.bytes.byteLength;
   }
+  const elapsedMs = Math.round(clock.monotonicMs() - startedMs);
+  log.info({ event: "backup-sent", version, bytes, elapsedMs, origin }, "a backup was sent");
+}
 
-  #throwIfEnded(): void {
-    if (this.#context.signal.aborted) throw cancelledError();
-    if (this.#gate.stopping) throw stoppingError("leader_lost");
-    if (this.#deps.clock.monotonicMs() < this.#readDeadlineMs) return;
-    const text = `the backup was not read within ${String(backupMsMax / 60_000)} minutes`;
-    throw new MasterError("leader_lost", text);
-  }
-
-  /** Resolves when the message was sent, so that the next one can be encoded. */
-  async #send(message: HandlerResponse<"ReadBackup">): Promise<void> {
-    const { signal } = this.#context;
-    await new Promise<void>((resolve, reject) => {
-      const end = (error?: MasterError): void => {
-        timer.cancel();
-        signal.removeEventListener("abort", onAbort);
-        if (error === undefined) resolve();
-        else reject(error);
-      };
-      const onAbort = (): void => {
-        end(cancelledError());
-      };
-      const timer = this.#deps.clock.after(backupSilenceMs, () => {
-        const text = `the client has read nothing of the backup for ${String(backupSilenceMs / 1000)} s`;
-        end(new MasterError("leader_lost", text));
-      });
-      signal.addEventListener("abort", onAbort, { once: true });
-      this.#call.write(message, () => {
-        end();
-      });
-      if (signal.aborted) onAbort();
+/** Resolves when the message was sent, so that the next one can be encoded. */
+function send(
+  call: BackupCall,
+  message: HandlerResponse<"ReadBackup">,
+  signal: CancelSignal,
+  clock: Clock,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const end = (error?: MasterError): void => {
+      timer.cancel();
+      signal.removeEventListener("abort", onAbort);
+      if (error === undefined) resolve();
+      else reject(error);
+    };
+    const onAbort = (): void => {
+      end(cancelledError());
+    };
+    const timer = clock.after(backupSilenceMs, () => {
+      const text = `the client has read nothing of the backup for ${String(backupSilenceMs / 1000)} s`;
+      end(new MasterError("leader_lost", text));
     });
-  }
+    signal.addEventListener("abort", onAbort, { once: true });
+    call.write(message, () => {
+      end();
+    });
+    if (signal.aborted) onAbort();
+  });
 }
 
 function messageOf(

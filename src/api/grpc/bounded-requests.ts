@@ -153,13 +153,13 @@ function fieldEnd(message: Buffer, start: number): number {
   }
 }
 
-function afterVarint(bytes: Buffer, start: number): number {
+export function afterVarint(bytes: Buffer, start: number): number {
   let at = start;
   while ((bytes[at] ?? 0) >= 0x80) at += 1;
   return at + 1;
 }
 
-function varintAt(bytes: Buffer, start: number): number {
+export function varintAt(bytes: Buffer, start: number): number {
   let value = 0;
   for (let at = start, scale = 1; ; at += 1, scale *= 0x80) {
     const byte = bytes[at] ?? 0;

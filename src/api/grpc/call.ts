@@ -98,7 +98,7 @@ export function unary(
   const isRecorded = deps.audit !== undefined && auditRule(method)?.lines === "all";
   return (call, callback) => {
     const startedMs = deps.clock.monotonicMs();
-    const context = contextOf(call, deps);
+    const context = new ServedContext(call, deps);
     const done = (status: number, count: number): void => {
       const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
       deps.metrics.grpcCall({ method, status: statusName(status), seconds, count });
@@ -132,7 +132,7 @@ export function streaming<Call extends ServerWritableStream<unknown, unknown>>(
 ): (call: Call) => void {
   return (call) => {
     const startedMs = deps.clock.monotonicMs();
-    const context = contextOf(call, deps);
+    const context = new ServedContext(call, deps);
     gate.endOnTokenExpiry?.(call, context);
     const done = (status: number): void => {
       const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
@@ -144,21 +144,15 @@ export function streaming<Call extends ServerWritableStream<unknown, unknown>>(
       admitStream(call, gate);
       await send(call, context);
     };
-    auditedHandler(
-      method,
-      run,
-      deps,
-    )(call.request, context).then(
+    const audited = auditedHandler(method, run, deps);
+    audited(call.request, context).then(
       () => {
         done(0);
         call.end();
       },
       (thrown: unknown) => {
-        done(
-          respondWithError({ method, thrown, deps, context }, (status) =>
-            call.emit("error", status),
-          ),
-        );
+        const failure = { method, thrown, deps, context };
+        done(respondWithError(failure, (status) => call.emit("error", status)));
       },
     );
   };
@@ -179,49 +173,33 @@ function checkMetadata(call: MetadataCall): void {
   }
 }
 
-export function contextOf(
-  call: IncomingCall,
-  deps: Pick<ServerDeps, "clock" | "newRequestId">,
-): ServedContext {
-  const signal = signalOf(call);
-  const deadline = call.getDeadline();
-  const deadlineMs = deadline instanceof Date ? deadline.getTime() : deadline;
-  const hasDeadline = Number.isFinite(deadlineMs);
-  const requestedMs = deadlineMs - deps.clock.wallMs() - callBudgetMarginMs;
-  const leftMs = hasDeadline ? Math.min(requestedMs, callBudgetMaxMs) : callBudgetDefaultMs;
-  const startMs = deps.clock.monotonicMs();
-  const limits = {
-    signal,
-    deadlineMs: startMs + leftMs,
-    callerDeadlineMs: hasDeadline ? startMs + requestedMs : undefined,
-  };
-  return new ServedContext(call, limits, deps.newRequestId);
-}
-
 /** Computes each field only when it is read, because most handlers need few of them. */
 export class ServedContext implements CallContext {
   readonly changeFacts: ChangeFacts = {};
   readonly signal: CancelSignal;
   readonly deadlineMs: number;
   readonly callerDeadlineMs: number | undefined;
-  readonly #call: Pick<IncomingCall, "getPeer" | "metadata" | "caller" | "field">;
+  readonly #call: IncomingCall;
   readonly #newRequestId: (() => string) | undefined;
   #requestId: string | undefined;
 
-  constructor(
-    call: Pick<IncomingCall, "getPeer" | "metadata" | "caller" | "field">,
-    limits: Pick<CallContext, "signal" | "deadlineMs" | "callerDeadlineMs">,
-    newRequestId: ServerDeps["newRequestId"],
-  ) {
+  constructor(call: IncomingCall, deps: Pick<ServerDeps, "clock" | "newRequestId">) {
     this.#call = call;
-    this.#newRequestId = newRequestId;
-    this.signal = limits.signal;
-    this.deadlineMs = limits.deadlineMs;
-    this.callerDeadlineMs = limits.callerDeadlineMs;
+    this.#newRequestId = deps.newRequestId;
+    this.signal = signalOf(call);
+    const deadline = call.getDeadline();
+    const deadlineMs = deadline instanceof Date ? deadline.getTime() : deadline;
+    const hasDeadline = Number.isFinite(deadlineMs);
+    const requestedMs = deadlineMs - deps.clock.wallMs() - callBudgetMarginMs;
+    const leftMs = hasDeadline ? Math.min(requestedMs, callBudgetMaxMs) : callBudgetDefaultMs;
+    const startMs = deps.clock.monotonicMs();
+    this.deadlineMs = startMs + leftMs;
+    this.callerDeadlineMs = hasDeadline ? startMs + requestedMs : undefined;
   }
 
+  /** A call on which the gRPC server has not stored a caller counts as unauthenticated. */
   get caller(): Caller {
-    return callerOf(this.#call);
+    return (this.#call.caller as Caller | undefined) ?? nobody;
   }
 
   get peer(): string {
@@ -254,31 +232,24 @@ export class ServedContext implements CallContext {
   }
 }
 
-export function toMasterError(failure: {
+interface FailedCall {
   readonly method: string;
   readonly thrown: unknown;
-  readonly deps: Pick<ServerDeps, "log">;
-  readonly context: Pick<CallContext, "origin" | "requestId">;
-}): MasterError {
-  const { thrown, method } = failure;
-  const { origin, requestId } = failure.context;
+  readonly deps: Pick<ServerDeps, "log" | "controlPlane">;
+  readonly context: CallContext;
+}
+
+export function toMasterError({ method, thrown, deps: { log }, context }: FailedCall): MasterError {
+  const { origin, requestId } = context;
   crashIfAssertion(thrown);
   const error = errorForClient(thrown);
   const fields = { event: "grpc-call-failed", method, code: error.code, origin, requestId };
   if (error.code === "internal" || error.code === "corrupt") {
-    failure.deps.log.error(
-      { ...fields, error: thrown },
-      "a call failed because of an internal error",
-    );
+    log.error({ ...fields, error: thrown }, "a call failed because of an internal error");
   } else {
-    failure.deps.log.debug({ ...fields, reason: error.message }, "a call was rejected");
+    log.debug({ ...fields, reason: error.message }, "a call was rejected");
   }
   return error;
-}
-
-/** A call on which the gRPC server has not stored a caller counts as unauthenticated. */
-function callerOf(call: { readonly caller?: unknown }): Caller {
-  return (call.caller as Caller | undefined) ?? nobody;
 }
 
 /** The event `cancelled`, and so the signal, fires when the call ends for any reason. */
@@ -346,7 +317,7 @@ function requireOwnNode(request: unknown, caller: Caller): void {
 }
 
 function respondWithError(
-  failure: Parameters<typeof toMasterError>[0] & { readonly deps: ServerDeps },
+  failure: FailedCall,
   callback: (status: ServerErrorResponse) => void,
 ): number {
   const error = toMasterError(failure);
@@ -363,16 +334,7 @@ function metadataBytes(metadata: Metadata): number {
   return bytes;
 }
 
-interface LongCall {
-  readonly caller: Caller;
-  readonly signal: CancelSignal;
-  readonly requestId: string;
-}
-
-type TokenGuard = (
-  call: { emit(event: "error", status: unknown): unknown },
-  context: LongCall,
-) => void;
+type TokenGuard = (call: ServerWritableStream<unknown, unknown>, context: CallContext) => void;
 
 /**
  * Ends long calls when the token of the client expires or is revoked. Calls that use a certificate
@@ -481,8 +443,7 @@ export function fromStatus(thrown: unknown, address: string): MasterError {
 }
 
 export function statusName(code: number): keyof typeof grpcCodes {
-  const name = grpcCodes[code];
-  return name !== undefined && isStatusName(name) ? name : "UNKNOWN";
+  return (grpcCodes[code] as keyof typeof grpcCodes | undefined) ?? "UNKNOWN";
 }
 
 function isServiceError(thrown: unknown): thrown is ServiceError {
@@ -505,10 +466,6 @@ function detailsOf(error: ServiceError): ErrorDetails {
   } catch {
     return {};
   }
-}
-
-function isStatusName(name: string): name is keyof typeof grpcCodes {
-  return Object.hasOwn(grpcCodes, name);
 }
 
 /** Headers are limited to printable ASCII, so other characters are written as JSON escapes. */

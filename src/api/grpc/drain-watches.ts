@@ -3,7 +3,6 @@ import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { DrainProgress__Output as DrainProgress } from "../../generated/quidditch/master/DrainProgress.js";
-import type { NodeIntentStatus__Output as NodeIntentStatus } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
   drainWatchCallMs,
@@ -100,12 +99,12 @@ export class DrainWatches {
     isFirst: boolean,
   ): Promise<HandlerResponse<"WatchDrain"> | undefined> {
     try {
-      const status = await this.#fetchStatus(nodeId, context);
-      if (status === undefined && isFirst) {
+      const progress = await this.#fetchProgress(nodeId, context);
+      if (progress === undefined && isFirst) {
         const text = `node ${nodeId} is not being drained: call SetNodeIntent first`;
         throw new MasterError("wrong_state", text, { nodeId });
       }
-      return eventOf(nodeId, status?.progress ?? undefined);
+      return eventOf(nodeId, progress);
     } catch (thrown) {
       if (context.signal.aborted) return undefined;
       if (!(thrown instanceof MasterError) || !transientCodes.includes(thrown.code)) throw thrown;
@@ -113,7 +112,7 @@ export class DrainWatches {
     }
   }
 
-  async #fetchStatus(nodeId: string, context: CallContext): Promise<NodeIntentStatus | undefined> {
+  async #fetchProgress(nodeId: string, context: CallContext): Promise<DrainProgress | undefined> {
     const { clock, leaderCalls } = this.#deps;
     const request = { node_id: nodeId };
     const deadlineMs = clock.monotonicMs() + drainWatchCallMs;
@@ -123,7 +122,7 @@ export class DrainWatches {
       context: withLimits(context, { deadlineMs }),
       serve: (leader) => listNodeIntents(request, { leader }, this.#deps),
     });
-    return response.intents.find((one) => Boolean(one.progress));
+    return response.intents.find((one) => Boolean(one.progress))?.progress ?? undefined;
   }
 }
 

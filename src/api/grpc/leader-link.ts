@@ -133,13 +133,8 @@ export class GrpcHeartbeatForwarder implements HeartbeatForwarder {
     metadata.set(forwardedMarker, "1");
     this.#pendingCount += 1;
     const deadline = this.#clock.wallMs() + heartbeatForwardMs;
-    const send = (client: LeaderClient): Promise<void> =>
-      new Promise((resolve, reject) => {
-        client.NodeHeartbeat(request, metadata, { deadline }, (error) => {
-          if (error === null) resolve();
-          else reject(error);
-        });
-      });
+    const send = (client: LeaderClient): Promise<unknown> =>
+      unaryCall(client, methodDefinitions.NodeHeartbeat, { request, deadline, metadata });
     const done = (): void => {
       this.#pendingCount -= 1;
     };

@@ -17,6 +17,7 @@ import { ReflectionService } from "@grpc/reflection";
 
 import { assertDefined } from "../../base/assert.js";
 import { FatalError, exitCode } from "../../base/errors.js";
+import { afterVarint, varintAt } from "./bounded-requests.js";
 
 const versions = ["v1", "v1alpha"] as const;
 const methodName = "ServerReflectionInfo";
@@ -92,31 +93,17 @@ function reflectionsOf(
 function splitDescriptorSet(bytes: Buffer, file: string): Buffer[] {
   const files: Buffer[] = [];
   for (let at = 0; at < bytes.length;) {
-    const isFile = bytes[at] === 0x0a;
-    at += 1;
-    let length = 0;
-    for (let shift = 0; ; shift += 7) {
-      const byte = bytes[at];
-      if (byte === undefined || shift > 28) throw invalidDescriptorsError(file);
-      at += 1;
-      length += (byte & 0x7f) << shift;
-      if (byte < 0x80) break;
+    const start = afterVarint(bytes, at + 1);
+    const end = start + varintAt(bytes, at + 1);
+    const isFile = bytes[at] === 0x0a && end <= bytes.length;
+    if (!isFile) {
+      const text = `${file} is not a protobuf descriptor set; run "npm run build"`;
+      throw new FatalError(exitCode.bug, text, { file });
     }
-    if (!isFile || at + length > bytes.length) throw invalidDescriptorsError(file);
-    files.push(bytes.subarray(at, at + length));
-    at += length;
+    files.push(bytes.subarray(start, end));
+    at = end;
   }
   return files;
-}
-
-function invalidDescriptorsError(file: string): FatalError {
-  return new FatalError(
-    exitCode.bug,
-    `${file} is not a protobuf descriptor set; run "npm run build"`,
-    {
-      file,
-    },
-  );
 }
 
 function readDescriptors(file: string): Buffer {

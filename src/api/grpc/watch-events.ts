@@ -154,8 +154,18 @@ function* encodeGroups(
   version: number,
 ): Generator<Buffer, undefined> {
   const parts: { type: EventType; pieces: Piece[] }[] = [];
+  let bytes = 0;
   for (const [type, pieces] of groups) {
-    for (const chunk of splitBySize(pieces)) parts.push({ type, pieces: chunk });
+    for (const piece of pieces) {
+      const open = parts.at(-1);
+      if (open?.type === type && bytes + piece.length <= eventBytesTarget) {
+        open.pieces.push(piece);
+        bytes += piece.length;
+      } else {
+        parts.push({ type, pieces: [piece] });
+        bytes = piece.length;
+      }
+    }
   }
   if (parts.length === 0) parts.push({ type: "EVENT_TYPE_BOOKMARK", pieces: [] });
   for (const part of parts) yield encodeEvent({ version, ...part, last: part === parts.at(-1) });
@@ -187,9 +197,7 @@ function statePieces(change: Change, after: StateHead): TypedPiece[] {
     case "index":
       return [indexChangePiece(change)];
     case "shard":
-      return change.after === undefined
-        ? []
-        : [shardChangePiece({ ...change, after: change.after })];
+      return shardChangePieces(change);
     case "backups":
     case "purges":
     case "absence":
@@ -220,22 +228,11 @@ function indexChangePiece(change: Extract<Change, { kind: "index" }>): TypedPiec
   return { type, piece: metadataPiece(after) };
 }
 
-function shardChangePiece(change: {
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly before: ShardRecord | undefined;
-  readonly after: ShardRecord;
-}): TypedPiece {
-  const piece = encodeChange({
-    shards: [
-      {
-        index_name: change.indexName,
-        index_uuid: change.indexUuid,
-        routing: toShardRouting(change.after),
-      },
-    ],
-  });
-  return { type: shardEventType(change.before, change.after), piece };
+function shardChangePieces(change: Extract<Change, { kind: "shard" }>): TypedPiece[] {
+  const { indexName, indexUuid, before, after } = change;
+  if (after === undefined) return [];
+  const shard = { index_name: indexName, index_uuid: indexUuid, routing: toShardRouting(after) };
+  return [{ type: shardEventType(before, after), piece: encodeChange({ shards: [shard] }) }];
 }
 
 /**
@@ -300,22 +297,6 @@ function metadataPiece(record: IndexRecord): Piece {
 function* routingPiece(record: IndexRecord): Steps<Buffer> {
   const table = yield* routingTableSteps(record);
   return Buffer.concat([fieldHead(routingTag, table.length), table]);
-}
-
-function splitBySize(pieces: readonly Piece[]): Piece[][] {
-  const chunks: Piece[][] = [];
-  let bytes = 0;
-  for (const piece of pieces) {
-    const open = chunks.at(-1);
-    if (open === undefined || bytes + piece.length > eventBytesTarget) {
-      chunks.push([piece]);
-      bytes = piece.length;
-    } else {
-      open.push(piece);
-      bytes += piece.length;
-    }
-  }
-  return chunks;
 }
 
 /** Pieces can be concatenated, because a protobuf decoder merges them into one message. */

@@ -24,7 +24,14 @@ import {
   watchersPerHostMax,
 } from "../limits.js";
 import { awaitState } from "../await-state.js";
-import { admitStream, contextOf, type Gate, statusName, toMasterError, toStatus } from "./call.js";
+import {
+  admitStream,
+  type Gate,
+  ServedContext,
+  statusName,
+  toMasterError,
+  toStatus,
+} from "./call.js";
 import type { CallContext } from "../call-context.js";
 import { requireCount } from "../operations/convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
@@ -53,20 +60,19 @@ export class Watches {
 
   serve(call: WatchCall): void {
     const startedMs = this.#deps.clock.monotonicMs();
-    const context = contextOf(call, this.#deps);
+    const context = new ServedContext(call, this.#deps);
     this.#gate.endOnTokenExpiry?.(call, context);
     const watcher = new Watcher(call, context, this.#deps, (status) => {
       if (this.#hostByWatcher.delete(watcher)) this.#deps.metrics.watchers(-1);
       const seconds = (this.#deps.clock.monotonicMs() - startedMs) / 1000;
       this.#deps.metrics.grpcCall({ method, status: statusName(status), seconds });
     });
-    call.on("cancelled", () => {
+    const cancel = (): void => {
       watcher.cancel();
-    });
+    };
+    call.on("cancelled", cancel);
     // Without a listener, a broken connection would end the process.
-    call.on("error", () => {
-      watcher.cancel();
-    });
+    call.on("error", cancel);
     this.#start(watcher, call, context).catch((thrown: unknown) => {
       watcher.fail(toMasterError({ method, thrown, deps: this.#deps, context }));
     });
@@ -111,27 +117,18 @@ export class Watches {
     context: CallContext,
   ): Promise<void> {
     const { controlPlane } = this.#deps;
-    const limits = { deadlineMs: context.deadlineMs, signal: context.signal };
     const isApplied = (state: ClusterState): true | undefined =>
       (state.clusterUuid !== "" && state.version >= version) ||
       isOtherCluster(state, uuid) ||
       undefined;
     if (isApplied(controlPlane.local().state) === true) return;
-    const end = await awaitState(isApplied, limits, this.#deps);
-    switch (end.kind) {
-      case "met":
-      case "gone":
-        // "gone" means that the client has cancelled.
-        return;
-      case "ended":
-        throw stoppingError("stopping");
-      case "expired": {
-        const { state } = controlPlane.local();
-        const has = state.clusterUuid === "" ? "nothing yet" : String(state.version);
-        const text = `version ${String(version)} is ahead of this master, which has ${has}`;
-        throw new MasterError("no_leader", `${text}: try again, or start again from 0`);
-      }
-    }
+    const { kind } = await awaitState(isApplied, context, this.#deps);
+    if (kind === "ended") throw stoppingError("stopping");
+    if (kind !== "expired") return;
+    const { state } = controlPlane.local();
+    const has = state.clusterUuid === "" ? "nothing yet" : String(state.version);
+    const text = `version ${String(version)} is ahead of this master, which has ${has}`;
+    throw new MasterError("no_leader", `${text}: try again, or start again from 0`);
   }
 }
 
