@@ -12,7 +12,8 @@ import type { ClusterState, IndexRecord } from "../state/model/model.js";
 import type { ReportedShardStats } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { SelfCheckStats } from "../cluster/member.js";
-import type { KubernetesStats, ServerDeps, WalUsageStats } from "./deps.js";
+import type { KubernetesStats, RaftStatus, ServerDeps, WalUsageStats } from "./deps.js";
+import { dataNodesOf } from "./data-node-records.js";
 import { Slicer } from "./slicer.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
 import { canFinish } from "./upgrade.js";
@@ -35,7 +36,6 @@ type Deps = Pick<
   | "lossReport"
 > &
   Required<Pick<ServerDeps, "findings">>;
-type RaftDeps = Pick<ServerDeps, "controlPlane" | "metrics"> & Required<Pick<Deps, "raftStatus">>;
 
 /** Registers all gauges and starts to measure elections, so a process must call it only once. */
 export function exposeCluster(deps: Deps): void {
@@ -49,21 +49,20 @@ export function exposeCluster(deps: Deps): void {
   // omitted, because zeros would look like measurements.
   const { raftStatus, kubernetesStats } = deps;
   if (raftStatus !== undefined) {
-    exposeRaft({ ...deps, raftStatus });
-    exposeSelfChecks({ ...deps, raftStatus });
+    exposeRaft(deps, raftStatus);
+    exposeSelfChecks(deps, raftStatus);
   }
-  if (kubernetesStats !== undefined) exposeKubernetes({ ...deps, kubernetesStats });
+  if (kubernetesStats !== undefined) exposeKubernetes(deps, kubernetesStats);
   measureElections(deps);
 }
 
 function exposeHealth({ controlPlane, metrics }: Deps): void {
-  const registers = [metrics.registry];
   const stateOf = (): ClusterState => controlPlane.local().state;
   new Gauge({
     name: "quidditch_master_cluster_status",
     help: "Cluster health: 1 for the current status, 0 for the others; absent until a cluster has formed",
     labelNames: ["status"],
-    registers,
+    registers: [metrics.registry],
     collect() {
       this.reset();
       const state = stateOf();
@@ -74,12 +73,9 @@ function exposeHealth({ controlPlane, metrics }: Deps): void {
       }
     },
   });
-  const red = {
-    name: "quidditch_master_cluster_red_shards",
-    help: "Shards without an active primary, excluding newly created shards",
-    registers,
-  };
-  gauge(red, () => clusterHealth(stateOf()).redShards);
+  const name = "quidditch_master_cluster_red_shards";
+  const help = "Shards without an active primary, excluding newly created shards";
+  gauge(metrics, name, help, () => clusterHealth(stateOf()).redShards);
 }
 
 /**
@@ -201,21 +197,20 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
     },
   });
   const indices = "quidditch_master_cluster_indices_total";
-  gauge({ name: indices, help: "Indices in the cluster", registers }, () => stateOf().indices.size);
+  gauge(metrics, indices, "Indices in the cluster", () => stateOf().indices.size);
   const name = "quidditch_master_cluster_state_version";
-  gauge({ name, help: "Last applied cluster state version", registers }, () => stateOf().version);
+  gauge(metrics, name, "Last applied cluster state version", () => stateOf().version);
 }
 
 function exposeUpgrade({ controlPlane, upgradeAdmin, metrics }: Deps): void {
-  const registers = [metrics.registry];
   const name = "quidditch_master_cluster_feature_version";
-  gauge({ name, help: "Feature version that the cluster uses", registers }, () => {
+  gauge(metrics, name, "Feature version that the cluster uses", () => {
     return controlPlane.local().state.featureVersion;
   });
   const pending = "quidditch_master_cluster_upgrade_can_finish";
   const help =
     "1 if all members support a newer feature version; to enable it, run quidditch-admin upgrade finish";
-  gauge({ name: pending, help, registers }, () => {
+  gauge(metrics, pending, help, () => {
     const view = upgradeAdmin?.upgrade();
     return Number(view !== undefined && canFinish(view));
   });
@@ -293,10 +288,9 @@ async function readShards(
   return restCount === 0 ? each : [...each, rest];
 }
 
-function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
-  const registers = [metrics.registry];
+function exposeRaft({ controlPlane, metrics }: Deps, raftStatus: () => RaftStatus): void {
   const of = (name: string, help: string, value: () => number): void => {
-    gauge({ name: `quidditch_master_raft_${name}`, help, registers }, value);
+    gauge(metrics, `quidditch_master_raft_${name}`, help, value);
   };
   of("leader", "1 if this member is the Raft leader", () => Number(raftStatus().isLeader));
   of("term", "Current Raft term", () => raftStatus().term);
@@ -309,7 +303,7 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
     () => raftStatus().droppedMessages,
   );
   const wal = (name: string, help: string, value: (stats: WalUsageStats) => number): void => {
-    gauge({ name: `quidditch_master_wal_${name}`, help, registers }, () => {
+    gauge(metrics, `quidditch_master_wal_${name}`, help, () => {
       const stats = raftStatus().wal;
       return stats === undefined ? 0 : value(stats);
     });
@@ -324,10 +318,9 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
   );
 }
 
-function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
-  const registers = [metrics.registry];
+function exposeSelfChecks({ metrics }: Deps, raftStatus: () => RaftStatus): void {
   const of = (name: string, help: string, value: (selfCheck: SelfCheckStats) => number): void => {
-    gauge({ name: `quidditch_${name}`, help, registers }, () => {
+    gauge(metrics, `quidditch_${name}`, help, () => {
       const { selfCheck } = raftStatus();
       return selfCheck === undefined ? 0 : value(selfCheck);
     });
@@ -335,7 +328,7 @@ function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
   // Omits an unknown value, because a zero would look like a full disk.
   const free = "quidditch_data_disk_free_bytes";
   const help = "Free space on the disk of the data directory";
-  gauge({ name: free, help, registers }, () => raftStatus().selfCheck?.diskFreeBytes);
+  gauge(metrics, free, help, () => raftStatus().selfCheck?.diskFreeBytes);
   of("data_disk_low", "1 if the data disk is nearly full", (selfCheck) =>
     Number(selfCheck.diskLow),
   );
@@ -350,16 +343,15 @@ function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
     (selfCheck) => selfCheck.differingMembersCount,
   );
   const suspect = "quidditch_raft_member_suspect";
-  gauge(
-    { name: suspect, help: "1 if this member's data may be damaged or outdated", registers },
-    () => Number(raftStatus().isSuspect),
+  gauge(metrics, suspect, "1 if this member's data may be damaged or outdated", () =>
+    Number(raftStatus().isSuspect),
   );
   const lag = (name: string, help: string, value: (lag: MemberLag) => number): void => {
     new Gauge({
       name: `quidditch_raft_replication_lag_${name}`,
       help,
       labelNames: ["member"],
-      registers,
+      registers: [metrics.registry],
       collect() {
         this.reset();
         for (const one of raftStatus().selfCheck?.lags ?? []) {
@@ -413,7 +405,9 @@ type ShardCounts = Pick<
   "activeShards" | "relocatingShards" | "initializingShards" | "unassignedShards"
 >;
 
-function shardStates(totals: ShardCounts): readonly (readonly [state: string, count: number])[] {
+type Counts = readonly (readonly [label: string, count: number])[];
+
+function shardStates(totals: ShardCounts): Counts {
   return [
     ["STARTED", totals.activeShards - totals.relocatingShards],
     ["RELOCATING", totals.relocatingShards],
@@ -423,31 +417,26 @@ function shardStates(totals: ShardCounts): readonly (readonly [state: string, co
 }
 
 /** Nodes can report any version, so only the most frequent ones get separate series. */
-function versionSeries(
-  state: ClusterState,
-): readonly (readonly [version: string, count: number])[] {
-  const counts = new Map<string, number>();
-  for (const { nodeType, attributes } of state.nodes.values()) {
-    if (nodeType !== "data") continue;
-    const { version } = attributes;
-    counts.set(version, (counts.get(version) ?? 0) + 1);
-  }
-  const sorted = [...counts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
+function versionSeries(state: ClusterState): Counts {
+  const byVersion = Map.groupBy(dataNodesOf(state), ({ attributes }) => attributes.version);
+  const counts = [...byVersion].map(([version, nodes]) => [version, nodes.length] as const);
+  const sorted = counts.sort((a, b) => b[1] - a[1] || compareStrings(a[0], b[0]));
   const rest = sorted.slice(metricVersionsMax).reduce((sum, [, count]) => sum + count, 0);
   const shown = sorted.slice(0, metricVersionsMax);
   return rest === 0 ? shown : [...shown, [otherLabel, rest]];
 }
 
-interface GaugeOptions {
-  readonly name: string;
-  readonly help: string;
-  readonly registers: Deps["metrics"]["registry"][];
-}
-
 /** The gauge has no series while `value` returns undefined. */
-function gauge(options: GaugeOptions, value: () => number | undefined): void {
+function gauge(
+  metrics: Deps["metrics"],
+  name: string,
+  help: string,
+  value: () => number | undefined,
+): void {
   new Gauge({
-    ...options,
+    name,
+    help,
+    registers: [metrics.registry],
     collect() {
       const current = value();
       if (current === undefined) this.remove();
@@ -456,15 +445,14 @@ function gauge(options: GaugeOptions, value: () => number | undefined): void {
   });
 }
 
-type KubernetesDeps = Pick<ServerDeps, "memberStatus" | "metrics"> &
-  Required<Pick<ServerDeps, "kubernetesStats">>;
-
 /** These gauges have no value until this member takes part in the cluster. */
-function exposeKubernetes({ memberStatus, kubernetesStats, metrics }: KubernetesDeps): void {
-  const registers = [metrics.registry];
+function exposeKubernetes(
+  { memberStatus, metrics }: Deps,
+  statsOf: () => KubernetesStats | undefined,
+): void {
   const of = (name: string, help: string, value: (stats: KubernetesStats) => number): void => {
-    gauge({ name: `quidditch_master_kubernetes_${name}`, help, registers }, () => {
-      const stats = kubernetesStats();
+    gauge(metrics, `quidditch_master_kubernetes_${name}`, help, () => {
+      const stats = statsOf();
       return stats && value(stats);
     });
   };
@@ -478,10 +466,10 @@ function exposeKubernetes({ memberStatus, kubernetesStats, metrics }: Kubernetes
     name: "quidditch_master_kubernetes_log_writes",
     help: "Writes to the cluster log in Kubernetes since startup, by outcome; 'taken' means that another master wrote that log position first",
     labelNames: ["outcome"],
-    registers,
+    registers: [metrics.registry],
     collect() {
       this.reset();
-      const writes = kubernetesStats()?.writes;
+      const writes = statsOf()?.writes;
       if (writes === undefined) return;
       this.set({ outcome: "written" }, writes.writtenCount);
       this.set({ outcome: "taken" }, writes.takenCount);

@@ -4,9 +4,9 @@
  * that this member has applied, marked as stale, because searches must continue. Members without a
  * cluster state still return an error.
  */
-import type { Clock } from "../base/clock.js";
 import { hasErrorCode } from "../base/errors.js";
-import type { CallOptions, ControlPlane, ReadView } from "../cluster/control-plane.js";
+import type { CallOptions, ReadView } from "../cluster/control-plane.js";
+import type { ServerDeps } from "./deps.js";
 import { callBudgetDefaultMs, staleAfterMs, staleRetryMs, timerEarlyMs } from "./limits.js";
 
 export type ReadMode = "default" | "linearizable" | "local";
@@ -16,8 +16,7 @@ export type ReadMode = "default" | "linearizable" | "local";
  * reads wait only briefly.
  */
 export class Reader {
-  readonly #controlPlane: ControlPlane;
-  readonly #clock: Clock;
+  readonly #deps: Pick<ServerDeps, "controlPlane" | "clock">;
   readonly #onStale: () => void;
   /**
    * Monotonic time at which the first of the consecutive default reads that found no leader began.
@@ -27,23 +26,21 @@ export class Reader {
   /** Monotonic time at which the last read that found no leader ended. */
   #leaderlessUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    deps: { readonly controlPlane: ControlPlane; readonly clock: Clock },
-    onStale: () => void,
-  ) {
-    this.#controlPlane = deps.controlPlane;
-    this.#clock = deps.clock;
+  constructor(deps: Pick<ServerDeps, "controlPlane" | "clock">, onStale: () => void) {
+    this.#deps = deps;
     this.#onStale = onStale;
   }
 
   /** @throws MasterError from the control plane. */
   async read(mode: ReadMode, options: CallOptions): Promise<ReadView> {
-    return mode === "default" ? this.#readOrStale(options) : this.#controlPlane.read(mode, options);
+    if (mode === "default") return this.#readOrStale(options);
+    return this.#deps.controlPlane.read(mode, options);
   }
 
   async #readOrStale(options: CallOptions): Promise<ReadView> {
+    const { controlPlane, clock } = this.#deps;
     if (this.#isMoved()) return this.#stale();
-    const startedMs = this.#clock.monotonicMs();
+    const startedMs = clock.monotonicMs();
     // If the last read that found no leader is older than `staleAfterMs`, the time without a leader
     // restarts from 0, because there may have been a leader meanwhile.
     if (startedMs - this.#leaderlessUntilMs > staleAfterMs) this.#leaderlessSinceMs = undefined;
@@ -57,15 +54,15 @@ export class Reader {
     const { signal } = options;
     const deadlineMs = Math.min(untilMs, options.deadlineMs ?? untilMs);
     try {
-      const view = await this.#controlPlane.read("linearizable", { deadlineMs, signal });
+      const view = await controlPlane.read("linearizable", { deadlineMs, signal });
       this.#leaderlessSinceMs = undefined;
       return view;
     } catch (thrown) {
       if (this.#isMoved()) return this.#stale();
       if (options.signal?.aborted === true || !isLeaderless(thrown)) throw thrown;
       this.#leaderlessSinceMs ??= startedMs;
-      this.#leaderlessUntilMs = this.#clock.monotonicMs();
-      const waitedMs = this.#clock.monotonicMs() - this.#leaderlessSinceMs;
+      this.#leaderlessUntilMs = clock.monotonicMs();
+      const waitedMs = clock.monotonicMs() - this.#leaderlessSinceMs;
       const tooSoon = waitedMs < staleAfterMs - timerEarlyMs;
       if (tooSoon || !this.#hasState()) throw thrown;
       return this.#stale();
@@ -74,7 +71,7 @@ export class Reader {
 
   #stale(): ReadView {
     this.#onStale();
-    return { ...this.#controlPlane.local(), stale: true };
+    return { ...this.#deps.controlPlane.local(), stale: true };
   }
 
   /**
@@ -82,11 +79,11 @@ export class Reader {
    * other masters now have the newest state.
    */
   #isMoved(): boolean {
-    return this.#controlPlane.leader().movedTo !== undefined;
+    return this.#deps.controlPlane.leader().movedTo !== undefined;
   }
 
   #hasState(): boolean {
-    return this.#controlPlane.local().state.clusterUuid !== "";
+    return this.#deps.controlPlane.local().state.clusterUuid !== "";
   }
 }
 

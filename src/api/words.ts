@@ -1,4 +1,4 @@
-/** Formats counts, shards and lists of names for findings and errors. */
+/** Formats counts, shards, times and lists of names for findings and errors. */
 import { withThousands } from "../base/text.js";
 
 const namesMax = 5;
@@ -6,6 +6,11 @@ const namesMax = 5;
 /** Unlike `counted` in base/counted.ts, this function separates thousands: `1,200 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${withThousands(count)} ${count === 1 ? one : many}`;
+}
+
+/** Formats a wall-clock time in UTC, to the second. */
+export function timeText(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
 }
 
 export function shardText(indexName: string, shard: number): string {

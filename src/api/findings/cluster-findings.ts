@@ -15,9 +15,8 @@ import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { protectionFindings } from "./protection-findings.js";
-import { counted } from "../words.js";
+import { counted, timeText } from "../words.js";
 import { durationText } from "../../base/text.js";
-import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model/model.js";
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {

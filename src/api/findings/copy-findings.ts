@@ -67,9 +67,8 @@ function sumOfUnlisted(groups: readonly CauseGroup[]): OtherIndices {
 
 function missingByIndex(groups: readonly CauseGroup[]): (readonly [string, MissingOfIndex])[] {
   const sums = new Map<string, MissingOfIndex>();
-  for (const [name, { shardsCount, unusableCount, missingCount }] of groups.flatMap((group) => [
-    ...group.indices,
-  ])) {
+  const entries = groups.flatMap((group) => [...group.indices]);
+  for (const [name, { shardsCount, unusableCount, missingCount }] of entries) {
     const sum = sums.get(name) ?? { shardsCount, unusableCount: 0, missingCount: 0 };
     sums.set(name, sum);
     sum.unusableCount += unusableCount;

@@ -1,10 +1,9 @@
 /** Findings about whole indices: write blocks of the leader, and purges before their time. */
 import { type Finding, newFinding } from "../../base/finding.js";
 import { floodBlockSetting } from "../../state/settings/settings-table.js";
-import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { PurgeRecord } from "../../state/model/purge-record.js";
-import { counted, listed } from "../words.js";
+import { counted, listed, timeText } from "../words.js";
 
 /** As long as a deleted index is kept by default. */
 const purgeShownMs = 24 * 3_600_000;

@@ -13,8 +13,7 @@ import { compareStrings } from "../../base/sorted.js";
 import { commandFor, commandLine } from "../../base/text.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
-import { timeText } from "./time-text.js";
-import { counted, listed } from "../words.js";
+import { counted, listed, timeText } from "../words.js";
 import type { ServerDeps } from "../deps.js";
 import { replaceLostMastersAfterMs } from "../../state/settings/allocation-settings.js";
 import { certificateLeftMsMin } from "../limits.js";
@@ -39,6 +38,10 @@ interface Votes {
   readonly voters: readonly MasterFacts[];
   readonly respondingCount: number;
   readonly neededCount: number;
+}
+
+function sortedIds(masters: readonly MasterFacts[]): string[] {
+  return masters.map(({ nodeId }) => nodeId).sort();
 }
 
 function votesOf({ masters }: ClusterFacts): Votes {
@@ -144,7 +147,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   return [
     ...findings,
     newFinding("no_spare_master", {
-      subjects: voters.map((master) => master.nodeId).sort(),
+      subjects: sortedIds(voters),
       text: `The cluster has only ${counted(voters.length, "voting master")}`,
       consequences: ["The cluster stops if a master is lost"],
       advice: "Add masters until there are three, and start each with --join",
@@ -237,10 +240,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
   const withSpace = voters.filter(({ disk }) => disk !== "low" && disk !== "full");
   const isRejecting = withSpace.length < neededCount && facts.backend === "raft";
   return (["full", "low"] as const).flatMap((disk): Finding[] => {
-    const subjects = facts.masters
-      .filter((master) => master.disk === disk)
-      .map(({ nodeId }) => nodeId)
-      .sort();
+    const subjects = sortedIds(facts.masters.filter((master) => master.disk === disk));
     if (subjects.length === 0) return [];
     const masters = subjects.length === 1 ? "master" : "masters";
     return [
@@ -259,10 +259,8 @@ function diskFindings(facts: ClusterFacts): Finding[] {
 }
 
 function lagFindings({ masters }: ClusterFacts): Finding[] {
-  const subjects = masters
-    .filter((master) => master.isResponding && master.lagEntriesCount > lagEntriesMax)
-    .map(({ nodeId }) => nodeId)
-    .sort();
+  const behind = masters.filter((one) => one.isResponding && one.lagEntriesCount > lagEntriesMax);
+  const subjects = sortedIds(behind);
   if (subjects.length === 0) return [];
   return [
     newFinding("master_behind", {

@@ -236,13 +236,7 @@ export class FindingsMonitor {
     if (view === undefined) return [];
     const selfId = this.#deps.memberAdmin?.known()?.seenBy;
     return Promise.all(
-      view.members.map(async (member) => {
-        const isSelf = member.nodeId === selfId;
-        const report = isSelf
-          ? { findings: ownFindings(this.#deps) }
-          : await this.#reportOf(member.grpcAddress);
-        return this.#masterFacts(member, { report, isSelf }, view);
-      }),
+      view.members.map((member) => this.#masterFacts(member, member.nodeId === selfId, view)),
     );
   }
 
@@ -252,11 +246,11 @@ export class FindingsMonitor {
     return "findings" in report ? { findings: report.findings.map(fromMessage) } : report;
   }
 
-  #masterFacts(
-    member: MemberView,
-    { report, isSelf }: { readonly report: OwnReport; readonly isSelf: boolean },
-    { backend, seenBy }: MembersView,
-  ): MasterFacts {
+  async #masterFacts(member: MemberView, isSelf: boolean, view: MembersView): Promise<MasterFacts> {
+    const report = isSelf
+      ? { findings: ownFindings(this.#deps) }
+      : await this.#reportOf(member.grpcAddress);
+    const { backend, seenBy } = view;
     const { nodeId, memberId, suffrage, isLeader, lagEntriesCount, lastContactMs } = member;
     const { spare = false, promotes } = member;
     const silentMs = memberSilentMs[backend ?? "raft"];

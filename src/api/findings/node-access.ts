@@ -80,8 +80,7 @@ function allHeartbeatFindings(facts: NodeAccessFacts): Finding[] {
   const isUnexplained = ({ nodeId, statusReason }: NodeRecord): boolean => {
     const access = facts.dataNodes.get(nodeId)?.access;
     if (access?.isReachable !== true || statusReason.startsWith("wrong_process")) return false;
-    const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
-    return isHeartbeatLate(access) && causeOf(facts, nodeId, problems).reason === "";
+    return isHeartbeatLate(access) && causeOf(facts, nodeId).reason === "";
   };
   const unexplained = nodes.filter(isUnexplained).map(({ nodeId }) => nodeId);
   const shared = new Set(unexplained.length > separateFindingsMax ? unexplained : []);
@@ -109,10 +108,9 @@ function heartbeatFindings(
 ): Finding[] {
   const access = facts.dataNodes.get(nodeId)?.access;
   if (access === undefined) return [];
-  const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
   // The leader has found that the process at the node's address is not the one that registered.
   if (statusReason.startsWith("wrong_process")) {
-    const { reason, advice } = causeOf(facts, nodeId, problems);
+    const { reason, advice } = causeOf(facts, nodeId);
     return [
       warning("node_cannot_register", [nodeId], {
         text: `Data node ${nodeId} has restarted, but not registered again${reason}`,
@@ -122,8 +120,8 @@ function heartbeatFindings(
     ];
   }
   if (!access.isReachable) return [];
-  if (!isHeartbeatLate(access)) return partialAccessFindings(facts, nodeId, problems);
-  const { reason, advice } = causeOf(facts, nodeId, problems);
+  if (!isHeartbeatLate(access)) return partialAccessFindings(facts, nodeId);
+  const { reason, advice } = causeOf(facts, nodeId);
   const age = durationText(access.heartbeatAgeMs ?? 0);
   return [
     warning("node_cannot_report", [nodeId], {
@@ -137,19 +135,23 @@ function heartbeatFindings(
   ];
 }
 
+function masterProblemsOf({ dataNodes }: NodeAccessFacts, nodeId: string): NodeConnectionProblem[] {
+  return dataNodes.get(nodeId)?.access?.connectionProblems.filter(({ isMaster }) => isMaster) ?? [];
+}
+
 /**
  * Explains why a node cannot register or send heartbeats, from its own report or a master's.
  * `reason` includes the punctuation that joins it to a sentence.
  */
 function causeOf(
-  { masters }: NodeAccessFacts,
+  facts: NodeAccessFacts,
   nodeId: string,
-  problems: readonly NodeConnectionProblem[],
 ): { readonly reason: string; readonly advice: string } {
+  const problems = masterProblemsOf(facts, nodeId);
   const [first] = problems;
   if (first !== undefined)
     return { reason: `: ${reasonsOf(problems)}`, advice: capitalized(first.remedy) };
-  for (const master of masters) {
+  for (const master of facts.masters) {
     const refusal = master.own?.find(
       ({ kind, subjects }) => kind === refusalKind && subjects.includes(nodeId),
     );
@@ -164,14 +166,11 @@ function causeOf(
 /**
  * Reports a node that reaches only some masters, unless a master is down, which would explain it.
  */
-function partialAccessFindings(
-  { masters }: NodeAccessFacts,
-  nodeId: string,
-  problems: readonly NodeConnectionProblem[],
-): Finding[] {
+function partialAccessFindings(facts: NodeAccessFacts, nodeId: string): Finding[] {
+  const problems = masterProblemsOf(facts, nodeId);
   const lasting = problems.filter(({ lastsMs }) => lastsMs >= masterProblemAgeMinMs);
   const [first] = lasting;
-  if (first === undefined || masters.some(({ isResponding }) => !isResponding)) return [];
+  if (first === undefined || facts.masters.some(({ isResponding }) => !isResponding)) return [];
   return [
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} can only use some of the masters: ${reasonsOf(lasting)}`,

@@ -4,7 +4,6 @@
  * lost node or other cause.
  */
 import { commandLine, durationText } from "../../base/text.js";
-import { timeText } from "./time-text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
@@ -24,7 +23,7 @@ import { danglingFindings } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
 import { unreachableAdvice } from "./node-access.js";
-import { counted, listed } from "../words.js";
+import { counted, listed, timeText } from "../words.js";
 import { dataNodesOf } from "../data-node-records.js";
 
 type Condition = Pick<Finding, "kind" | "text" | "advice">;

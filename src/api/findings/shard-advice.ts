@@ -3,11 +3,10 @@
  * Calls ExplainShard on the leader and caches the result.
  */
 import { Cache } from "../../base/cache.js";
-import type { Clock } from "../../base/clock.js";
 import { commandLine } from "../../base/text.js";
-import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
-import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
+import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
+import type { ServerDeps } from "../deps.js";
 
 export interface Shard {
   readonly indexName: string;
@@ -30,18 +29,15 @@ const fastNodesMax = 200;
 const slowCacheTtlMs = 60_000;
 const cachedShardsMax = 12;
 
-interface Deps {
-  readonly clock: Clock;
-  readonly controlPlane: ControlPlane;
-  readonly explainShard: (
-    request: { readonly index_name: string; readonly shard_id: number; readonly nodes_max: number },
-    signal: AbortSignal,
-  ) => Promise<ExplainShardResponse__Output>;
+type Explanation = ResponseOf<"ExplainShard">;
+
+interface Deps extends Pick<ServerDeps, "clock" | "controlPlane"> {
+  readonly explainShard: (request: Partial<HandlerRequest<"ExplainShard">>) => Promise<Explanation>;
 }
 
 export class ShardAdvisor {
   readonly #deps: Deps;
-  readonly #responses: Cache<ExplainShardResponse__Output>;
+  readonly #responses: Cache<Explanation>;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -54,28 +50,21 @@ export class ShardAdvisor {
   }
 
   /** Returns undefined if ExplainShard fails, for example because there is no leader. */
-  async of(shard: Shard, signal?: AbortSignal): Promise<ShardAdvice | undefined> {
+  async of(shard: Shard): Promise<ShardAdvice | undefined> {
     const { controlPlane, explainShard } = this.#deps;
     const request = { index_name: shard.indexName, shard_id: shard.shard, nodes_max: 1 };
     const isRed = clusterHealth(controlPlane.local().state).redShards > 0;
     const key = JSON.stringify([controlPlane.leader().epoch, isRed, request]);
-    const explain = (): Promise<ExplainShardResponse__Output> =>
-      explainShard(request, signal ?? new AbortController().signal);
+    const ttlMs = this.isSlow ? slowCacheTtlMs : cacheTtlMs;
     try {
-      return toAdvice(
-        await this.#responses.get(key, explain, this.isSlow ? slowCacheTtlMs : cacheTtlMs),
-      );
+      return toAdvice(await this.#responses.get(key, () => explainShard(request), ttlMs));
     } catch {
       return undefined;
     }
   }
 }
 
-function toAdvice({
-  index_name: index,
-  shard_id: shard,
-  advice,
-}: ExplainShardResponse__Output): ShardAdvice {
+function toAdvice({ index_name: index, shard_id: shard, advice }: Explanation): ShardAdvice {
   const commands = (advice?.changes ?? []).map(({ command }) => command).filter(Boolean);
   // Moves a trailing `[setting=value]` from the reason to the advice, to keep the reason short.
   const [, reason = "", setting = ""] =

@@ -47,10 +47,14 @@ const verdictNames = {
   no: "ALLOCATION_VERDICT_NO",
 } as const satisfies Readonly<Record<Decision["verdict"], string>>;
 
+/** Returns undefined for an unspecified kind, and for one of a later release. */
+export function knownIntentKind(name: NodeIntentKind__Output): NodeIntentKind | undefined {
+  return kinds.find((kind) => kindNames[kind] === name);
+}
+
 export function intentKindOf(name: NodeIntentKind__Output): NodeIntentKind | undefined {
-  if (name === "NODE_INTENT_KIND_UNSPECIFIED") return undefined;
-  const found = kinds.find((kind) => kindNames[kind] === name);
-  if (found !== undefined) return found;
+  const found = knownIntentKind(name);
+  if (found !== undefined || name === "NODE_INTENT_KIND_UNSPECIFIED") return found;
   throw invalidField("kind", "kind is unknown to this release");
 }
 

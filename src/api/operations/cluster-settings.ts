@@ -35,7 +35,7 @@ export async function getClusterSettings(
   deps: Pick<AllocationDeps, "reader">,
 ): Promise<HandlerResponse<"GetClusterSettings">> {
   const isRequested = matcherOf(request.prefixes);
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   const known = clusterDefaults(state.settings).map(({ key }) => key);
   const set = Object.keys(settingsInEffect(state.settings));
   const keys = sortedStrings(new Set([...known, ...set]));
@@ -70,7 +70,7 @@ export async function revertSettings(
   context: CallContext,
   deps: AllocationDeps,
 ): Promise<ResponseOf<"UpdateClusterSettings">> {
-  const { state: before } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state: before } = await deps.reader.read("linearizable", context);
   const author = authorOf(request.owner, context);
   const command = { kind: "cluster.revertSettings", version: request.version, author } as const;
   const reverted = before.settingsHistory.records.find((one) => one.version === request.version);
@@ -95,7 +95,7 @@ export async function listSettingsHistory(
   deps: Pick<AllocationDeps, "reader">,
 ): Promise<HandlerResponse<"ListSettingsHistory">> {
   const isRequested = matcherOf(request.prefixes);
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   throwIfRejected(upgradeNeeded(state, "settingsHistory", "the history of settings"));
   const changes = state.settingsHistory.records.flatMap((record) => {
     const { version, atMs, cause, owner, origin } = record;

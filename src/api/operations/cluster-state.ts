@@ -5,6 +5,7 @@
  * that it is the newest.
  */
 import { MasterError } from "../../base/errors.js";
+import { lastResult } from "../../base/last-result.js";
 import { compareStrings, sortedStrings } from "../../base/sorted.js";
 import type { LeaderView, ReadView } from "../../cluster/control-plane.js";
 import type { Consistency__Output } from "../../generated/quidditch/master/Consistency.js";
@@ -196,7 +197,7 @@ export class StateResponses {
   readonly #deps: Deps;
   readonly #cache = new Map<number, CacheEntry>();
   #cachedBytes = 0;
-  #sorted: { readonly state: ClusterState; readonly names: readonly string[] } | undefined;
+  readonly #sortedNames = lastResult<readonly string[]>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -303,24 +304,20 @@ export class StateResponses {
    * The indices are sorted only for a page or a list of names, because clients put a response with
    * all indices into a map, where the order does not matter.
    */
-  *#records(state: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
+  *#records({ indices }: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
     if (query.names.length === 0 && query.pageAfter === undefined) {
-      yield* state.indices.values();
+      yield* indices.values();
       return undefined;
     }
-    const names = query.names.length > 0 ? query.names : this.#sortedNames(state);
+    const names =
+      query.names.length > 0
+        ? query.names
+        : this.#sortedNames([indices], () => indices.sortedKeys());
     const after = query.pageAfter ?? "";
     for (let at = firstAfter(names, after); at < names.length; at += 1) {
-      const record = state.indices.get(names[at] ?? "");
+      const record = indices.get(names[at] ?? "");
       if (record !== undefined) yield record;
     }
-  }
-
-  #sortedNames(state: ClusterState): readonly string[] {
-    if (this.#sorted?.state.indices !== state.indices) {
-      this.#sorted = { state, names: state.indices.sortedKeys() };
-    }
-    return this.#sorted.names;
   }
 
   #addNodes(state: ClusterState, response: BufferList): void {
@@ -352,8 +349,7 @@ function pageTokenOf(version: number, lastName: string): string {
  */
 export function pageAfterOf(token: string): string {
   if (token === "") return "";
-  const match = /^\d+:(.+)$/s.exec(Buffer.from(token, "base64url").toString());
-  const name = match?.[1];
+  const name = /^\d+:(.+)$/s.exec(Buffer.from(token, "base64url").toString())?.[1];
   if (name === undefined) throw invalidPageToken();
   return name;
 }

@@ -8,6 +8,7 @@ import {
   type ClusterState,
   type FieldMapping,
   type IndexRecord,
+  isActive,
   type NodeRecord,
   type NodeStatus,
   type NodeType,
@@ -43,7 +44,7 @@ import type { NodeAttributes__Output } from "../../generated/quidditch/master/No
 import type { NodeStats__Output } from "../../generated/quidditch/master/NodeStats.js";
 import { entriesPerPageCountMax, indexNamesPerRequestMax } from "../limits.js";
 
-export type RoutingState = "INITIALIZING" | "STARTED" | "RELOCATING" | "UNASSIGNED";
+export type RoutingState = "INITIALIZING" | "STARTED" | "UNASSIGNED";
 
 /**
  * Location of a shard's primary, as published to clients that do not support replicas. While the
@@ -83,8 +84,7 @@ export function primaryLocationOf(shard: ShardRecord): Published {
   if (primary === undefined || primary.state === "UNASSIGNED") {
     return { nodeId: "", state: "UNASSIGNED" };
   }
-  const usable = primary.state === "RELOCATING" || primary.state === "STARTED";
-  return { nodeId: primary.nodeId, state: usable ? "STARTED" : "INITIALIZING" };
+  return { nodeId: primary.nodeId, state: isActive(primary) ? "STARTED" : "INITIALIZING" };
 }
 
 function toAliasOptions(
@@ -223,14 +223,6 @@ function toTimestamp(ms: number): Timestamp {
   return { seconds, nanos: Math.round((ms - seconds * 1000) * 1e6) };
 }
 
-const nodeTypes: Readonly<Record<NodeType__Output, NodeType>> = {
-  NODE_TYPE_UNKNOWN: "unknown",
-  NODE_TYPE_MASTER: "master",
-  NODE_TYPE_COORDINATION: "coordination",
-  NODE_TYPE_DATA: "data",
-  NODE_TYPE_INGEST: "ingest",
-};
-
 /** Clients match the text of this error, so it must not change. */
 export function indexNotFound(name: string): MasterError {
   return new MasterError("index_not_found", `index not found: ${name}`, { index: name });
@@ -315,8 +307,8 @@ export function* toMappings(
 
 /** Types that a later release has added become `unknown`. */
 export function toNodeType(type: NodeType__Output): NodeType {
-  const known: Partial<Record<string, NodeType>> = nodeTypes;
-  return known[type] ?? "unknown";
+  const known = Object.keys(nodeTypeMessages) as NodeType[];
+  return known.find((one) => nodeTypeMessages[one] === type) ?? "unknown";
 }
 
 export function toAttributes(attributes: NodeAttributes__Output | null): NodeAttributes {

@@ -389,12 +389,12 @@ export async function discardIndex(
   const { state } = leader.view;
   throwIfRejected(upgradeNeeded(state, "discarding", "deleting dangling shards"));
   const index = requireText(request.index_name, "index_name");
-  const { node_ids: nodeIds, accept_data_loss: isAccepted, dry_run: isDryRun } = request;
+  const { accept_data_loss: isAccepted, dry_run: isDryRun } = request;
   if (!isAccepted && !isDryRun) {
     const text = "accept_data_loss must be set to true: the documents are deleted for good";
     throw new MasterError("invalid_argument", text, { index });
   }
-  const command = discardCommand({ index, nodeIds }, state, deps.leaderQueries);
+  const command = discardCommand(request, state, deps.leaderQueries);
   const { uuid, shards } = command;
   const response = {
     index_uuid: uuid,
@@ -410,19 +410,14 @@ export async function discardIndex(
   return { ...response, cluster_version: version };
 }
 
-interface DiscardTarget {
-  /** Name or UUID. */
-  readonly index: string;
-  readonly nodeIds: readonly string[];
-}
-
 interface DanglingCopy {
   readonly node: NodeRecord;
   readonly dangling: DanglingShard;
 }
 
+/** `index` is a name or a UUID. */
 function discardCommand(
-  { index, nodeIds }: DiscardTarget,
+  { index_name: index, node_ids: nodeIds }: HandlerRequest<"DiscardIndex">,
   state: ClusterState,
   queries: Pick<LeaderQueries, "reportedCopies">,
 ): IndexDiscard {
@@ -444,7 +439,7 @@ function discardCommand(
     throw new MasterError("invalid_argument", `${text}: ${uuids.filter(Boolean).join(", ")}`);
   }
   const { indexName: name, indexUuid: uuid } = first.dangling;
-  if (uuid === "") throw cannotDeleteError(first);
+  if (uuid === "") throw cannotDeleteError(first.node.nodeId, name);
   return {
     kind: "index.discard",
     name,
@@ -480,10 +475,7 @@ function toShardToDelete(
   throw new MasterError("wrong_state", text, { index: indexName, shard, nodeId });
 }
 
-function cannotDeleteError({
-  node: { nodeId },
-  dangling: { indexName },
-}: DanglingCopy): MasterError {
+function cannotDeleteError(nodeId: string, indexName: string): MasterError {
   const text =
     `node [${nodeId}] identifies shards only by name and does not delete their files; stop it, move the ` +
     `folder ${indexName} out of its data directory, and start it again`;

@@ -29,7 +29,7 @@ export async function listDeletedIndices(
   context: CallContext,
   deps: WriteDeps,
 ): Promise<HandlerResponse<"ListDeletedIndices">> {
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   return { indices: deletedIndices(state), cluster_version: state.version };
 }
 
@@ -132,7 +132,7 @@ async function findDeleted(
   deps: WriteDeps,
 ): Promise<[DeletedIndex, ...DeletedIndex[]]> {
   const index = requireText(given, "index");
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   throwIfRejected(upgradeNeeded(state, "undelete", "keeping deleted indices"));
   const [first, ...others] = deletedIndices(state).filter(
     (one) => one.index_name === index || one.index_uuid === index,

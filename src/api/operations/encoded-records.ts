@@ -115,7 +115,6 @@ function cached<K extends object>(cache: WeakMap<K, Buffer>, key: K, make: () =>
 const stateNumbers: Readonly<Record<RoutingState, number>> = {
   INITIALIZING: 1,
   STARTED: 2,
-  RELOCATING: 3,
   UNASSIGNED: 4,
 };
 
@@ -129,23 +128,10 @@ function varintLength(value: number): number {
   return length;
 }
 
-function writeVarint(buffer: Buffer, value: number, offset: number): number {
-  let at = offset;
-  let rest = value;
-  while (rest >= 0x80) {
-    buffer[at] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-    at += 1;
-  }
-  buffer[at] = rest;
-  return at + 1;
-}
-
 /** Returns the tag and length of a length-delimited field. `fieldTag` must fit into one byte. */
 export function fieldHead(fieldTag: number, length: number): Buffer {
   const head = Buffer.allocUnsafe(1 + varintLength(length));
-  head[0] = fieldTag;
-  writeVarint(head, length, 1);
+  writeHead(head, fieldTag, length, 0);
   return head;
 }
 
@@ -189,12 +175,10 @@ function tailOf(nodeId: string, state: RoutingState): Buffer {
   const id = Buffer.from(nodeId);
   const allocationBytes = (id.length === 0 ? 0 : fieldSize(id.length)) + 2;
   const out = Buffer.allocUnsafe(2 + fieldSize(allocationBytes));
-  out[0] = tag.secondNumber;
-  out[1] = 1;
-  let at = writeHead(out, tag.third, allocationBytes, 2);
+  let at = writeHead(out, tag.secondNumber, 1, 0);
+  at = writeHead(out, tag.third, allocationBytes, at);
   if (id.length > 0) at = writeText(out, id, at);
-  out[at] = tag.secondNumber;
-  out[at + 1] = stateNumbers[state];
+  writeHead(out, tag.secondNumber, stateNumbers[state], at);
   if (tails.size >= tailsMax) tails.clear();
   tails.set(key, out);
   return out;
@@ -225,7 +209,15 @@ function writeShard(out: Buffer, number: number, tail: Buffer, offset: number): 
 /** Writes a one-byte tag and a varint: the start of a field, or a complete number field. */
 function writeHead(out: Buffer, fieldTag: number, value: number, offset: number): number {
   out[offset] = fieldTag;
-  return writeVarint(out, value, offset + 1);
+  let at = offset + 1;
+  let rest = value;
+  while (rest >= 0x80) {
+    out[at] = (rest % 0x80) | 0x80;
+    rest = Math.floor(rest / 0x80);
+    at += 1;
+  }
+  out[at] = rest;
+  return at + 1;
 }
 
 function writeText(out: Buffer, text: Buffer, offset: number): number {

@@ -44,7 +44,6 @@ import {
   toPrecondition,
 } from "./convert.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
-import type { Clock } from "../../base/clock.js";
 import { filterSteps, type Steps } from "../../base/steps.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../metrics.js";
@@ -114,8 +113,7 @@ function isEmpty(record: object): boolean {
 }
 
 function* mergeAndCheck(
-  { name, asked }: Pick<NewIndex, "name" | "asked">,
-  checkAliases: NonNullable<NewIndex["checkAliases"]>,
+  { name, asked, checkAliases = requireAliasesNotIndices }: NewIndex,
   state: ClusterState,
 ): Steps<RequestedIndex> {
   const index = yield* withTemplates(name, asked, state);
@@ -139,25 +137,20 @@ function* requireAliasesNotIndices(
  * not start in time, `shards_acknowledged` is false.
  */
 export async function makeIndex(
-  { name, asked, copiesMin: requestedCopies, replicasIfAbsent, ...others }: NewIndex,
+  index: NewIndex,
   context: CallContext,
   deps: WriteDeps,
 ): Promise<HandlerResponse<"CreateIndex"> & { readonly warnings: readonly string[] }> {
-  const {
-    checkAliases = requireAliasesNotIndices,
-    providedName,
-    rollover,
-    waitMaxMs = Infinity,
-  } = others;
+  const { name, asked, replicasIfAbsent, providedName, rollover, waitMaxMs = Infinity } = index;
   const { state } = deps.controlPlane.local();
   const isComplete = state.templates.size === 0 && isEmpty(asked.aliases);
   const { settings: given, ...merged } = isComplete
     ? asked
-    : await runInSlicesIfLong(mergeAndCheck({ name, asked }, checkAliases, state), deps.clock);
+    : await runInSlicesIfLong(mergeAndCheck(index, state), deps.clock);
   const isAbsent = replicasIfAbsent !== undefined && !hasReplicas(given);
   const fields = isAbsent ? { ...given.fields, numberOfReplicas: replicasIfAbsent } : given.fields;
   const { settings, warnings } = newIndexSettings({ ...given, fields }, state);
-  const copiesMin = requestedCopies === "all" ? settings.numberOfReplicas + 1 : requestedCopies;
+  const copiesMin = index.copiesMin === "all" ? settings.numberOfReplicas + 1 : index.copiesMin;
   if (copiesMin > settings.numberOfReplicas + 1) {
     const copies = counted(settings.numberOfReplicas + 1, "copy", "copies");
     const text = `wait_for_active_shards is ${String(copiesMin)}, but a shard has ${copies}`;
@@ -218,7 +211,11 @@ export async function updateIndexSettings(
   const { state } = deps.controlPlane.local();
   const stored = state.indices.get(name)?.settings;
   const { patch, shardCounts, warnings } = changedIndexSettings(requested, stored, state);
-  for (const count of shardCounts) await requireSameShards({ name, count }, context, deps);
+  // Old clients send all settings, so a number of shards is rejected only if it differs.
+  for (const count of shardCounts) {
+    const record = (await deps.reader.read("linearizable", context)).state.indices.get(name);
+    if (record !== undefined) requireShardCount(record, count);
+  }
   const { version } = await deps.writer.write(
     { kind: "index.settings", name, patch, ...toPrecondition(request) },
     writeOptions(context),
@@ -247,20 +244,6 @@ function hasAllocationSetting(custom: object): boolean {
 export function writeOptions(context: CallContext): WriteOptions & { readonly deadlineMs: number } {
   const { origin, deadlineMs, signal, changeFacts } = context;
   return { origin, deadlineMs, signal, changeFacts };
-}
-
-/**
- * Rejects a number of shards in an update only if it differs from the current one, because old
- * clients send all settings.
- */
-async function requireSameShards(
-  index: { readonly name: string; readonly count: number },
-  context: CallContext,
-  deps: WriteDeps,
-): Promise<void> {
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
-  const record = state.indices.get(index.name);
-  if (record !== undefined) requireShardCount(record, index.count);
 }
 
 function requireSettings(settings: IndexSettings__Output | null): IndexSettings__Output {
@@ -371,7 +354,7 @@ interface AwaitedShards {
 export async function waitForActiveShards(
   awaited: AwaitedShards,
   limits: AwaitLimits,
-  deps: { readonly controlPlane: ControlPlane; readonly clock: Clock },
+  deps: Pick<ServerDeps, "controlPlane" | "clock">,
 ): Promise<boolean> {
   const end = await awaitState(
     (state, delta) => {
@@ -427,17 +410,17 @@ export function* excludedNodeWarnings(
   { settings, nodes }: ClusterState,
   before: ClusterState["settings"],
 ): Steps<string[]> {
-  const barred: { readonly nodeId: string; readonly why: string }[] = [];
+  const barred: string[] = [];
+  let firstReason: string | undefined;
   for (const node of sortedDataNodes({ nodes })) {
     yield;
     const why = clusterSettingsAgainst(settings, node);
     if (why === undefined || clusterSettingsAgainst(before, node) !== undefined) continue;
-    barred.push({ nodeId: node.nodeId, why });
+    barred.push(node.nodeId);
+    firstReason ??= why;
   }
-  const [first] = barred;
-  if (first === undefined) return [];
-  const names = namesOf(barred.map(({ nodeId }) => nodeId));
-  return [`no copies are allowed on ${names}: ${first.why}`];
+  if (firstReason === undefined) return [];
+  return [`no copies are allowed on ${namesOf(barred)}: ${firstReason}`];
 }
 
 function indexFilterWarnings(

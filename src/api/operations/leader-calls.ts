@@ -5,13 +5,11 @@
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../placement/explain/explain.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
-import type { Clock } from "../../base/clock.js";
 import { type ErrorCode, hasErrorCode, MasterError, rejectionError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import { type HandlerRequest, methodFacts, type MethodWith } from "../../net/protocol/methods.js";
-import type { LeaderQueries } from "../../data-nodes/controller.js";
+import type { ServerDeps } from "../deps.js";
 import { leaderCallsMax, leaderRetryMs } from "../limits.js";
 import type { Reader } from "../read-policy.js";
 import type { CallContext } from "../call-context.js";
@@ -60,10 +58,7 @@ export interface HeartbeatForwarder {
   forward(request: HandlerRequest<"NodeHeartbeat">, address: string): void;
 }
 
-interface LeaderCallsDeps {
-  readonly controlPlane: ControlPlane;
-  readonly leaderQueries: LeaderQueries;
-  readonly clock: Clock;
+interface LeaderCallsDeps extends Pick<ServerDeps, "controlPlane" | "leaderQueries" | "clock"> {
   readonly reader: Reader;
 }
 
@@ -133,8 +128,7 @@ export class LeaderCalls {
    */
   async leader(context: CallContext): Promise<LeaderContext | undefined> {
     const { leaderQueries, controlPlane, reader } = this.#deps;
-    const { signal } = context;
-    await reader.read("linearizable", { deadlineMs: context.deadlineMs, signal });
+    await reader.read("linearizable", context);
     const view = leaderQueries.view();
     const leaderStats = leaderQueries.leaderStats();
     const moves = leaderQueries.moves();

@@ -11,7 +11,6 @@ import { sortedBy, sortedStrings } from "../../base/sorted.js";
 import { allExpectedBack, asNodeRecord } from "../../state/model/absence.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import {
-  type ClusterState,
   type IndexRecord,
   type InitializingCopy,
   type MoveRecord,
@@ -48,7 +47,6 @@ import type { Recovery__Output as Recovery } from "../../generated/quidditch/mas
 import { indexHealth } from "../../state/health.js";
 import type { IndexSummary } from "../../generated/quidditch/master/IndexSummary.js";
 import type { CallContext } from "../call-context.js";
-import { writeOptions } from "./indices.js";
 import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
 import type { MoveEntry } from "../../generated/quidditch/master/MoveEntry.js";
@@ -147,7 +145,8 @@ function toDataNode(
   view: ClusterView,
   stats: ReportedNodeStats | undefined,
 ): DataNode {
-  const { incoming, outgoing } = view.load(node.nodeId);
+  const { incoming, outgoing, copies, primaries } = view.load(node.nodeId);
+  const { disk, cpuLoad } = stats ?? {};
   return {
     node_id: node.nodeId,
     address: addressOf(node),
@@ -166,23 +165,9 @@ function toDataNode(
     outgoing_count: outgoing,
     intents: view.intentsOf(node.nodeId).map(toIntent),
     ...livenessOf(stats),
-    ...usageOfNode(node.nodeId, view, stats),
-  };
-}
-
-function usageOfNode(
-  nodeId: string,
-  view: ClusterView,
-  stats: ReportedNodeStats | undefined,
-): Partial<DataNode> {
-  const { copies, primaries } = view.load(nodeId);
-  const { disk, cpuLoad } = stats ?? {};
-  return {
     primaries_count: primaries,
     replicas_count: copies - primaries,
-    ...(disk === undefined
-      ? {}
-      : { disk_total_bytes: disk.totalBytes, disk_used_bytes: disk.usedBytes }),
+    ...(disk && { disk_total_bytes: disk.totalBytes, disk_used_bytes: disk.usedBytes }),
     ...(cpuLoad && toLoad(cpuLoad)),
   };
 }
@@ -314,7 +299,7 @@ export async function listIndices(
     const most = String(indexNamesPerRequestMax);
     throw new MasterError("invalid_argument", `index_names has more than ${most} entries`);
   }
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   const missing = requested.find((name) => !state.indices.has(name));
   if (missing !== undefined) throw indexNotFound(missing);
   const names =
@@ -322,20 +307,15 @@ export async function listIndices(
   const rest = names.filter((name) => name > after);
   const page = rest.slice(0, pageSize);
   const next = rest.length > page.length ? (page.at(-1) ?? "") : "";
-  return encodedParts(indexParts(page, next, state), encodeIndices, deps.clock);
-}
-
-/** Yields each index separately, because computing the health of many shards takes time. */
-function* indexParts(
-  names: readonly string[],
-  next: string,
-  { indices, version }: ClusterState,
-): Generator<HandlerResponse<"ListIndices">, undefined> {
-  for (const name of names) {
-    const index = indices.get(name);
-    if (index !== undefined) yield { indices: [toSummary(index)] };
+  // Each index is a separate part, because computing the health of many shards takes time.
+  function* parts(): Generator<HandlerResponse<"ListIndices">, undefined> {
+    for (const name of page) {
+      const index = state.indices.get(name);
+      if (index !== undefined) yield { indices: [toSummary(index)] };
+    }
+    yield { next_page_token: next, cluster_version: state.version };
   }
-  yield { next_page_token: next, cluster_version: version };
+  return encodedParts(parts(), encodeIndices, deps.clock);
 }
 
 function toSummary(index: IndexRecord): IndexSummary {
@@ -365,7 +345,7 @@ export async function listMoves(
   const pageSize = pageSizeOf(request.page_size, movesPerPageCount);
   const cursor = request.page_token === "" ? 0 : cursorOf(request.page_token);
   const since = requireCount(request.since_version, "since_version");
-  const { state } = await reader.read("linearizable", writeOptions(context));
+  const { state } = await reader.read("linearizable", context);
   const common = { cluster_version: state.version };
   if (request.index_name === "") {
     const page = movesSince(state, since, pageSize, cursor);

@@ -5,15 +5,12 @@
  */
 import { hasErrorCode, invalidField, MasterError } from "../../base/errors.js";
 import type {
-  LogAdmin,
   MemberAdmin,
   MemberOperation,
   MembersView,
   MemberView,
   MoveView,
-  UpgradeAdmin,
 } from "../../cluster/member.js";
-import type { CallOptions } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { Member } from "../../generated/quidditch/master/Member.js";
 import type { Members } from "../../generated/quidditch/master/Members.js";
@@ -93,21 +90,21 @@ export const transferLeadership: MemberChange<"TransferLeadership"> = memberChan
 
 export async function listMembers(
   { local }: HandlerRequest<"ListMembers">,
-  context: CallContext,
+  { deadlineMs, signal }: CallContext,
   deps: ServerDeps,
 ): Promise<HandlerResponse<"ListMembers">> {
-  const admin = requireMemberAdmin(deps);
+  const admin = implemented(deps.memberAdmin, noMemberAdmin);
   const view = await withCertificateProblems(deps, () =>
-    local ? localMembers(admin) : admin.members(optionsOf(context)),
+    local ? localMembers(admin) : admin.members({ deadlineMs, signal }),
   );
   const upgrade = deps.upgradeAdmin?.upgrade();
   const { movedTo } = deps.controlPlane.leader();
-  const response = {
+  return {
     members: toMembers(view),
     ...reportAboutSelf(deps),
     ...(movedTo !== undefined && { moved: clusterMovedRejection(movedTo).message }),
+    ...(upgrade && { upgrade: toUpgrade(upgrade) }),
   };
-  return upgrade === undefined ? response : { ...response, upgrade: toUpgrade(upgrade) };
 }
 
 export async function listFindings(
@@ -115,11 +112,8 @@ export async function listFindings(
   { forwardedFor }: CallContext,
   deps: ServerDeps,
 ): Promise<HandlerResponse<"ListFindings">> {
-  if (deps.findings === undefined) {
-    throw new MasterError("unimplemented", "this program does not report findings");
-  }
-  const report = await deps.findings(forwardedFor !== undefined);
-  const { findings, pending, seenBy, nowMs } = report;
+  const report = implemented(deps.findings, "this program does not report findings");
+  const { findings, pending, seenBy, nowMs } = await report(forwardedFor !== undefined);
   const messages = findings.map(toTimedMessage);
   return { findings: messages, pending: [...pending], seen_by: seenBy, now_ms: nowMs };
 }
@@ -127,17 +121,16 @@ export async function listFindings(
 export function listEvents(
   request: HandlerRequest<"ListEvents">,
   _context: CallContext,
-  { journal, memberAdmin }: ServerDeps,
+  deps: ServerDeps,
 ): Promise<HandlerResponse<"ListEvents">> {
-  if (journal === undefined)
-    throw new MasterError("unimplemented", "this program records no events");
+  const journal = implemented(deps.journal, "this program records no events");
   const known = { after: request.known_after_version, until: request.known_until_version };
   const { events, cursor, hasMore } = journal.after(request.cursor, known);
   return Promise.resolve({
     events: events.map(({ atMs, kind, subject, text }) => ({ at_ms: atMs, kind, subject, text })),
     cursor,
     has_more: hasMore,
-    cluster_uuid: memberAdmin?.known()?.clusterUuid ?? "",
+    cluster_uuid: deps.memberAdmin?.known()?.clusterUuid ?? "",
   });
 }
 
@@ -146,12 +139,9 @@ export async function rewriteLog(
   context: CallContext,
   deps: ServerDeps,
 ): Promise<HandlerResponse<"RewriteLog">> {
-  const { origin } = context;
-  const { position, version } = await requireLogAdmin(deps).rewriteLog({
-    ...optionsOf(context),
-    origin,
-    acceptsDataLoss: request.accept_data_loss,
-  });
+  const { deadlineMs, signal, origin } = context;
+  const options = { deadlineMs, signal, origin, acceptsDataLoss: request.accept_data_loss };
+  const { position, version } = await implemented(deps.logAdmin, noLogAdmin).rewriteLog(options);
   if (context.changeFacts !== undefined) context.changeFacts.version = version;
   return { log_position: position, version };
 }
@@ -161,18 +151,18 @@ export function getUpgrade(
   _context: CallContext,
   deps: ServerDeps,
 ): HandlerResponse<"GetUpgrade"> {
-  const view = requireUpgradeAdmin(deps).upgrade();
+  const view = implemented(deps.upgradeAdmin, noUpgradeAdmin).upgrade();
   if (view !== undefined) return { upgrade: toUpgrade(view) };
   throw new MasterError("no_leader", "this member is in no cluster yet");
 }
 
 export async function finishUpgrade(
   _request: HandlerRequest<"FinishUpgrade">,
-  context: CallContext,
+  { deadlineMs, signal, origin }: CallContext,
   deps: ServerDeps,
 ): Promise<HandlerResponse<"FinishUpgrade">> {
-  const { origin } = context;
-  const view = await requireUpgradeAdmin(deps).finishUpgrade({ ...optionsOf(context), origin });
+  const admin = implemented(deps.upgradeAdmin, noUpgradeAdmin);
+  const view = await admin.finishUpgrade({ deadlineMs, signal, origin });
   const { featureVersion } = view;
   deps.log.info({ event: "upgrade-finished", featureVersion, origin }, "finished an upgrade");
   return { upgrade: toUpgrade(view) };
@@ -209,17 +199,13 @@ function localMembers(admin: MemberAdmin): MembersView {
 
 async function administer(
   operation: MemberOperation,
-  context: CallContext,
+  { deadlineMs, signal, origin, requestId }: CallContext,
   deps: ServerDeps,
 ): Promise<ChangeResponse> {
-  const { origin, requestId } = context;
   const logFields = { operation: operation.kind, ...operandsOf(operation), origin, requestId };
-  const admin = requireMemberAdmin(deps);
+  const admin = implemented(deps.memberAdmin, noMemberAdmin);
   try {
-    const { memberId, after } = await admin.administer(operation, {
-      ...optionsOf(context),
-      origin,
-    });
+    const { memberId, after } = await admin.administer(operation, { deadlineMs, signal, origin });
     deps.log.info(
       { event: "members-changed", ...logFields, outcomeId: memberId },
       "members changed",
@@ -247,28 +233,17 @@ function operandsOf(operation: MemberOperation): Record<string, string | number>
   }
 }
 
-function requireMemberAdmin(deps: ServerDeps): MemberAdmin {
-  if (deps.memberAdmin !== undefined) return deps.memberAdmin;
-  const text = "this program does not manage the members of this cluster";
-  throw new MasterError("unimplemented", text);
+/** Returns an optional part of the server. `text` is the error of a program that lacks it. */
+function implemented<Part>(part: Part | undefined, text: string): Part {
+  if (part === undefined) throw new MasterError("unimplemented", text);
+  return part;
 }
 
-function requireUpgradeAdmin({ upgradeAdmin }: ServerDeps): UpgradeAdmin {
-  if (upgradeAdmin !== undefined) return upgradeAdmin;
-  throw new MasterError("unimplemented", "this cluster has no feature version to raise");
-}
-
-function requireLogAdmin({ logAdmin }: ServerDeps): LogAdmin {
-  if (logAdmin !== undefined) return logAdmin;
-  const text =
-    "this operation needs a cluster log in Kubernetes, but this cluster uses Raft; if most masters " +
-    "lost their disks, use `quidditch-admin cluster revive`";
-  throw new MasterError("unimplemented", text);
-}
-
-function optionsOf(context: CallContext): CallOptions {
-  return { deadlineMs: context.deadlineMs, signal: context.signal };
-}
+const noMemberAdmin = "this program does not manage the members of this cluster";
+const noUpgradeAdmin = "this cluster has no feature version to raise";
+const noLogAdmin =
+  "this operation needs a cluster log in Kubernetes, but this cluster uses Raft; if most masters " +
+  "lost their disks, use `quidditch-admin cluster revive`";
 
 function requireMember(memberId: number): number {
   if (requireCount(memberId, "member_id") > 0) return memberId;
@@ -330,10 +305,8 @@ export function setLogLevel(
   { origin, requestId }: CallContext,
   deps: ServerDeps,
 ): HandlerResponse<"SetLogLevel"> {
-  const { logLevels, log, clock, self } = deps;
-  if (logLevels === undefined) {
-    throw new MasterError("unimplemented", "this process cannot change its log level");
-  }
+  const { log, clock, self } = deps;
+  const logLevels = implemented(deps.logLevels, "this process cannot change its log level");
   const level = loggedLevels.find((one) => one === given);
   if (level === undefined) {
     const text = `level is ${JSON.stringify(given)}; use one of ${loggedLevels.join(", ")}`;
@@ -382,11 +355,9 @@ export async function moveCluster(
 async function moveOrCancel(
   request: HandlerRequest<"MoveCluster">,
   { deadlineMs, signal, origin }: CallContext,
-  { moveAdmin: admin, log }: ServerDeps,
+  { moveAdmin, log }: ServerDeps,
 ): Promise<MoveView> {
-  if (admin === undefined) {
-    throw new MasterError("unimplemented", "this cluster cannot be moved");
-  }
+  const admin = implemented(moveAdmin, "this cluster cannot be moved");
   const { to, cancel, move_id: moveId, accept_data_loss: acceptsDataLoss } = request;
   const waitsForMaster = request.wait_for_master === true;
   const options = { deadlineMs, signal, origin };

@@ -87,15 +87,14 @@ export async function clearNodeIntent(
 ): Promise<HandlerResponse<"ClearNodeIntent">> {
   const nodeId = requireText(request.node_id, "node_id");
   const kind = intentKindOf(request.kind);
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   const cleared = intentsOf(state, nodeId).filter((one) => kind === undefined || one.kind === kind);
   let { version } = state;
   for (const { kind: intent } of cleared) {
-    const committed = await deps.writer.write(
+    ({ version } = await deps.writer.write(
       { kind: "node.intentClear", nodeId, intent, onlyExpired: false, epoch: 0 },
       writeOptions(context),
-    );
-    ({ version } = committed);
+    ));
     const fields = { event: "node-intent-cleared", nodeId, kind: intent, origin: context.origin };
     deps.log.info(fields, "a node intent was removed");
   }

@@ -113,8 +113,7 @@ function requireUsable(request: HandlerRequest<"RegisterNode">, { bindAddr }: No
     throw invalidField("node_type", text);
   }
   const problem = hostProblem(bindAddr);
-  if (problem === undefined) return;
-  throw invalidField("bind_addr", problem);
+  if (problem !== undefined) throw invalidField("bind_addr", problem);
 }
 
 /**
@@ -228,8 +227,8 @@ export async function nodeHeartbeat(
   }
   const state = await stateForHeartbeat(request, context, deps);
   const known = state.nodes.get(nodeId);
-  requireRegisteredProcess(known, request);
   const registered = known !== undefined;
+  if (registered && !isSameProcess(known, request)) throw replacedProcessError(known);
   if (registered && deps.controlPlane.leader().isSelf) {
     deps.nodeReports.heartbeat(nodeId, toStats(request.stats));
   }
@@ -295,17 +294,9 @@ const transientCodes: readonly ErrorCode[] = ["leader_lost", "no_leader", "overl
  * A process that was replaced by another one with the same node ID gets an error. If it could
  * register again, the two processes would replace each other forever.
  */
-function requireRegisteredProcess(
-  known: NodeRecord | undefined,
-  request: HandlerRequest<"NodeHeartbeat">,
-): void {
-  if (known === undefined || isSameProcess(known, request)) return;
-  const { node_id: nodeId } = request;
-  throw new MasterError(
-    "wrong_state",
-    `another process has registered as node [${nodeId}]: stop this one, or give it another ID`,
-    { nodeId, currentProcess: known.processUuid },
-  );
+function replacedProcessError({ nodeId, processUuid }: NodeRecord): MasterError {
+  const text = `another process has registered as node [${nodeId}]: stop this one, or give it another ID`;
+  return new MasterError("wrong_state", text, { nodeId, currentProcess: processUuid });
 }
 
 function isSameProcess(
@@ -358,7 +349,7 @@ export function resolveNodeHost(hosts: HostCandidates): string {
   const peer = bareHost(hosts.peerHost.trim());
   if (!isIPv4(peer) && !isIPv6(peer)) return claimed;
   const advertise = bareHost(hosts.advertiseHost.trim());
-  const usable = advertise !== "" && !isWildcard(advertise) && !isLoopback(advertise);
+  const usable = !isWildcard(advertise) && !isLoopback(advertise);
   return isLoopback(peer) && usable ? advertise : peer;
 }
 

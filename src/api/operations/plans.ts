@@ -33,7 +33,7 @@ import {
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireNode, requireText } from "./convert.js";
-import { sortedStrings } from "../../base/sorted.js";
+import { sortedBy } from "../../base/sorted.js";
 import { commandFor, commandLine } from "../../base/text.js";
 import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
 import type { LastingChange } from "../../generated/quidditch/master/LastingChange.js";
@@ -142,15 +142,10 @@ function notApplicable(
   planId: string,
   { problem, stale }: Extract<PlanApplication, { ok: false }>,
 ): MasterError {
-  if (stale.length > 0) return staleError(planId, stale);
-  const text = `plan ${planId} cannot be applied: ${problem}`;
-  return new MasterError("wrong_state", text, { planId });
-}
-
-function staleError(
-  planId: string,
-  stale: readonly { readonly indexName: string; readonly shard: number }[],
-): MasterError {
+  if (stale.length === 0) {
+    const text = `plan ${planId} cannot be applied: ${problem}`;
+    return new MasterError("wrong_state", text, { planId });
+  }
   const shown = stale.slice(0, 3).map((ref) => `[${ref.indexName}][${String(ref.shard)}]`);
   const more =
     stale.length > shown.length ? ` and ${String(stale.length - shown.length)} more` : "";
@@ -301,13 +296,13 @@ function lastingChanges(
   state: ClusterState,
 ): LastingChange[] {
   const changes: LastingChange[] = [];
-  for (const [what, to] of sortedChanges(settings)) {
+  for (const [what, to] of sortedEntries(settings)) {
     const from = state.settings[what] ?? "";
     const undo = settingCommand(what, from === "" ? null : from);
     changes.push({ what, of: "", from, to: to ?? "", undo });
   }
-  for (const name of sortedStrings(Object.keys(ofIndices))) {
-    for (const [what, to] of sortedChanges(ofIndices[name] ?? {})) {
+  for (const [name, ofIndex] of sortedEntries(ofIndices)) {
+    for (const [what, to] of sortedEntries(ofIndex)) {
       const from = indexSettingValue(state, name, what);
       changes.push({
         what,
@@ -325,10 +320,8 @@ function lastingChanges(
   return [...effective, ...drains];
 }
 
-function sortedChanges(
-  changes: Readonly<Record<string, string | null>>,
-): (readonly [string, string | null])[] {
-  return sortedStrings(Object.keys(changes)).map((key) => [key, changes[key] ?? null]);
+function sortedEntries<Value>(record: Readonly<Record<string, Value>>): [string, Value][] {
+  return sortedBy(Object.entries(record), ([key]) => key);
 }
 
 function indexSettingValue({ indices }: ClusterState, name: string, key: string): string {

@@ -13,7 +13,6 @@ import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
 import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
-import type { ItemResult } from "../../state/outcome.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
 import type { ClusterState, ShardRecord, ShardRef } from "../../state/model/model.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
@@ -48,14 +47,14 @@ export async function reroute(
   const isAccepted = outcomes.every((outcome) => outcome.ok);
   const { nowMs } = leader.leaderStats;
   const wallMs = deps.controlPlane.nowMs();
-  const toAnswer = (one: RequestResult, outcome: Outcome | undefined): RerouteAnswer =>
-    answerOf(one, outcome, {
-      nowMs,
-      losses: dataLossWarnings(one.request, leader.view.state, wallMs),
+  const answersOf = (results: readonly Outcome[]): RerouteAnswer[] =>
+    checked.map((one, position) => {
+      const losses = dataLossWarnings(one.request, leader.view.state, wallMs);
+      return answerOf(one, results[position], { nowMs, losses });
     });
   if (request.dry_run || !isAccepted) {
     return {
-      answers: checked.map((one, position) => toAnswer(one, outcomes[position])),
+      answers: answersOf(outcomes),
       is_accepted: isAccepted,
       dry_run: request.dry_run,
       cluster_version: leader.view.state.version,
@@ -69,7 +68,7 @@ export async function reroute(
   };
   deps.log.info({ event: "copies-ordered", ...logFields }, "manual reroute accepted");
   return {
-    answers: checked.map((one, position) => toAnswer(one, items[position])),
+    answers: answersOf(items),
     is_accepted: items.every((item) => item.ok),
     dry_run: false,
     cluster_version: version,
@@ -86,7 +85,7 @@ export async function retryFailed(
     const text = `shards has ${counted(request.shards.length, "entry", "entries")}, the limit is`;
     throw new MasterError("invalid_argument", `${text} ${String(shardsPerRequestMax)}`);
   }
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   const failed =
     request.shards.length === 0
       ? await allFailed(state, deps)
@@ -97,11 +96,7 @@ export async function retryFailed(
   let version = state.version;
   for (let from = 0; from < failed.length; from += retryShardsPerCommandMax) {
     const shards = failed.slice(from, from + retryShardsPerCommandMax);
-    const committed = await deps.writer.write(
-      { kind: "shard.retry", shards },
-      writeOptions(context),
-    );
-    ({ version } = committed);
+    ({ version } = await deps.writer.write({ kind: "shard.retry", shards }, writeOptions(context)));
   }
   const logFields = { shards: failed.length, origin: context.origin };
   deps.log.info({ event: "failed-copies-retried", ...logFields }, "retrying failed shard copies");
@@ -122,12 +117,11 @@ function dryRunOutcomes(
   const nowMs = Math.max(0, Math.round(deps.controlPlane.nowMs()));
   const { epoch } = deps.controlPlane.leader();
   const { result } = dryRun(state, command, { nowMs, uuid: deps.newId(), epoch });
-  const items: readonly ItemResult[] = result.ok ? result.items : [];
   let position = 0;
   return checked.map((one) => {
     if (one.assignment === undefined) return { ok: false, message: one.text };
     if (!result.ok) return result;
-    const item = items[position];
+    const item = result.items[position];
     position += 1;
     return item ?? { ok: false, message: "the result of this command is unknown" };
   });

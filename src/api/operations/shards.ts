@@ -27,6 +27,7 @@ import {
   type ClusterState,
   isActive,
   primaryOf,
+  type ShardCopy,
   type ShardRecord,
 } from "../../state/model/model.js";
 import { notLeaderError } from "../call-errors.js";
@@ -47,8 +48,7 @@ export async function allocateShard(
   };
   const serve = (leader: LeaderContext): Promise<HandlerResponse<"AllocateShard">> =>
     placeShard(requested, { leader, context }, deps);
-  const call = { method: "AllocateShard", request, context, serve } as const;
-  return deps.leaderCalls.run(call);
+  return deps.leaderCalls.run({ method: "AllocateShard", request, context, serve });
 }
 
 /** Plans again if the shard changes before the assignment is committed. */
@@ -83,7 +83,7 @@ export async function rebalanceShards(
 ): Promise<HandlerResponse<"RebalanceShards">> {
   const names = request.index_names;
   requireFewIndexNames(names);
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   for (const name of names) {
     if (!state.indices.has(name)) throw indexNotFound(name);
   }
@@ -196,25 +196,19 @@ export async function reportShardFailed(
 ): Promise<HandlerResponse<"ReportShardFailed">> {
   const { nodeId, ...report } = reportOf(request);
   const primaryId = request.primary_allocation_id;
-  const byPrimary =
-    primaryId === undefined
-      ? undefined
-      : {
-          allocationId: requireText(primaryId, "primary_allocation_id"),
-          primaryTerm: requireCount(request.primary_term ?? 0, "primary_term"),
-        };
   let item: Pick<ShardFailedItem, "reason" | "byPrimary">;
   let check: ((state: ClusterState) => void) | undefined;
-  if (byPrimary === undefined) {
+  if (primaryId === undefined) {
     // The copy's own node reports the failure.
-    const { state } = await deps.reader.read("linearizable", writeOptions(context));
+    const { state } = await deps.reader.read("linearizable", context);
     item = { reason: failureReason(state, { nodeId, ...report }) };
   } else {
-    const primaryReport = { ...report, nodeId, allocationId: byPrimary.allocationId };
+    const allocationId = requireText(primaryId, "primary_allocation_id");
+    const primaryTerm = requireCount(request.primary_term ?? 0, "primary_term");
     check = (state) => {
-      requireHolder(state, primaryReport);
+      requireHolder(state, { ...report, nodeId, allocationId });
     };
-    item = { reason: "primary_failed", byPrimary };
+    item = { reason: "primary_failed", byPrimary: { allocationId, primaryTerm } };
   }
   const { version } = await deps.writer.writeItem(
     { kind: "shard.failed", epoch: 0, items: [{ ...report, detail: request.detail, ...item }] },
@@ -230,21 +224,18 @@ export async function reportShardFailed(
  * copy could not be built (`allocation_failed`).
  */
 function failureReason(state: ClusterState, report: Report): "allocation_failed" | "copy_missing" {
-  requireHolder(state, report);
-  const copy = shardOf(state, report)?.copies.find(
-    ({ allocationId }) => allocationId === report.allocationId,
-  );
+  const copy = requireHolder(state, report);
   return copy !== undefined && isActive(copy) ? "copy_missing" : "allocation_failed";
 }
 
-function requireHolder(state: ClusterState, report: Report): void {
-  const holder = holderOf(state, report);
-  if (holder === undefined || holder === report.nodeId) return;
-  throw wrongReporterError(report, [holder]);
+function requireHolder(state: ClusterState, report: Report): ShardCopy | undefined {
+  const copy = reportedCopy(state, report);
+  if (copy === undefined || copy.nodeId === report.nodeId) return copy;
+  throw wrongReporterError(report, [copy.nodeId]);
 }
 
 function requireHolderOrPrimary(state: ClusterState, report: Report): void {
-  const holder = holderOf(state, report);
+  const holder = reportedCopy(state, report)?.nodeId;
   if (holder === undefined || holder === report.nodeId) return;
   const shard = shardOf(state, report);
   const primary = shard === undefined ? undefined : primaryOf(shard);
@@ -253,18 +244,14 @@ function requireHolderOrPrimary(state: ClusterState, report: Report): void {
   throw wrongReporterError(report, isPrimaryActive ? [holder, primary.nodeId] : [holder]);
 }
 
-/**
- * Returns the holder (the node that has the copy), or undefined if there is no such copy.
- *
- * @throws MasterError if the node that reports is not registered.
- */
-function holderOf(state: ClusterState, report: Report): string | undefined {
+/** @throws MasterError if the node that reports is not registered. */
+function reportedCopy(state: ClusterState, report: Report): ShardCopy | undefined {
   const { nodeId, allocationId } = report;
   if (!state.nodes.has(nodeId)) {
     const text = `node [${nodeId}] is not registered; it must register before it reports shards`;
     throw new MasterError("node_not_found", text, { nodeId });
   }
-  return shardOf(state, report)?.copies.find((copy) => copy.allocationId === allocationId)?.nodeId;
+  return shardOf(state, report)?.copies.find((copy) => copy.allocationId === allocationId);
 }
 
 function shardOf(state: ClusterState, report: Report): ShardRecord | undefined {

@@ -18,7 +18,7 @@ export async function listTokens(
   context: CallContext,
   deps: WriteDeps,
 ): Promise<HandlerResponse<"ListTokens">> {
-  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const { state } = await deps.reader.read("linearizable", context);
   const tokens = state.tokens.sortedValues().map(toMessage);
   return { tokens, cluster_version: state.version };
 }

@@ -16,7 +16,8 @@ export function withFindings<Deps extends AllocationDeps>(
   const api = new LocalApi(deps);
   const advisor = new ShardAdvisor({
     ...deps,
-    explainShard: (request, signal) => {
+    explainShard: (request) => {
+      const { signal } = new AbortController();
       const deadlineMs = deps.clock.monotonicMs() + explainBudgetMs;
       return api.call("ExplainShard", request, readerContext("findings", signal, deadlineMs));
     },
