@@ -36,7 +36,6 @@ export function* copyEventGroups(
     else group.push(move);
   }
   yield* groups;
-  return undefined;
 }
 
 export function oldestSeqOf({ lastMoveSeq }: ClusterState): number {

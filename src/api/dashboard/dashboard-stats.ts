@@ -82,7 +82,10 @@ export class DashboardStats {
   constructor(deps: HttpDeps) {
     this.#deps = deps;
     const { clock } = deps;
-    this.members = new LeaderValue(clock, (signal) => this.#loadMembers(signal));
+    this.members = new LeaderValue(clock, async (signal) => {
+      const deadlineMs = clock.monotonicMs() + leaderBudgetMs;
+      return deps.memberAdmin?.members({ deadlineMs, signal });
+    });
     this.nodes = new LeaderValue(clock, (signal) =>
       listNodes(deps, this.#context(signal), { withStopped: true }),
     );
@@ -146,11 +149,6 @@ export class DashboardStats {
     this.#leaderAborter.abort();
     this.#leaderAborter = new AbortController();
     if (nodeId === "" || movedTo !== undefined) this.#leaderAborter.abort();
-  }
-
-  async #loadMembers(signal: AbortSignal): Promise<MembersView | undefined> {
-    const { memberAdmin, clock } = this.#deps;
-    return memberAdmin?.members({ deadlineMs: clock.monotonicMs() + leaderBudgetMs, signal });
   }
 
   /** The routes have already authorized the viewer. */

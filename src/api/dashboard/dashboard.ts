@@ -24,7 +24,7 @@ import {
 } from "./limits.js";
 import { historyPage, indexPage, movePage, shardGrid, unassignedGroups } from "./lists.js";
 import { nodeDetails } from "./node-details.js";
-import { LeadersSeen, OverviewFeed } from "./overview.js";
+import { OverviewFeed } from "./overview.js";
 import { PageFiles } from "./page-files.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
 import { type DataNodeRow, timelineKinds, type UnassignedGroup } from "./responses.js";
@@ -37,17 +37,15 @@ export class Dashboard {
   readonly overview: OverviewFeed;
   readonly responses: Cache<string>;
   readonly #stats: DashboardStats;
-  readonly #leaders: LeadersSeen;
   readonly #samples: LatencySamples;
   /** Counting scans all copies, so a large cluster repeats it less often. */
   readonly #copies: Cache<CopiesByNode>;
 
   constructor(deps: HttpDeps) {
-    const { clock, controlPlane } = deps;
+    const { clock } = deps;
     this.deps = deps;
     this.#stats = new DashboardStats(deps);
-    this.#leaders = new LeadersSeen(controlPlane, clock);
-    this.overview = new OverviewFeed(deps, this.#stats, this.#leaders);
+    this.overview = new OverviewFeed(deps, this.#stats);
     this.#samples = new LatencySamples(deps);
     this.#samples.start();
     this.responses = new Cache(clock, { ttlMs: responseTtlMs, countMax: cachedResponsesCountMax });
@@ -55,7 +53,7 @@ export class Dashboard {
   }
 
   close(): void {
-    for (const part of [this.#stats, this.#leaders, this.overview, this.#samples]) part.close();
+    for (const part of [this.#stats, this.overview, this.#samples]) part.close();
   }
 
   async map(): Promise<object> {

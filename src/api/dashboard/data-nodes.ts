@@ -15,6 +15,7 @@ import { addressOf, labelOf } from "../../state/nodes/node-attributes.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
+import { knownIntentKind } from "../operations/allocation-convert.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./responses.js";
 import { dataNodesOf } from "../data-node-records.js";
@@ -98,15 +99,8 @@ function stageOf(
   return usedBytes >= watermarkBytes(diskLow, totalBytes) ? "low" : "ok";
 }
 
-const intentKinds: Readonly<Record<string, Intent["kind"]>> = {
-  NODE_INTENT_KIND_DRAIN: "drain",
-  NODE_INTENT_KIND_EXCLUDE: "exclude",
-  NODE_INTENT_KIND_RESTART: "restart",
-  NODE_INTENT_KIND_REPLACE: "replace",
-};
-
 function toIntent({ intent, progress }: NodeIntentStatus__Output): Intent | undefined {
-  const kind = intentKinds[intent?.kind ?? ""];
+  const kind = knownIntentKind(intent?.kind ?? "NODE_INTENT_KIND_UNSPECIFIED");
   if (intent === null || kind === undefined) return undefined;
   return {
     kind,

@@ -4,9 +4,8 @@
  * is open in a browser, this master also makes linearizable reads and times them, because it may
  * have no other requests to measure.
  */
-import type { Clock, TimerHandle } from "../../base/clock.js";
-import type { ControlPlane } from "../../cluster/control-plane.js";
-import type { ClusterMetrics } from "../metrics.js";
+import type { TimerHandle } from "../../base/clock.js";
+import type { ServerDeps } from "../deps.js";
 import type { LatencySample } from "./responses.js";
 import { leaderBudgetMs, sampleIntervalMs, samplesKeptCount, watchedMs } from "./limits.js";
 import { isMethodName, methodFacts } from "../../net/protocol/methods.js";
@@ -24,11 +23,7 @@ interface Counters {
   readonly commits: Buckets;
 }
 
-interface Deps {
-  readonly clock: Clock;
-  readonly metrics: Pick<ClusterMetrics, "registry">;
-  readonly controlPlane: Pick<ControlPlane, "local" | "read">;
-}
+type Deps = Pick<ServerDeps, "clock" | "metrics" | "controlPlane">;
 
 export class LatencySamples {
   readonly #deps: Deps;

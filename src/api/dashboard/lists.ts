@@ -31,7 +31,7 @@ import {
   movesListedMax,
   rowsPerPageCount,
 } from "./limits.js";
-import { type ListSelection, type Rows, SmallestValues } from "./paging.js";
+import { type ListSelection, type Rows, SortedPage } from "./paging.js";
 import { type KnownStats, shownStats, shownTotals } from "../rest/stats.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import { oldestSeqOf } from "./copy-events.js";
@@ -44,23 +44,15 @@ export function* indexPage(
   { from, find }: ListSelection,
   known: KnownStats,
 ): Steps<Rows<IndexRow>> {
-  const first = new SmallestValues<IndexRecord>(from + rowsPerPageCount, (a, b) => {
+  const page = new SortedPage<IndexRecord>(from, (a, b) => {
     const rank = healthRanks[indexHealth(a).status] - healthRanks[indexHealth(b).status];
     return rank === 0 ? compareStrings(a.name, b.name) : rank;
   });
-  let count = 0;
   for (const index of state.indices.values()) {
-    if (find === "" || index.name.includes(find)) {
-      count += 1;
-      first.add(index);
-    }
+    if (index.name.includes(find)) page.add(index);
     yield;
   }
-  const rows = first
-    .sorted()
-    .slice(from)
-    .map((index) => toIndexRow(index, known));
-  return { from, size: rowsPerPageCount, count, rows };
+  return page.rows((index) => toIndexRow(index, known));
 }
 
 export function toIndexRow(index: IndexRecord, known: KnownStats): IndexRow {

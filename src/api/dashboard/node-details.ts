@@ -6,9 +6,8 @@ import { asNodeRecord } from "../../state/model/absence.js";
 import { type ClusterState, isActive, type NodeRecord } from "../../state/model/model.js";
 import { type KnownStats, shownStats } from "../rest/stats.js";
 import { type NodeReports, rowMaker } from "./data-nodes.js";
-import { rowsPerPageCount } from "./limits.js";
 import { toCell } from "./lists.js";
-import { SmallestValues } from "./paging.js";
+import { SortedPage } from "./paging.js";
 import type { NamedValue, NodeCopy, NodeDetails } from "./responses.js";
 
 /** @throws MasterError `node_not_found` unless the node is registered or recorded as absent. */
@@ -48,8 +47,7 @@ function* copiesOn(
   { nodeId, from }: { readonly nodeId: string; readonly from: number },
   known: KnownStats,
 ): Steps<Pick<NodeDetails, "from" | "size" | "count" | "rows" | "docsCount" | "bytes">> {
-  const first = new SmallestValues(from + rowsPerPageCount, compareCopies);
-  let count = 0;
+  const page = new SortedPage(from, compareCopies);
   let docsCount: number | null = null;
   let bytes: number | null = null;
   for (const index of indices.values()) {
@@ -58,13 +56,12 @@ function* copiesOn(
         if (copy.nodeId !== nodeId) continue;
         const stats = isActive(copy) ? shownStats(index, known)(shard.number) : undefined;
         const figures = stats ?? { docsCount: null, bytes: null };
-        first.add({
+        page.add({
           indexName: index.name,
           shard: shard.number,
           ...toCell(copy, shard),
           ...figures,
         });
-        count += 1;
         if (stats === undefined) continue;
         docsCount = (docsCount ?? 0) + stats.docsCount;
         bytes = (bytes ?? 0) + stats.bytes;
@@ -72,14 +69,7 @@ function* copiesOn(
     }
     yield;
   }
-  return {
-    from,
-    size: rowsPerPageCount,
-    count,
-    rows: first.sorted().slice(from),
-    docsCount,
-    bytes,
-  };
+  return { ...page.rows((copy) => copy), docsCount, bytes };
 }
 
 function attributesOf(node: NodeRecord): NamedValue[] {

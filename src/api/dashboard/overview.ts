@@ -2,14 +2,13 @@
  * The overview of the dashboard: health, findings (problems of the cluster), masters and totals.
  * The page long-polls it: each version of the overview has a tag, and a request with the current
  * tag waits for a change, such as a new leader. All waiting requests share one overview. The file
- * also records earlier leaders ({@link LeadersSeen}), and provides the dashboard's clock ({@link
- * onClusterTime}).
+ * also provides the dashboard's clock ({@link onClusterTime}).
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
 import type { MembersView, MemberView } from "../../cluster/member.js";
-import type { ControlPlane, LeaderView, Subscription } from "../../cluster/control-plane.js";
+import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import { clusterHealth, type ClusterHealth } from "../../state/health.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { headingOf } from "../../base/finding.js";
@@ -50,7 +49,9 @@ interface TaggedContent {
 export class OverviewFeed {
   readonly #deps: HttpDeps;
   readonly #stats: DashboardStats;
-  readonly #leaders: LeadersSeen;
+  #leader: Leadership;
+  /** The leaders that this master has seen since it started, newest first. */
+  #earlierLeaders: readonly Leadership[] = [];
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;
   readonly #subscription: Subscription;
@@ -64,12 +65,14 @@ export class OverviewFeed {
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
 
-  constructor(deps: HttpDeps, stats: DashboardStats, leaders: LeadersSeen) {
+  constructor(deps: HttpDeps, stats: DashboardStats) {
     this.#deps = deps;
     this.#stats = stats;
-    this.#leaders = leaders;
+    const { nodeId, electedAtMs } = deps.controlPlane.leader();
+    this.#leader = { nodeId, sinceMs: electedAtMs === 0 ? deps.clock.wallMs() : electedAtMs };
     this.#runId = deps.newId().slice(0, 8);
-    this.#subscription = deps.controlPlane.onLeaderChange(() => {
+    this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
+      this.#recordLeader(leader);
       this.#builtAtMs = -Infinity;
       for (const wake of [...this.#wakers]) wake();
     });
@@ -111,6 +114,12 @@ export class OverviewFeed {
   close(): void {
     this.#subscription.close();
     for (const wake of [...this.#wakers]) wake();
+  }
+
+  #recordLeader({ nodeId }: LeaderView): void {
+    if (nodeId === this.#leader.nodeId) return;
+    this.#earlierLeaders = [this.#leader, ...this.#earlierLeaders].slice(0, leadersKeptCount);
+    this.#leader = { nodeId, sinceMs: this.#deps.clock.wallMs() };
   }
 
   #newest(): Promise<TaggedContent> {
@@ -165,8 +174,8 @@ export class OverviewFeed {
       ...firstOfEachKind(findings),
       ...this.#summary(state),
       lostZones: lostZones(rows),
-      leader: this.#leaders.now,
-      earlierLeaders: this.#leaders.earlier,
+      leader: this.#leader,
+      earlierLeaders: this.#earlierLeaders,
       figuresAtMs: this.#timeIfOld(nodes?.atMs, leader),
       masters,
       isContactKnown: this.#isContactKnown(members, leader),
@@ -288,41 +297,6 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
 function silentSecondsOf({ lastContactMs }: MemberView, silentMs: number): number | null {
   if (lastContactMs === undefined) return null;
   return lastContactMs < silentMs ? 0 : Math.round(lastContactMs / 1_000);
-}
-
-/** The current and earlier leaders, as this master has seen them since it started. */
-export class LeadersSeen {
-  readonly #clock: Clock;
-  readonly #subscription: Subscription;
-  /** Newest first. Never empty. */
-  #history: readonly Leadership[];
-
-  constructor(controlPlane: ControlPlane, clock: Clock) {
-    this.#clock = clock;
-    const { nodeId, electedAtMs } = controlPlane.leader();
-    this.#history = [{ nodeId, sinceMs: electedAtMs === 0 ? clock.wallMs() : electedAtMs }];
-    this.#subscription = controlPlane.onLeaderChange((leader) => {
-      this.#record(leader);
-    });
-  }
-
-  get now(): Leadership {
-    return this.#history[0] ?? { nodeId: "", sinceMs: 0 };
-  }
-
-  get earlier(): readonly Leadership[] {
-    return this.#history.slice(1);
-  }
-
-  close(): void {
-    this.#subscription.close();
-  }
-
-  #record({ nodeId }: LeaderView): void {
-    if (nodeId === this.now.nodeId) return;
-    const next = { nodeId, sinceMs: this.#clock.wallMs() };
-    this.#history = [next, ...this.#history].slice(0, leadersKeptCount + 1);
-  }
 }
 
 function diskOf({ diskLow, diskCritical }: MemberView): Master["disk"] {

@@ -21,26 +21,37 @@ export function pageOf<Item, Row>(
   return { from, size: rowsPerPageCount, count: items.length, rows };
 }
 
-/** Keeps the `countMax` smallest values, without sorting all values. */
-export class SmallestValues<T> {
+/** Selects the page that starts at `from` among unsorted values, without sorting all of them. */
+export class SortedPage<T> {
+  readonly #from: number;
   readonly #countMax: number;
   readonly #compare: (a: T, b: T) => number;
+  #count = 0;
+  /** Contains the `countMax` smallest values so far. */
   #values: T[] = [];
   /** Largest value that the last sort kept, once a sort has found `countMax` values. */
   #largestKept: T | undefined;
 
-  constructor(countMax: number, compare: (a: T, b: T) => number) {
-    this.#countMax = countMax;
+  constructor(from: number, compare: (a: T, b: T) => number, size: number = rowsPerPageCount) {
+    this.#from = from;
+    this.#countMax = from + size;
     this.#compare = compare;
   }
 
   add(value: T): void {
+    this.#count += 1;
     if (this.#largestKept !== undefined && this.#compare(value, this.#largestKept) > 0) return;
     this.#values.push(value);
-    if (this.#values.length >= 2 * this.#countMax) this.sorted();
+    if (this.#values.length >= 2 * this.#countMax) this.#sorted();
   }
 
-  sorted(): readonly T[] {
+  rows<Row>(toRow: (value: T) => Row): Rows<Row> {
+    const from = this.#from;
+    const rows = this.#sorted().slice(from).map(toRow);
+    return { from, size: this.#countMax - from, count: this.#count, rows };
+  }
+
+  #sorted(): readonly T[] {
     this.#values = this.#values.sort(this.#compare).slice(0, this.#countMax);
     if (this.#values.length === this.#countMax) this.#largestKept = this.#values.at(-1);
     return this.#values;

@@ -13,7 +13,7 @@ import type { JournalEvent } from "../event-journal.js";
 import { creationText, intentText, statusText, valueChangeText } from "../timeline/state-events.js";
 import { copyEventRow, copyEventGroups, isAboutNode } from "./copy-events.js";
 import { eventsListedCount, valueLengthMax } from "./limits.js";
-import { type ListSelection, SmallestValues } from "./paging.js";
+import { type ListSelection, SortedPage } from "./paging.js";
 import type { Timeline, TimelineKind, TimelineRow } from "./responses.js";
 
 /** An empty or undefined field matches all events. */
@@ -40,17 +40,18 @@ export function* timelinePage(
   selection: TimelineSelection,
 ): Steps<Omit<Timeline, "nowMs">> {
   const { from, kind, untilMs } = selection;
-  const newest = new SmallestValues<Candidate>(
-    from + eventsListedCount,
+  const newest = new SortedPage<Candidate>(
+    from,
     (a, b) => b.atMs - a.atMs || b.position - a.position,
+    eventsListedCount,
   );
   const find = selection.find.toLowerCase();
   const contains = (...texts: readonly string[]): boolean =>
     texts.some((text) => text.toLowerCase().includes(find));
-  let count = 0;
+  let position = 0;
   const add = (atMs: number, row: Candidate["row"]): void => {
-    count += 1;
-    newest.add({ atMs, position: count, row });
+    position += 1;
+    newest.add({ atMs, position, row });
   };
   for (const row of otherRows(state, journal)) {
     // The page shows the subject and the text as one sentence.
@@ -72,13 +73,9 @@ export function* timelinePage(
     if (group !== undefined) add(group[0].atMs, () => copyEventRow(state, group));
     yield;
   }
-  const rows = newest.sorted().slice(from);
   const times = journal.map(({ atMs }) => atMs);
   return {
-    from,
-    size: eventsListedCount,
-    count,
-    rows: rows.map(({ row }) => row()),
+    ...newest.rows(({ row }) => row()),
     journalSinceMs: times.length === 0 ? null : Math.min(...times),
   };
 }
@@ -115,7 +112,6 @@ function* otherRows(
   for (const record of state.settingsHistory.records) {
     for (const change of record.changes) yield* settingRows(record, change);
   }
-  return undefined;
 }
 
 function rowOf({ atMs, kind, subject, text }: JournalEvent): TimelineRow {
@@ -145,7 +141,6 @@ function* datedRecords(state: ClusterState): Generator<JournalEvent, undefined> 
   for (const { indexName: subject, deletedAtMs: atMs } of state.tombstones.values()) {
     yield { atMs, kind: "index", subject, text: "was deleted" };
   }
-  return undefined;
 }
 
 const causeWords = { set: "was changed", revert: "was reverted", expiry: "expired, and changed" };

@@ -34,25 +34,29 @@ export function LatencySection({ totals }: { readonly totals: NodeTotals }): JSX
         Measured by {by === "" ? "this master" : by}, every 5 seconds, for up to half an hour.
       </p>
       <div class="charts">
-        <LatencyChart
+        <Chart
+          unit=" ms"
           title="Response time"
           timesMs={timesMs}
           first={["a linearizable read", values((one) => one.readMs)]}
           second={["99th percentile of calls", values((one) => one.callP99Ms)]}
         />
-        <LatencyChart
+        <Chart
+          unit=" ms"
           title="Commit time"
           timesMs={timesMs}
           first={["median", values((one) => one.commitMedianMs)]}
           second={["99th percentile", values((one) => one.commitP99Ms)]}
         />
-        <RateChart
+        <Chart
+          unit="/s"
           title="Calls and changes"
           timesMs={timesMs}
           first={["calls", values((one) => one.callsPerSec)]}
           second={["cluster state changes", values((one) => one.changesPerSec)]}
         />
-        <RateChart
+        <Chart
+          unit="/s"
           title="Load of the data nodes"
           timesMs={load.map((one) => one.atMs)}
           first={["searches", load.map((one) => one.search)]}
@@ -74,13 +78,12 @@ function useLoadHistory(totals: NodeTotals, nowMs: number | undefined): readonly
   return load;
 }
 
-type Values = readonly (number | null)[];
-
 /** A value is null if nothing was measured. */
-type Line = readonly [name: string, values: Values];
+type Line = readonly [name: string, values: readonly (number | null)[]];
 
-interface TwoLineProps {
+interface ChartProps {
   readonly title: string;
+  readonly unit: " ms" | "/s";
   /** Wall-clock time in milliseconds, ascending. */
   readonly timesMs: readonly number[];
   readonly first: Line;
@@ -88,29 +91,17 @@ interface TwoLineProps {
   readonly second: Line;
 }
 
-function LatencyChart(props: TwoLineProps): JSX.Element {
-  const [name, values] = props.first;
-  return <Chart {...props} unit=" ms" summary={summaryOf(values, ` ms for ${name}`)} />;
-}
-
-function RateChart(props: TwoLineProps): JSX.Element {
-  const [name, values] = props.first;
-  return <Chart {...props} unit="/s" summary={summaryOf(values, ` ${name} a second`)} />;
-}
-
-function summaryOf(values: Values, unit: string): string {
+function summaryOf([name, values]: Line, unit: ChartProps["unit"]): string {
   const known = values.filter((value) => value !== null);
   const last = known.at(-1);
   if (last === undefined) return "no recent measurements";
-  return `now ${number(last)}${unit}, at most ${number(Math.max(...known))}`;
+  const what = unit === "/s" ? `${name} a second` : `ms for ${name}`;
+  return `now ${number(last)} ${what}, at most ${number(Math.max(...known))}`;
 }
 
 const heightPx = 150;
 
-function Chart(
-  props: TwoLineProps & { readonly unit: string; readonly summary: string },
-): JSX.Element {
-  const { title, unit, summary, timesMs, first, second } = props;
+function Chart({ title, unit, timesMs, first, second }: ChartProps): JSX.Element {
   const lines = [first, second];
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
@@ -146,7 +137,7 @@ function Chart(
   return (
     <figure>
       <figcaption>
-        <b>{title}</b> {summary}
+        <b>{title}</b> {summaryOf(first, unit)}
       </figcaption>
       <div ref={container} class="chart" aria-hidden="true" />
     </figure>

@@ -4,12 +4,13 @@ import type { JSX } from "preact";
 import type { CopyCell } from "../../api/dashboard/responses.js";
 import { linkTo } from "../address.js";
 
-/** All copies of one shard, the primary first. */
-export function Copies(props: {
-  readonly copies: readonly CopyCell[];
+interface ShardProps {
   readonly indexName: string;
   readonly shard: number | string;
-}): JSX.Element {
+}
+
+/** All copies of one shard, the primary first. */
+export function Copies(props: ShardProps & { readonly copies: readonly CopyCell[] }): JSX.Element {
   const { copies, indexName, shard } = props;
   const rankOf = ({ role }: CopyCell): number => (role === "primary" ? 0 : 1);
   return (
@@ -24,11 +25,7 @@ export function Copies(props: {
 }
 
 /** An unassigned copy leads to its explanation, and any other one to its node. */
-export function Copy(props: {
-  readonly copy: CopyCell;
-  readonly indexName: string;
-  readonly shard: number | string;
-}): JSX.Element {
+export function Copy(props: ShardProps & { readonly copy: CopyCell }): JSX.Element {
   const { copy, indexName, shard } = props;
   const { role, state, nodeId } = copy;
   const href =

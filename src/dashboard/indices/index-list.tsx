@@ -15,10 +15,7 @@ const columns: readonly Column<IndexRow>[] = [
   { head: "Copies", isNumber: true, cell: activeCopiesText },
   { head: "Documents", isNumber: true, cell: ({ docsCount }) => number(docsCount) },
   { head: "Size", isNumber: true, cell: ({ totalBytes }) => bytes(totalBytes) },
-  {
-    head: "Shards",
-    cell: (index) => <Strip letters={index.shards} shardsCount={index.shardsCount} />,
-  },
+  { head: "Shards", cell: (index) => <Strip index={index} /> },
 ];
 
 export function IndicesPage(): JSX.Element {
@@ -54,9 +51,8 @@ const healths: Readonly<Record<string, Health>> = { g: "green", y: "yellow", r: 
 const heights: Readonly<Record<string, number>> = { g: 4, y: 8, r: 14 };
 
 /** Draws one bar per shard. `letters` has the health of each shard: `g`, `y` or `r`. */
-function Strip(props: { readonly letters: string; readonly shardsCount: number }): JSX.Element {
-  const { letters, shardsCount } = props;
-  const runs = [...letters.matchAll(/(.)\1*/g)];
+function Strip({ index }: { readonly index: IndexRow }): JSX.Element {
+  const { shards: letters, shardsCount } = index;
   const words = ["r", "y", "g"].flatMap((letter) => {
     const count = letters.split(letter).length - 1;
     return count === 0 ? [] : [`${number(count)} ${healths[letter] ?? ""}`];
@@ -71,19 +67,18 @@ function Strip(props: { readonly letters: string; readonly shardsCount: number }
         preserveAspectRatio="none"
         aria-hidden="true"
       >
-        {runs.map((run) => {
-          const [text, letter = ""] = run;
+        {Array.from(letters, (letter, position) => {
           const height = heights[letter] ?? 0;
-          return Array.from(text, (_, position) => (
+          return (
             <rect
-              key={run.index + position}
+              key={position}
               class={healths[letter] ?? ""}
-              x={(run.index + position) * 6}
+              x={position * 6}
               y={14 - height}
               width="5"
               height={height}
             />
-          ));
+          );
         })}
       </svg>
       <small>

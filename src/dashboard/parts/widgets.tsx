@@ -9,8 +9,8 @@ import { percent, timeText } from "../format.js";
 
 const marks: Readonly<Record<Health, string>> = { green: "✓", yellow: "▲", red: "✕", unknown: "?" };
 
-export function Status(props: { readonly health: Health; readonly text?: string }): JSX.Element {
-  const { health, text = health } = props;
+export function Status(props: { readonly health: Health; readonly text: string }): JSX.Element {
+  const { health, text } = props;
   return (
     <span class={`status ${health}`}>
       <span aria-hidden="true">{marks[health]}</span> {text}
