@@ -36,7 +36,7 @@ export function show(
   lines: () => readonly string[],
   { json, terminal }: Pick<RunContext, "json" | "terminal">,
 ): void {
-  if (json) terminal.out(messageJson(response));
+  if (json) terminal.out(JSON.stringify(withoutOneofMarkers(response), undefined, 2));
   else for (const line of lines()) terminal.out(line);
 }
 
@@ -161,10 +161,6 @@ export function toJson(value: unknown): string {
   return JSON.stringify(withSnakeCase(value), undefined, 2);
 }
 
-function messageJson(message: unknown): string {
-  return JSON.stringify(withoutOneofMarkers(message), undefined, 2);
-}
-
 export function messageLine(message: unknown): string {
   return JSON.stringify(withoutOneofMarkers(message));
 }
@@ -193,16 +189,27 @@ function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-/** Returns the last page of a list, with the items of all pages in its field `list`. */
+/**
+ * Returns the last page of a list, with the items of all pages in its field `list`.
+ *
+ * @param acceptsPart If true, an error after the first page ends the list and is put into `failed`.
+ */
 export async function readAllPages<List extends string, Page extends ListPage<List>>(
   list: List,
-  read: (token: string) => Promise<Page>,
-): Promise<Page> {
-  let page = await read("");
+  pageSize: number,
+  read: (request: { page_size: number; page_token: string }) => Promise<Page>,
+  acceptsPart = false,
+): Promise<Page & { readonly failed?: string }> {
+  let page = await read({ page_size: pageSize, page_token: "" });
   const items = [...page[list]];
-  for (let count = 1; page.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    page = await read(page.next_page_token);
-    items.push(...page[list]);
+  try {
+    for (let count = 1; page.next_page_token !== "" && count < pagesCountMax; count += 1) {
+      page = await read({ page_size: pageSize, page_token: page.next_page_token });
+      items.push(...page[list]);
+    }
+  } catch (thrown) {
+    if (!acceptsPart) throw thrown;
+    return { ...page, [list]: items, failed: String(thrown) };
   }
   return { ...page, [list]: items };
 }

@@ -1,7 +1,6 @@
 /** Runs a command line of quidditch-admin for main.ts and for tests, without ending the process. */
 import { userInfo } from "node:os";
 
-import type { Clock } from "../base/clock.js";
 import { assertDefined } from "../base/assert.js";
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import { adminVariables, programVersion } from "../config/environment.js";
@@ -41,13 +40,16 @@ export async function runCommand(
     : screen;
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
   if (!invocation.isOnline) return invocation.run({ ...context, scriptOf });
-  const { openConnection } = await import("./connection/connect.js");
+  const { openConnection, unknownCaWarning } = await import("./connection/connect.js");
   const requested = assertDefined(connection, "the connection of an online command");
   const opened = await openConnection(requested, { clock, terminal });
   try {
     return await runOnline(invocation.run, opened, { ...context, userName });
   } catch (thrown) {
-    const warning = await certificateWarningOf(thrown, opened, clock);
+    // The client certificate may be the cause of a temporary error.
+    const hasNoResponse = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
+    if (!hasNoResponse || opened.security === undefined) throw thrown;
+    const warning = await unknownCaWarning(opened, clock);
     if (warning !== undefined) terminal.err(`warning: ${warning}`);
     throw thrown;
   }
@@ -69,18 +71,6 @@ async function runOnline(
   } finally {
     client.close();
   }
-}
-
-/** After a temporary error, returns a warning if the client certificate may be the cause. */
-async function certificateWarningOf(
-  thrown: unknown,
-  connection: Connection,
-  clock: Clock,
-): Promise<string | undefined> {
-  const hasNoResponse = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
-  if (!hasNoResponse || connection.security === undefined) return undefined;
-  const { unknownCaWarning } = await import("./connection/connect.js");
-  return unknownCaWarning(connection, clock);
 }
 
 async function scriptOf(name: Shell | "man"): Promise<string> {

@@ -1,6 +1,7 @@
 /** Defines the help and arguments of the `tls` and `token` commands. */
 import { accessRoles } from "../../base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../../config/values.js";
+import type { CreateTokenRequest } from "../../generated/quidditch/master/CreateTokenRequest.js";
 import type { CertificateRequest } from "../../security/tls/authority.js";
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import {
@@ -93,14 +94,14 @@ export const accessCommands: readonly Command[] = [
       "with the role node is valid only for the data node NAME.",
       ...rolesText,
     ],
-    read: (line) => {
+    read: (line): CreateTokenRequest => {
       const role = line.text("role");
       if (role === undefined) throw line.error("--role is required: the role of the token");
       return {
         name: line.operand(0),
         role,
-        expiresInMs: line.value("expires", durationMs(tokenMsMin, tokenMsMax)) ?? 0,
-        overlapMs: line.value("overlap", durationMs(0, tokenMsMax)) ?? overlapMsDefault,
+        expires_in_ms: line.value("expires", durationMs(tokenMsMin, tokenMsMax)) ?? 0,
+        overlap_ms: line.value("overlap", durationMs(0, tokenMsMax)) ?? overlapMsDefault,
       };
     },
     run: async (options, context) => (await import("./tokens.js")).createToken(options, context),

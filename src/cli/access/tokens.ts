@@ -1,21 +1,14 @@
 /** Implements the `token` commands, which create, list and revoke access tokens. */
 import type { AccessToken__Output } from "../../generated/quidditch/master/AccessToken.js";
+import type { CreateTokenRequest } from "../../generated/quidditch/master/CreateTokenRequest.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 
-interface NewToken {
-  readonly name: string;
-  readonly role: string;
-  /** With 0, the token never expires. */
-  readonly expiresInMs: number;
-  /** If the token exists already, the time for which its previous secret stays valid. */
-  readonly overlapMs: number;
-}
-
 /** Prints only the secret to stdout, so that the output can be redirected to a file. */
-export async function createToken(token: NewToken, context: CommandContext): Promise<void> {
-  const { name, role, expiresInMs, overlapMs } = token;
-  const request = { name, role, expires_in_ms: expiresInMs, overlap_ms: overlapMs };
+export async function createToken(
+  request: CreateTokenRequest,
+  context: CommandContext,
+): Promise<void> {
   const call = changeCall("token list", context);
   const response = await context.client.change("CreateToken", request, call);
   show(response, () => [response.secret], context);

@@ -1,7 +1,4 @@
-/**
- * Implements `backup create`, `backup verify` and `state export`. A function whose name ends in
- * `Here` only passes the real disk of this machine to the function that does the work.
- */
+/** Implements `backup create`, `backup verify` and `state export`. */
 import { hostname, tmpdir } from "node:os";
 import { resolve } from "node:path";
 
@@ -39,10 +36,6 @@ import { sizeText, timeText } from "../output/table.js";
 import type { Item } from "../../state/encoding/items.js";
 import { existsSync } from "node:fs";
 
-export function createBackupHere(options: CreateOptions, context: CommandContext): Promise<void> {
-  return createReportedBackup(options, context, backupDeps(context));
-}
-
 function backupDeps({ terminal }: CommandContext): BackupDeps {
   const isRunning = (processId: number): boolean => existsSync(`/proc/${String(processId)}`);
   return {
@@ -59,7 +52,7 @@ function backupDeps({ terminal }: CommandContext): BackupDeps {
 export async function createReportedBackup(
   options: CreateOptions,
   given: CommandContext,
-  deps: BackupDeps,
+  deps: BackupDeps = backupDeps(given),
 ): Promise<void> {
   const { client, terminal } = given;
   terminal.interruptNote = "no backup was saved";
@@ -110,10 +103,6 @@ export async function exportFile(path: string, { terminal }: RunContext): Promis
   return exitCode.clean;
 }
 
-export function verifyBackupHere(path: string, context: RunContext): Promise<ExitCode> {
-  return verifyBackup(path, context, createDisk());
-}
-
 /** Converts file system errors and damaged backups to a FatalError with a readable message. */
 export async function withFileErrors<T>(path: string, read: () => Promise<T>): Promise<T> {
   try {
@@ -142,7 +131,7 @@ type Counts = Record<(typeof kinds)[keyof typeof kinds], number>;
 export function verifyBackup(
   path: string,
   context: Pick<RunContext, "json" | "terminal">,
-  disk: Disk,
+  disk: Disk = createDisk(),
 ): Promise<ExitCode> {
   const file = resolve(path);
   return withFileErrors(file, () => verifyFile(file, context, disk));

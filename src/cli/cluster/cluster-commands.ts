@@ -183,7 +183,7 @@ export const clusterCommands: readonly Command[] = [
       return { path: line.operand(0), keepCount };
     },
     run: async (options, context) =>
-      (await import("./backup.js")).createBackupHere(options, context),
+      (await import("./backup.js")).createReportedBackup(options, context),
   }),
   local({
     group: "backup",
@@ -196,8 +196,7 @@ export const clusterCommands: readonly Command[] = [
       "position. Needs no master.",
     ],
     read: (line) => line.operand(0),
-    run: async (options, context) =>
-      (await import("./backup.js")).verifyBackupHere(options, context),
+    run: async (options, context) => (await import("./backup.js")).verifyBackup(options, context),
   }),
   online({
     group: "backup",

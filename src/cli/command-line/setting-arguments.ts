@@ -1,10 +1,10 @@
 /** Parses the `KEY=VALUE` arguments of commands that change settings. */
 import type { CommandLine } from "./command.js";
 
-/** An undefined `value` resets the setting to its default. */
+/** Without `value`, the setting is reset to its default. */
 export interface SettingChange {
   readonly key: string;
-  readonly value: string | undefined;
+  readonly value?: string;
 }
 
 /**
@@ -26,5 +26,5 @@ export function settingOf(line: CommandLine, argumentName: string, text: string)
   const at = text.indexOf("=");
   if (at <= 0) throw line.error(`${argumentName}: ${text} has no value; write ${text}=VALUE`);
   const value = text.slice(at + 1);
-  return { key: text.slice(0, at), value: value === "" ? undefined : value };
+  return { key: text.slice(0, at), ...(value !== "" && { value }) };
 }

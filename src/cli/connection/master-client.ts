@@ -37,9 +37,16 @@ import {
 } from "./call-failures.js";
 import { backupSilenceMs, endpointsCountMax } from "../limits.js";
 import { isSocket } from "./connection.js";
+import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 
 type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
-type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
+export type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
+
+export interface LocalView {
+  readonly endpoint: string;
+  readonly response?: ResponseOf<"ListMembers">;
+  readonly error?: ServiceError;
+}
 
 export class MasterClient {
   readonly #clock: Clock;
@@ -113,17 +120,8 @@ export class MasterClient {
     return (await Promise.all(calls)).filter((response) => response !== undefined);
   }
 
-  /**
-   * Returns, for each master, the list of members as that master knows it, or the error of the
-   * call.
-   */
-  async listLocalViews(budgetMs: number): Promise<
-    {
-      readonly endpoint: string;
-      readonly response?: ResponseOf<"ListMembers">;
-      readonly error?: ServiceError;
-    }[]
-  > {
+  /** Returns, for each master, the list of members as that master knows it, or an error. */
+  listLocalViews(budgetMs: number): Promise<LocalView[]> {
     const request = { local: true };
     return Promise.all(
       this.#endpoints.map((endpoint) =>
@@ -133,6 +131,14 @@ export class MasterClient {
         ),
       ),
     );
+  }
+
+  /** Returns the list of members of each master that responds, and learns their addresses. */
+  async discover(budgetMs: number): Promise<Members__Output[]> {
+    const outcomes = await this.listLocalViews(budgetMs);
+    const views = outcomes.flatMap(({ response }) => response?.members ?? []);
+    this.learn(views.flatMap(({ members }) => members));
+    return views;
   }
 
   /**

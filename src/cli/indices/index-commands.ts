@@ -3,6 +3,7 @@ import { durationMs, wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import { settingOf, settingsOf, type SettingChange } from "../command-line/setting-arguments.js";
+import type { DanglingRequest } from "./indices.js";
 import type { SettingsOptions } from "./settings.js";
 
 const expiresText = "time until the old values are restored, such as 30m or 2h (never)";
@@ -54,7 +55,7 @@ export const indexCommands: readonly Command[] = [
     read: (line) =>
       settingsOptions(
         line,
-        line.operands.map((key) => ({ key, value: undefined })),
+        line.operands.map((key) => ({ key })),
       ),
     run: async (options, context) =>
       (await import("./settings.js")).changeSettings(options, context),
@@ -225,13 +226,12 @@ export const indexCommands: readonly Command[] = [
       if (shardsCount === undefined) {
         throw line.error("--shards is required: the number of shards that the index had");
       }
-      return {
-        indexName: line.operand(0),
-        shardsCount,
-        replicasCount: line.count("replicas"),
-        acceptDataLoss: line.has("accept-data-loss"),
-        isDryRun: line.has("dry-run"),
+      const replicasCount = line.count("replicas");
+      const settings = {
+        number_of_shards: shardsCount,
+        ...(replicasCount !== undefined && { number_of_replicas: replicasCount }),
       };
+      return { ...danglingRequestOf(line), settings };
     },
     run: async (options, context) => (await import("./indices.js")).adoptIndex(options, context),
   }),
@@ -254,18 +254,18 @@ export const indexCommands: readonly Command[] = [
       "The command deletes such a copy only if another copy has every document. It never deletes",
       "copies in use.",
     ],
-    read: (line) => {
-      const [index = "", ...nodeIds] = line.operands;
-      return {
-        index,
-        nodeIds,
-        acceptDataLoss: line.has("accept-data-loss"),
-        isDryRun: line.has("dry-run"),
-      };
-    },
+    read: (line) => ({ ...danglingRequestOf(line), node_ids: line.operands.slice(1) }),
     run: async (options, context) => (await import("./indices.js")).discardShards(options, context),
   }),
 ];
+
+function danglingRequestOf(line: CommandLine): DanglingRequest {
+  return {
+    index_name: line.operand(0),
+    accept_data_loss: line.has("accept-data-loss"),
+    dry_run: line.has("dry-run"),
+  };
+}
 
 function settingsOptions(line: CommandLine, changes: readonly SettingChange[]): SettingsOptions {
   const expiresInMs = line.value("expires", durationMs(1_000, limits.settingExpiryMsMax));
@@ -288,6 +288,6 @@ function withCounts(line: CommandLine, settings: readonly SettingChange[]): Sett
     }
     // A reset (no value) sends the key as the user typed it, because an older release may have
     // stored the setting without the prefix `index.`.
-    return { key: value === undefined ? setting.key : key, value };
+    return value === undefined ? setting : { key, value };
   });
 }

@@ -38,10 +38,9 @@ const replicasKey = indexFields.numberOfReplicas.key;
 const replicasDefault = "1";
 
 export async function listIndices(context: CommandContext): Promise<void> {
-  const { indices, cluster_version } = await readAllPages("indices", (token) => {
-    const request = { page_size: indicesPerPageCount, page_token: token };
-    return context.client.read("ListIndices", request, callBudgetMs(context));
-  });
+  const { indices, cluster_version } = await readAllPages("indices", indicesPerPageCount, (page) =>
+    context.client.read("ListIndices", page, callBudgetMs(context)),
+  );
   show({ indices, cluster_version }, () => renderIndices(indices), context);
 }
 
@@ -288,26 +287,19 @@ function copyCells(copy: ShardCopy__Output): string[] {
   ];
 }
 
-interface AdoptOptions {
-  readonly indexName: string;
-  readonly shardsCount: number;
-  readonly replicasCount: number | undefined;
-  readonly acceptDataLoss: boolean;
-  readonly isDryRun: boolean;
+/** The common fields of the requests to adopt and to discard dangling shards. */
+export interface DanglingRequest {
+  readonly index_name: string;
+  readonly accept_data_loss: boolean;
+  readonly dry_run: boolean;
 }
 
 /** Creates an index from dangling shards: copies on data nodes that the cluster does not use. */
-export async function adoptIndex(options: AdoptOptions, given: CommandContext): Promise<void> {
-  const { indexName, shardsCount, replicasCount, acceptDataLoss, isDryRun } = options;
-  const request = {
-    index_name: indexName,
-    settings: {
-      number_of_shards: shardsCount,
-      ...(replicasCount === undefined ? {} : { number_of_replicas: replicasCount }),
-    },
-    accept_data_loss: acceptDataLoss,
-    dry_run: isDryRun,
-  };
+export async function adoptIndex(
+  request: DanglingRequest & { readonly settings: IndexSettings },
+  given: CommandContext,
+): Promise<void> {
+  const { index_name: indexName, accept_data_loss: acceptDataLoss, dry_run: isDryRun } = request;
   const question = `Create index ${indexName}, even if documents are lost?`;
   const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
   const call = changeOrDryRunCall(`index show ${indexName}`, isDryRun, context);
@@ -317,24 +309,12 @@ export async function adoptIndex(options: AdoptOptions, given: CommandContext): 
   show(response, () => [head, ...shardLines(response.shards)], context);
 }
 
-interface DiscardOptions {
-  /** Name or UUID. */
-  readonly index: string;
-  /** Empty: all nodes. */
-  readonly nodeIds: readonly string[];
-  readonly acceptDataLoss: boolean;
-  readonly isDryRun: boolean;
-}
-
-export async function discardShards(options: DiscardOptions, given: CommandContext): Promise<void> {
-  const { index, nodeIds, acceptDataLoss, isDryRun } = options;
-  const request = {
-    index_name: index,
-    node_ids: [...nodeIds],
-    accept_data_loss: acceptDataLoss,
-    dry_run: isDryRun,
-  };
-  const where = nodeIds.length === 0 ? "all nodes" : nodeIds.join(", ");
+export async function discardShards(
+  request: DanglingRequest & { readonly node_ids: string[] },
+  given: CommandContext,
+): Promise<void> {
+  const { index_name: index, accept_data_loss: acceptDataLoss, dry_run: isDryRun } = request;
+  const where = request.node_ids.length === 0 ? "all nodes" : request.node_ids.join(", ");
   const question = `Delete the dangling shards of ${index} on ${where}, with their documents?`;
   const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
   const call = changeOrDryRunCall("api get /_dangling", isDryRun, context);

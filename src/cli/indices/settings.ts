@@ -28,7 +28,7 @@ export async function changeSettings(
   context: CommandContext,
 ): Promise<void> {
   const { client, userName } = context;
-  const request = { changes: changes.map(toWireSetting), owner: owner ?? userName };
+  const request = { changes: [...changes], owner: owner ?? userName };
   const call = changeCall("settings get", context);
   const response = await (expiresInMs === undefined
     ? client.change("UpdateClusterSettings", request, call)
@@ -85,10 +85,6 @@ function shortValue(value = ""): string {
 
 function expiryText({ expires_at_ms: atMs }: { readonly expires_at_ms?: number }): string {
   return atMs === undefined ? "-" : timeText(atMs);
-}
-
-export function toWireSetting({ key, value }: SettingChange): { key: string; value?: string } {
-  return value === undefined ? { key } : { key, value };
 }
 
 function renderSettings(settings: readonly ClusterSetting__Output[]): string[] {

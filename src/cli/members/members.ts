@@ -5,6 +5,7 @@ import { pause } from "../../host/pause.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import type { Member__Output } from "../../generated/quidditch/master/Member.js";
 import type { Members__Output } from "../../generated/quidditch/master/Members.js";
+import type { RequestOf } from "../../net/protocol/methods.js";
 import {
   callBudgetMs,
   changeCall,
@@ -51,21 +52,17 @@ export type MemberChange =
   | { readonly name: "update"; readonly member: string; readonly address: string }
   | { readonly name: "transfer"; readonly member: string | undefined };
 
-type Request =
-  | {
-      readonly method: "AddMember";
-      readonly peer_address: string;
-      readonly learner: boolean;
-      readonly spare: boolean;
-    }
-  | { readonly method: "PromoteMember" | "RemoveMember"; readonly member_id: number }
-  | {
-      readonly method: "ReplaceMember" | "UpdateMember";
-      readonly member_id: number;
-      readonly peer_address: string;
-    }
-  /** With `member_id` 0, the leader chooses its successor. */
-  | { readonly method: "TransferLeadership"; readonly member_id: number };
+/** `memberId` is 0 if the command names no member. For a transfer, the leader then chooses one. */
+type ResolvedChange = MemberChange & { readonly memberId: number };
+
+const methods = {
+  add: "AddMember",
+  promote: "PromoteMember",
+  remove: "RemoveMember",
+  replace: "ReplaceMember",
+  update: "UpdateMember",
+  transfer: "TransferLeadership",
+} as const;
 
 interface Changed {
   readonly memberId: number;
@@ -100,14 +97,15 @@ export async function listMembers(context: CommandContext): Promise<void> {
 export async function changeMembers(command: MemberChange, given: CommandContext): Promise<void> {
   const before = await readMembers(given.client, callBudgetMs(given));
   if (isOnKubernetes(before) && command.name !== "transfer") throw noVotesError(command.name);
-  const request = requestOf(command, before);
-  const question = questionOf(request, before);
+  const word = command.name === "add" ? undefined : command.member;
+  const change = { ...command, memberId: word === undefined ? 0 : idOf(word, before) };
+  const question = questionOf(change, before);
   const context = question === undefined ? given : await confirmed(question, given);
   const shouldWait = "wait" in command && command.wait;
   const defaultMs = shouldWait ? followTimeoutDefaultMs : callTimeoutDefaultMs;
   const endMs = context.endMs ?? context.clock.monotonicMs() + defaultMs;
-  const send = (): Promise<Changed> => sendChange(request, before, context);
-  const newcomer = newcomerOf(request, before);
+  const send = (): Promise<Changed> => sendMemberChange(change, before, context);
+  const newcomer = newcomerOf(change, before);
   const changed = await (newcomer ? whenMemberRuns(send, { ...newcomer, endMs }, context) : send());
   context.terminal.interruptNote = "the change is complete or continues automatically";
   say(resultText(command, changed, before), context);
@@ -118,12 +116,12 @@ export async function changeMembers(command: MemberChange, given: CommandContext
 }
 
 function newcomerOf(
-  request: Request,
+  change: ResolvedChange,
   before: Members__Output,
 ): Omit<AwaitedMember, "endMs"> | undefined {
-  if (request.method === "AddMember") return { address: request.peer_address, replaces: undefined };
-  if (request.method !== "ReplaceMember") return undefined;
-  return { address: request.peer_address, replaces: memberIn(before, request.member_id)?.node_id };
+  if (change.name !== "add" && change.name !== "replace") return undefined;
+  const replaced = change.name === "replace" ? memberIn(before, change.memberId) : undefined;
+  return { address: change.address, replaces: replaced?.node_id };
 }
 
 async function readMembers(client: MasterClient, budgetMs: number): Promise<Members__Output> {
@@ -149,21 +147,21 @@ function learnMembers(
  * Reads the list of members to see whether the change took effect if the outcome of the call is
  * unknown, for example because the called master has removed itself.
  */
-async function sendChange(
-  request: Request,
+async function sendMemberChange(
+  change: ResolvedChange,
   before: Members__Output,
   context: CommandContext,
 ): Promise<Changed> {
   const { client } = context;
   try {
     const call = changeCall("member list", context);
-    const response = await client.changeNow(request.method, request, call);
+    const response = await client.changeNow(methods[change.name], requestOf(change), call);
     return { memberId: response.member_id, members: learnMembers(client, response) };
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || thrown.details["isOutcomeUnknown"] !== true)
       throw thrown;
     const members = await readMembers(client, callBudgetMs(context)).catch(() => undefined);
-    const memberId = members && changedMemberId(request, before, members);
+    const memberId = members && changedMemberId(change, before, members);
     if (members === undefined || memberId === undefined) throw thrown;
     return { memberId, members };
   }
@@ -171,75 +169,52 @@ async function sendChange(
 
 /** Returns the ID of the affected member if `after` shows the requested change, else undefined. */
 function changedMemberId(
-  request: Request,
+  change: ResolvedChange,
   before: Members__Output,
   after: Members__Output,
 ): number | undefined {
-  switch (request.method) {
-    case "AddMember":
-    case "ReplaceMember":
+  const { memberId } = change;
+  const member = memberIn(after, memberId);
+  switch (change.name) {
+    case "add":
+    case "replace":
       return after.members.find(
-        (member) =>
-          member.peer_address === request.peer_address &&
-          memberIn(before, member.member_id) === undefined,
+        (one) =>
+          one.peer_address === change.address && memberIn(before, one.member_id) === undefined,
       )?.member_id;
-    case "RemoveMember":
-      return after.removed.includes(request.member_id) ? request.member_id : undefined;
-    case "PromoteMember": {
-      const member = memberIn(after, request.member_id);
-      return member && (member.promotes || isVoter(member)) ? member.member_id : undefined;
+    case "remove":
+      return after.removed.includes(memberId) ? memberId : undefined;
+    case "promote":
+      return member && (member.promotes || isVoter(member)) ? memberId : undefined;
+    case "update":
+      return member?.peer_address === change.address ? memberId : undefined;
+    case "transfer": {
+      const leader = leaderOf(after);
+      const isDone = memberId === 0 ? leader !== leaderOf(before) : leader === memberId;
+      return isDone ? leader : undefined;
     }
-    case "UpdateMember": {
-      const member = memberIn(after, request.member_id);
-      return member?.peer_address === request.peer_address ? member.member_id : undefined;
-    }
-    case "TransferLeadership":
-      return newLeader(request.member_id, leaderOf(before), leaderOf(after));
   }
-}
-
-function newLeader(
-  requestedId: number,
-  before: number | undefined,
-  after: number | undefined,
-): number | undefined {
-  const isDone = requestedId === 0 ? after !== before : after === requestedId;
-  return isDone ? after : undefined;
 }
 
 function leaderOf(view: Members__Output): number | undefined {
   return view.members.find((member) => member.is_leader)?.member_id;
 }
 
-function requestOf(command: MemberChange, view: Members__Output): Request {
-  switch (command.name) {
-    case "add": {
-      const { address: peer_address, learner, spare = false } = command;
-      return { method: "AddMember", peer_address, learner, spare };
-    }
-    case "promote":
-      return { method: "PromoteMember", member_id: idOf(command.member, view) };
-    case "remove":
-      return { method: "RemoveMember", member_id: idOf(command.member, view) };
-    case "replace":
-    case "update": {
-      const method = command.name === "replace" ? "ReplaceMember" : "UpdateMember";
-      return { method, member_id: idOf(command.member, view), peer_address: command.address };
-    }
-    case "transfer": {
-      const memberId = command.member === undefined ? 0 : idOf(command.member, view);
-      return { method: "TransferLeadership", member_id: memberId };
-    }
+function requestOf(change: ResolvedChange): RequestOf<(typeof methods)[MemberChange["name"]]> {
+  if (change.name === "add") {
+    return { peer_address: change.address, learner: change.learner, spare: change.spare ?? false };
   }
+  const member = { member_id: change.memberId };
+  return "address" in change ? { ...member, peer_address: change.address } : member;
 }
 
 /** Returns the confirmation prompt if the change cannot be undone. */
-function questionOf(request: Request, before: Members__Output): string | undefined {
-  if (request.method !== "RemoveMember" && request.method !== "ReplaceMember") return undefined;
-  const member = memberIn(before, request.member_id);
-  const name = member === undefined ? String(request.member_id) : nameOf(member);
-  if (request.method === "ReplaceMember") {
-    return `Replace ${name} permanently with the master at ${request.peer_address}?`;
+function questionOf(change: ResolvedChange, before: Members__Output): string | undefined {
+  if (change.name !== "remove" && change.name !== "replace") return undefined;
+  const member = memberIn(before, change.memberId);
+  const name = member === undefined ? String(change.memberId) : nameOf(member);
+  if (change.name === "replace") {
+    return `Replace ${name} permanently with the master at ${change.address}?`;
   }
   const question = `Remove ${name} permanently?`;
   if (member !== undefined && !isVoter(member)) return question;

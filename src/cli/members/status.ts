@@ -7,7 +7,6 @@ import { callBudgetMs, type CommandContext, show } from "../context.js";
 import { allDataNodes, isStopped, withStopped } from "../nodes/nodes.js";
 import { healthOf } from "../indices/indices.js";
 import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "../limits.js";
-import type { MasterClient } from "../connection/master-client.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
 import { durationText } from "../../base/text.js";
 import { type FindingKind, hasFlag } from "../../base/finding-kinds.js";
@@ -65,8 +64,8 @@ function toProblem({
 
 async function detailsWithoutLeader({ client }: CommandContext): Promise<Details> {
   // The first call learns the addresses of the other masters, so that the second reaches them too.
-  await memberViews(client, ownViewMs);
-  const views = await memberViews(client, ownViewMs);
+  await client.discover(ownViewMs);
+  const views = await client.discover(ownViewMs);
   const newest = [...views].sort((a, b) => b.epoch - a.epoch)[0];
   const responding = new Set(views.map((view) => view.seen_by));
   return {
@@ -284,18 +283,4 @@ function finding(
 
 function headingFor({ findings }: Report): Heading {
   return headingOf(findings.map(({ severity }) => ({ severity: severityOf(severity) })));
-}
-
-/**
- * Returns the local view (list of members) of each master that responds, and gives the client the
- * addresses of the members in these views.
- */
-async function memberViews(
-  client: MasterClient,
-  budgetMs: number,
-): Promise<readonly Members__Output[]> {
-  const outcomes = await client.listLocalViews(budgetMs);
-  const views = outcomes.flatMap(({ response }) => response?.members ?? []);
-  client.learn(views.flatMap(({ members }) => members));
-  return views;
 }

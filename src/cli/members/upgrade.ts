@@ -29,7 +29,7 @@ import {
   masterSilentMs,
   ownViewMs,
 } from "../limits.js";
-import type { MasterClient } from "../connection/master-client.js";
+import type { LocalView } from "../connection/master-client.js";
 import { idOf, isOnKubernetes, isVoter } from "./members-view.js";
 import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop-rules.js";
 
@@ -306,7 +306,7 @@ function changesIn(
  */
 function uncheckedText(
   unchecked: readonly Member__Output[],
-  outcomes: Awaited<ReturnType<MasterClient["listLocalViews"]>>,
+  outcomes: readonly LocalView[],
 ): string | undefined {
   const errors = new Map(outcomes.map(({ endpoint, error }) => [endpoint, error]));
   const unreachable = unchecked.filter(({ grpc_address: address }) => {

@@ -227,13 +227,10 @@ export async function listIntents(nodeId: string, context: CommandContext): Prom
 type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token" | "removed_node_ids">;
 
 export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
-  const { nodes, cluster_version, versions, stopped_nodes } = await readAllPages(
-    "nodes",
-    (token) => {
-      const request = { page_size: nodesPerPageCount, page_token: token };
-      return context.client.read("ListDataNodes", request, callBudgetMs(context));
-    },
+  const all = await readAllPages("nodes", nodesPerPageCount, (page) =>
+    context.client.read("ListDataNodes", page, callBudgetMs(context)),
   );
+  const { nodes, cluster_version, versions, stopped_nodes } = all;
   return { nodes, cluster_version, versions, stopped_nodes };
 }
 

@@ -10,10 +10,11 @@ import { pause } from "../../host/pause.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
 import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
+import type { RequestOf } from "../../net/protocol/methods.js";
 import { recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
 import { type CommandContext, readAllPages, shortBudgetMs } from "../context.js";
 import { indicesPerPageCount, nodesPerPageCount, rolloutLimits } from "../limits.js";
-import type { MasterClient } from "../connection/master-client.js";
+import type { MasterClient, ChangeMethod } from "../connection/master-client.js";
 import { processMark, recordChanges } from "./rollout-record.js";
 import { firstNamesText } from "../output/table.js";
 import { isTemporary, isRefusal } from "../connection/call-failures.js";
@@ -96,10 +97,9 @@ export class RolloutCluster {
     );
     const listed = await this.#call((ms) => client.read("ListNodeIntents", {}, ms));
     const intents = listed.intents.flatMap(({ intent }) => intent ?? []);
-    const all = await readAllPages("nodes", (token) => {
-      const request = { page_size: nodesPerPageCount, page_token: token };
-      return this.#call((ms) => client.read("ListDataNodes", request, ms));
-    });
+    const all = await readAllPages("nodes", nodesPerPageCount, (page) =>
+      this.#call((ms) => client.read("ListDataNodes", page, ms)),
+    );
     const awareness = settings.find(({ key }) => key === awarenessKey)?.value ?? "";
     const zoneLabel = /[^,\s]+/.exec(awareness)?.[0] ?? "zone";
     const nodes = all.nodes.map((node) => toNode(node, zoneLabel));
@@ -136,10 +136,9 @@ export class RolloutCluster {
    */
   async missingCopies(untilMs: number): Promise<{ count: number; newestIndexAtMs: number }> {
     const { client } = this.#context;
-    const { indices } = await readAllPages("indices", (token) => {
-      const request = { page_size: indicesPerPageCount, page_token: token };
-      return this.#call((ms) => client.read("ListIndices", request, ms));
-    });
+    const { indices } = await readAllPages("indices", indicesPerPageCount, (page) =>
+      this.#call((ms) => client.read("ListIndices", page, ms)),
+    );
     const missing = { count: 0, newestIndexAtMs: 0 };
     for (const index of indices) {
       if (index.created_at_ms > untilMs) continue;
@@ -151,19 +150,16 @@ export class RolloutCluster {
 
   /** Announces a restart, or returns false if the node has a conflicting announcement. */
   async announce(nodeId: string, announcement: Announcement): Promise<boolean> {
-    const { client, userName } = this.#context;
     const request = {
       node_id: nodeId,
       kind: restartKind,
-      owner: userName,
+      owner: this.#context.userName,
       reason: announcement.reason,
       replaces_reason: announcement.replaces,
       expires_in_ms: Math.ceil(announcement.expiresInMs),
     } as const;
     try {
-      await this.#call((budgetMs) =>
-        client.changeNow("SetNodeIntent", request, { budgetMs, checkCommand }),
-      );
+      await this.#change("SetNodeIntent", request);
       return true;
     } catch (thrown) {
       if (isRefusal(thrown) && thrown.message.includes("has another intent")) return false;
@@ -172,24 +168,18 @@ export class RolloutCluster {
   }
 
   async release(nodeId: string): Promise<void> {
-    const { client } = this.#context;
-    const request = { node_id: nodeId, kind: restartKind } as const;
-    await this.#call((budgetMs) =>
-      client.changeNow("ClearNodeIntent", request, { budgetMs, checkCommand }),
-    );
+    await this.#change("ClearNodeIntent", { node_id: nodeId, kind: restartKind });
   }
 
   /** Stores the record, or removes it if `record` is undefined. */
   async store(record: RolloutRecord | undefined, { stored }: Snapshot): Promise<void> {
     const changes = recordChanges(record, stored);
-    if (changes.length === 0) return;
-    await this.#call((budgetMs) =>
-      this.#context.client.changeNow(
-        "UpdateClusterSettings",
-        { changes },
-        { budgetMs, checkCommand },
-      ),
-    );
+    if (changes.length > 0) await this.#change("UpdateClusterSettings", { changes });
+  }
+
+  async #change<M extends ChangeMethod>(method: M, request: RequestOf<M>): Promise<void> {
+    const { client } = this.#context;
+    await this.#call((budgetMs) => client.changeNow(method, request, { budgetMs, checkCommand }));
   }
 
   /**

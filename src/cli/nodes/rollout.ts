@@ -79,14 +79,8 @@ const runPrefix = "rollout, run ";
 const scriptPrefix = "rollout, script ";
 
 export async function rollOut(options: RolloutOptions, context: CommandContext): Promise<ExitCode> {
-  const { client } = context;
   // Finds the other masters, because the one at the given endpoint may fail during the rollout.
-  const views = await client.readFromEach(
-    "ListMembers",
-    { local: true },
-    Math.min(ownViewMs, callBudgetMs(context) / 2),
-  );
-  client.learn(views.flatMap((view) => view.members?.members ?? []));
+  await context.client.discover(Math.min(ownViewMs, callBudgetMs(context) / 2));
   return runRollout(options, context, { runId: randomBytes(4).toString("hex"), execute });
 }
 
@@ -103,12 +97,8 @@ function execute(words: readonly string[], signal: AbortSignal): Promise<string 
     });
     child.on("exit", (code, name) => {
       if (code === 0) resolve(undefined);
-      else
-        resolve(
-          code === null
-            ? `was terminated by ${String(name)}`
-            : `exited with status ${String(code)}`,
-        );
+      else if (code === null) resolve(`was terminated by ${String(name)}`);
+      else resolve(`exited with status ${String(code)}`);
     });
   });
 }

@@ -1,44 +1,25 @@
 /**
- * Implements `plan`, which previews the shard moves that a hypothetical change (the `supposition`)
- * would cause, and `plan apply`. A plan consists of steps, and the steps of one round run at the
- * same time.
+ * Implements `plan`, which previews the shard moves that a hypothetical change would cause, and
+ * `plan apply`. A plan consists of steps, and the steps of one round run at the same time.
  */
 
 import { counted } from "../../base/counted.js";
 import type { AllocationPlan__Output } from "../../generated/quidditch/master/AllocationPlan.js";
+import type { Hypothetical } from "../../generated/quidditch/master/Hypothetical.js";
 import type { LastingChange__Output } from "../../generated/quidditch/master/LastingChange.js";
 import type { PlanStep__Output } from "../../generated/quidditch/master/PlanStep.js";
 import { callBudgetMs, changeCall, type CommandContext, show } from "../context.js";
 import { decisionText, nodesOf, twoDecimals } from "./explain-view.js";
 import { planTimeoutDefaultMs } from "../limits.js";
-import type { SettingChange } from "../command-line/setting-arguments.js";
-import { toWireSetting } from "../indices/settings.js";
 import { renderTable, right, sizeText, copyText, shardText } from "../output/table.js";
 
-export interface HypotheticalChange {
-  readonly drain: readonly string[];
-  readonly addNodes: readonly {
-    readonly count: number;
-    readonly tier: string;
-    readonly diskBytes: number;
-    readonly labels: Readonly<Record<string, string>>;
-  }[];
-  readonly removeNodes: readonly string[];
-  readonly removeZone: { readonly attribute: string; readonly value: string } | undefined;
-  readonly settings: readonly SettingChange[];
-  readonly indexSettings: readonly (SettingChange & { readonly indexName: string })[];
-}
-
 export async function showPlan(
-  { supposition, limit }: { readonly supposition: HypotheticalChange; readonly limit: number },
+  { hypothetical, limit }: { readonly hypothetical: Hypothetical; readonly limit: number },
   context: CommandContext,
 ): Promise<void> {
-  const request = { hypothetical: toHypothetical(supposition) };
   const budgetMs = context.endMs === undefined ? planTimeoutDefaultMs : callBudgetMs(context);
-  const response = await context.client.change("PlanAllocation", request, {
-    budgetMs,
-    checkCommand: undefined,
-  });
+  const call = { budgetMs, checkCommand: undefined };
+  const response = await context.client.change("PlanAllocation", { hypothetical }, call);
   const { plan } = response;
   show(response, () => (plan === null ? [] : renderPlan(plan, limit)), context);
 }
@@ -59,26 +40,6 @@ export async function applyPlan(
       : `plan ${planId}: started ${counted(acceptedCount, "step")}${rejected}; the others follow automatically`;
   const title = "The plan also made these changes, until you cancel them:";
   show(response, () => [head, ...renderChanges(response.changes, title)], context);
-}
-
-function toHypothetical(supposition: HypotheticalChange): object {
-  const { removeZone } = supposition;
-  return {
-    drain: supposition.drain,
-    add_nodes: supposition.addNodes.map(({ count, tier, labels, diskBytes }) => ({
-      count,
-      tier,
-      labels,
-      disk_bytes: diskBytes,
-    })),
-    remove_nodes: supposition.removeNodes,
-    settings: supposition.settings.map(toWireSetting),
-    index_settings: supposition.indexSettings.map((setting) => ({
-      index_name: setting.indexName,
-      ...toWireSetting(setting),
-    })),
-    ...(removeZone === undefined ? {} : { remove_zone: removeZone }),
-  };
 }
 
 function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {

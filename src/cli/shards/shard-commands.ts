@@ -1,5 +1,8 @@
 /** Defines the help and arguments of the `shard` and `plan` commands. */
 import { sizeBytes, wholeNumber } from "../../config/values.js";
+import type { AttributeValue } from "../../generated/quidditch/master/AttributeValue.js";
+import type { Hypothetical } from "../../generated/quidditch/master/Hypothetical.js";
+import type { HypotheticalNodes } from "../../generated/quidditch/master/HypotheticalNodes.js";
 import { limits } from "../../state/limits.js";
 import {
   online,
@@ -13,9 +16,9 @@ import {
   listedRowsDefault,
   listedRowsMax,
 } from "../limits.js";
-import type { HypotheticalChange } from "./plan.js";
 import { settingOf } from "../command-line/setting-arguments.js";
-import type { RerouteOptions, NamedShard, NamedShards } from "./shards.js";
+import type { WireShard } from "../output/table.js";
+import type { RerouteOptions, NamedShards } from "./shards.js";
 
 function rerouteCommand(
   name: RerouteOptions["verb"],
@@ -163,7 +166,7 @@ export const shardCommands: readonly Command[] = [
       "Describe the change with the flags below: the command only simulates it. Shows the steps in",
       "order, the amount of data to copy, and the ID for 'plan apply'.",
     ],
-    read: (line) => ({ supposition: hypotheticalChangeOf(line), limit: limitOf(line) }),
+    read: (line) => ({ hypothetical: hypotheticalChangeOf(line), limit: limitOf(line) }),
     run: async (options, context) => (await import("./plan.js")).showPlan(options, context),
   }),
   online({
@@ -186,7 +189,7 @@ export const shardCommands: readonly Command[] = [
 function rerouteOptionsOf(line: CommandLine, verb: RerouteOptions["verb"]): RerouteOptions {
   return {
     verb,
-    ...shardOf(line),
+    shard: shardOf(line),
     nodeId: line.operand(2),
     toNode: line.operand(3),
     acceptDataLoss: line.has("accept-data-loss"),
@@ -197,44 +200,44 @@ function rerouteOptionsOf(line: CommandLine, verb: RerouteOptions["verb"]): Rero
   };
 }
 
-function shardOf(line: CommandLine): NamedShard {
+function shardOf(line: CommandLine): WireShard {
   const shard = line.parse(
     "SHARD",
     line.operand(1),
     wholeNumber(0, limits.shardsPerIndexCountMax - 1),
   );
-  return { indexName: line.operand(0), shard };
+  return { index_name: line.operand(0), shard_id: shard };
 }
 
 function shardsOf(line: CommandLine): NamedShards | undefined {
   const [indexName, shard] = line.operands;
   if (indexName === undefined) return undefined;
-  return shard === undefined ? { indexName, shard } : shardOf(line);
+  return shard === undefined ? { index_name: indexName } : shardOf(line);
 }
 
 function limitOf(line: CommandLine): number {
   return line.count("limit", listedRowsMax) ?? listedRowsDefault;
 }
 
-function hypotheticalChangeOf(line: CommandLine): HypotheticalChange {
+function hypotheticalChangeOf(line: CommandLine): Hypothetical {
   const zone = line.text("remove-zone");
   return {
-    drain: line.texts("drain"),
-    addNodes: line.texts("add-nodes").map((text) => addedNodes(line, text)),
-    removeNodes: line.texts("remove-node"),
-    removeZone: zone === undefined ? undefined : zoneOf(zone),
+    drain: [...line.texts("drain")],
+    add_nodes: line.texts("add-nodes").map((text) => addedNodes(line, text)),
+    remove_nodes: [...line.texts("remove-node")],
+    ...(zone !== undefined && { remove_zone: zoneOf(zone) }),
     settings: line.texts("set").map((text) => settingOf(line, "--set", text)),
-    indexSettings: line.texts("set-index").map((text) => {
+    index_settings: line.texts("set-index").map((text) => {
       const at = text.indexOf(":");
       if (at <= 0) throw line.error(`--set-index: ${text} has no index; write INDEX:${text}`);
       const setting = settingOf(line, "--set-index", text.slice(at + 1));
-      return { indexName: text.slice(0, at), ...setting };
+      return { index_name: text.slice(0, at), ...setting };
     }),
   };
 }
 
 /** Reads a value such as `3,tier=hot,disk=4TB,zone=c`. */
-function addedNodes(line: CommandLine, text: string): HypotheticalChange["addNodes"][number] {
+function addedNodes(line: CommandLine, text: string): HypotheticalNodes {
   const [count = "", ...rest] = text.split(",");
   const pairs = rest.map((pair): [string, string] => {
     const { key, value } = settingOf(line, "--add-nodes", pair);
@@ -245,7 +248,7 @@ function addedNodes(line: CommandLine, text: string): HypotheticalChange["addNod
   return {
     count: line.parse("--add-nodes", count, wholeNumber(0, Number.MAX_SAFE_INTEGER)),
     tier,
-    diskBytes:
+    disk_bytes:
       disk === undefined
         ? 0
         : line.parse("--add-nodes: disk", disk, sizeBytes(0, Number.MAX_SAFE_INTEGER)),
@@ -253,7 +256,7 @@ function addedNodes(line: CommandLine, text: string): HypotheticalChange["addNod
   };
 }
 
-function zoneOf(text: string): HypotheticalChange["removeZone"] {
+function zoneOf(text: string): AttributeValue {
   const at = text.indexOf("=");
   if (at < 0) return { attribute: "zone", value: text };
   return { attribute: text.slice(0, at), value: text.slice(at + 1) };

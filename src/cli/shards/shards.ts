@@ -23,6 +23,7 @@ import {
   timeText,
   copyText,
   type WireShard,
+  shardText,
 } from "../output/table.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import { commandLine } from "../../base/text.js";
@@ -30,18 +31,11 @@ import type { RerouteRequest } from "../../generated/quidditch/master/RerouteReq
 import type { RerouteCommand } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { RerouteAnswer__Output } from "../../generated/quidditch/master/RerouteAnswer.js";
 
-export interface NamedShard {
-  readonly indexName: string;
-  readonly shard: number;
-}
+/** Without `shard_id`, all shards of the index. */
+export type NamedShards = Pick<WireShard, "index_name"> & Partial<WireShard>;
 
-/** An undefined `shard` means all shards of the index. */
-export interface NamedShards {
-  readonly indexName: string;
-  readonly shard: number | undefined;
-}
-
-export interface RerouteOptions extends NamedShard {
+export interface RerouteOptions {
+  readonly shard: WireShard;
   readonly verb:
     | "move"
     | "cancel"
@@ -72,7 +66,7 @@ interface ExplainOptions {
 }
 
 async function shardsOf(
-  { indexName, shard }: NamedShards,
+  { index_name: indexName, shard_id: shard }: NamedShards,
   context: CommandContext,
 ): Promise<readonly WireShard[]> {
   if (shard !== undefined) return [{ index_name: indexName, shard_id: shard }];
@@ -173,10 +167,9 @@ async function newestMoves(
 ): Promise<ListMovesResponse__Output> {
   for (let versionsCount = limit; ; versionsCount *= versionRangeGrowthFactor) {
     const since = Math.max(0, version - versionsCount);
-    const all = await readAllPages("moves", (token) => {
-      const request = { since_version: since, page_size: listedRowsMax, page_token: token };
-      return context.client.read("ListMoves", request, callBudgetMs(context));
-    });
+    const all = await readAllPages("moves", listedRowsMax, (page) =>
+      context.client.read("ListMoves", { since_version: since, ...page }, callBudgetMs(context)),
+    );
     if (all.moves.length < limit && since > 0) continue;
     return { ...all, moves: all.moves.slice(-limit), next_page_token: "", is_truncated: true };
   }
@@ -227,7 +220,7 @@ function percentText(done: number, total: number): string {
 
 /** @throws FatalError with the exit code 1 if the leader rejects the change. */
 export async function rerouteCopy(options: RerouteOptions, given: CommandContext): Promise<void> {
-  const { isDryRun, acceptDataLoss } = options;
+  const { shard, isDryRun, acceptDataLoss } = options;
   const request = {
     commands: [toCommand(options)],
     dry_run: isDryRun,
@@ -236,19 +229,13 @@ export async function rerouteCopy(options: RerouteOptions, given: CommandContext
   };
   const losesData = acceptDataLoss && !isDryRun;
   const context = losesData ? await confirmDataLoss(options, request, given) : given;
-  const response = await context.client.change(
-    "Reroute",
-    request,
-    changeOrDryRunCall(checkCommandOf(options), isDryRun, context),
-  );
+  const checkCommand = commandLine`shard explain ${shard.index_name} ${shard.shard_id}`;
+  const call = changeOrDryRunCall(checkCommand, isDryRun, context);
+  const response = await context.client.change("Reroute", request, call);
   const [answer] = response.answers;
   show(response, () => (answer === undefined ? [] : renderResponse(answer, isDryRun)), context);
   if (response.is_accepted) return;
   throw new FatalError(refusedExit, `refused: ${answer?.text ?? "the master gave no reason"}`);
-}
-
-function checkCommandOf({ indexName, shard }: RerouteOptions): string {
-  return commandLine`shard explain ${indexName} ${String(shard)}`;
 }
 
 /** Asks for confirmation, and names the nodes that can still return with a complete copy. */
@@ -263,7 +250,7 @@ async function confirmDataLoss(
   const [only] = answers;
   // The dry run was rejected, so no prompt is needed: the real request will fail with the reason.
   if (only?.is_accepted !== true) return context;
-  const shard = `[${options.indexName}][${String(options.shard)}]`;
+  const shard = shardText(options.shard);
   const lost =
     options.verb === "allocate-stale-primary"
       ? `Restore shard ${shard} from an old copy, and lose all later documents?`
@@ -272,14 +259,12 @@ async function confirmDataLoss(
 }
 
 function toCommand(options: RerouteOptions): RerouteCommand {
-  const { indexName, shard, nodeId, toNode } = options;
-  const copy = { index_name: indexName, shard_id: shard, node_id: nodeId };
+  const { shard, nodeId, toNode } = options;
+  const copy = { ...shard, node_id: nodeId };
   const { acceptDataLoss: accept_data_loss, replacesActive: replaces_active } = options;
   switch (options.verb) {
     case "move":
-      return {
-        move: { index_name: indexName, shard_id: shard, from_node: nodeId, to_node: toNode },
-      };
+      return { move: { ...shard, from_node: nodeId, to_node: toNode } };
     case "cancel":
       return { cancel: copy };
     case "swap-primary":

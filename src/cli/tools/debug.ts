@@ -10,14 +10,15 @@ import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { httpPortDefault } from "../connection/connection.js";
-import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs, pagesCountMax } from "../limits.js";
+import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs } from "../limits.js";
 import { httpGet } from "./api.js";
-import { messageLine, show, type CommandContext } from "../context.js";
+import { messageLine, show, type CommandContext, readAllPages } from "../context.js";
 import { MasterClient } from "../connection/master-client.js";
 import { timeText } from "../output/table.js";
 import { programVersion } from "../../config/environment.js";
 
 const httpPaths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
+const pageSize = 1_000;
 
 export async function writeDebugBundle(
   file: string | undefined,
@@ -39,8 +40,7 @@ export async function writeDebugBundle(
   // of all masters, and the second reads the view of each. Each round gets at most a quarter of the
   // timeout, which leaves time for the other parts of the bundle.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
-  const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
-  client.learn(firstViews.flatMap((response) => response.members?.members ?? []));
+  await client.discover(viewMs);
   const views = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const moves = { page_size: bundleMovesCount };
   const budgetMs = leftMs();
@@ -51,11 +51,11 @@ export async function writeDebugBundle(
     collect("members", client.read("ListMembers", {}, budgetMs)),
     collect(
       "data nodes",
-      allPages("nodes", (page) => client.read("ListDataNodes", page, leftMs())),
+      readAllPages("nodes", pageSize, (page) => client.read("ListDataNodes", page, leftMs()), true),
     ),
     collect(
       "indices",
-      allPages("indices", (page) => client.read("ListIndices", page, leftMs())),
+      readAllPages("indices", pageSize, (page) => client.read("ListIndices", page, leftMs()), true),
     ),
     collect("settings", client.read("GetClusterSettings", {}, budgetMs)),
     collect("intents", client.read("ListNodeIntents", {}, budgetMs)),
@@ -74,26 +74,6 @@ export async function writeDebugBundle(
     file ?? `quidditch-debug-${madeAt.replace(/\..*$/, "").replaceAll(":", "-")}.json.gz`;
   write(path, gzipSync(messageLine(bundle)));
   terminal.out(path);
-}
-
-async function allPages<List extends string>(
-  list: List,
-  read: (page: {
-    readonly page_size: number;
-    readonly page_token: string;
-  }) => Promise<Record<NoInfer<List>, readonly unknown[]> & { readonly next_page_token: string }>,
-): Promise<object> {
-  let page = await read({ page_size: 1_000, page_token: "" });
-  const items = [...page[list]];
-  try {
-    for (let count = 1; page.next_page_token !== "" && count < pagesCountMax; count += 1) {
-      page = await read({ page_size: 1_000, page_token: page.next_page_token });
-      items.push(...page[list]);
-    }
-  } catch (thrown) {
-    return { ...page, [list]: items, failed: String(thrown) };
-  }
-  return { ...page, [list]: items };
 }
 
 /** Masters of older releases do not report their HTTP port: it is probably the default. */

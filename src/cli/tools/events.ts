@@ -6,7 +6,6 @@ import { pause } from "../../host/pause.js";
 import { messageLine, type CommandContext } from "../context.js";
 import { callTimeoutDefaultMs, eventsListedDefault, eventsRetryMs } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
-import type { Terminal } from "../output/terminal.js";
 import { counted } from "../../base/counted.js";
 import type { ClusterStateChange__Output } from "../../generated/quidditch/master/ClusterStateChange.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
@@ -25,8 +24,9 @@ interface EventsOptions {
 /** If a master stops responding, continues with the next one. */
 export async function showEvents(
   { since, follow }: EventsOptions,
-  { connection, client, json, clock, terminal }: CommandContext,
+  context: CommandContext,
 ): Promise<void> {
+  const { connection, client, clock, terminal } = context;
   const budgetMs = connection.timeoutMs ?? (follow ? Infinity : callTimeoutDefaultMs);
   const endMs = clock.monotonicMs() + budgetMs;
   const leftMs = (): number => endMs - clock.monotonicMs();
@@ -41,21 +41,25 @@ export async function showEvents(
   if (first > startVersion) {
     terminal.err(`events up to version ${String(first)} are no longer available`);
   }
-  const printer = new EventPrinter(first, { terminal, json });
   if (first > newest.version) {
     terminal.err(`no changes: the cluster is at version ${String(newest.version)}`);
   }
-  while (printer.version < untilVersion && leftMs() > 0) {
-    const from = { from_version: printer.version, cluster_uuid: cluster };
-    const onEvent = (event: ClusterStateEvent__Output): boolean =>
-      printer.show(event) < untilVersion;
+  /** The newest version whose events have all been printed. */
+  let printedVersion = first;
+  const onEvent = (event: ClusterStateEvent__Output): boolean => {
+    printEvent(event, printedVersion, context);
+    if (event.last_of_version === true) printedVersion = Math.max(printedVersion, event.version);
+    return printedVersion < untilVersion;
+  };
+  while (printedVersion < untilVersion && leftMs() > 0) {
+    const from = { from_version: printedVersion, cluster_uuid: cluster };
     const problem = await client.watchState(from, leftMs(), onEvent);
     if (problem === undefined) continue;
     if (problem.isFinal) throw problem.error;
     client.rotate();
     await pause(clock, eventsRetryMs);
   }
-  if (printer.version >= untilVersion || follow) return;
+  if (printedVersion >= untilVersion || follow) return;
   throw new FatalError(
     exitCode.temporary,
     "the masters did not send all events in time; try again",
@@ -93,37 +97,22 @@ async function firstAvailable(
   return available;
 }
 
-class EventPrinter {
-  readonly #terminal: Terminal;
-  readonly #json: boolean;
-  version: number;
-
-  constructor(version: number, to: { readonly terminal: Terminal; readonly json: boolean }) {
-    this.version = version;
-    this.#terminal = to.terminal;
-    this.#json = to.json;
-  }
-
-  /** Prints an event, and returns the newest version whose events have all been printed. */
-  show({ version, type, payload, last_of_version: isLast }: ClusterStateEvent__Output): number {
-    if (type === "EVENT_TYPE_SNAPSHOT") {
-      if (isLast === true && version > this.version) {
-        const text = `events before version ${String(version)} are no longer available`;
-        this.#terminal.err(text);
-      }
-    } else {
-      const change = messages.ClusterStateChange.deserialize(payload);
-      if (!this.#json) {
-        for (const line of eventLines(type, change)) {
-          this.#terminal.out(`${String(version)}  ${line}`);
-        }
-      } else if (type !== "EVENT_TYPE_BOOKMARK" || change.differences.length > 0) {
-        const kind = enumText(type, "EVENT_TYPE_");
-        this.#terminal.out(messageLine({ version, type: kind, change }));
-      }
+function printEvent(
+  { version, type, payload, last_of_version: isLast }: ClusterStateEvent__Output,
+  printedVersion: number,
+  { terminal, json }: CommandContext,
+): void {
+  if (type === "EVENT_TYPE_SNAPSHOT") {
+    if (isLast === true && version > printedVersion) {
+      terminal.err(`events before version ${String(version)} are no longer available`);
     }
-    if (isLast === true) this.version = Math.max(this.version, version);
-    return this.version;
+    return;
+  }
+  const change = messages.ClusterStateChange.deserialize(payload);
+  if (!json) {
+    for (const line of eventLines(type, change)) terminal.out(`${String(version)}  ${line}`);
+  } else if (type !== "EVENT_TYPE_BOOKMARK" || change.differences.length > 0) {
+    terminal.out(messageLine({ version, type: enumText(type, "EVENT_TYPE_"), change }));
   }
 }
 

@@ -31,7 +31,6 @@ import {
   indicesPerPageCount,
   servedWaitMs,
 } from "../limits.js";
-import type { MasterClient } from "../connection/master-client.js";
 import { orDash, renderTable } from "../output/table.js";
 import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
@@ -49,8 +48,6 @@ interface ImportOptions {
 
 interface Context extends CommandContext {
   readonly options: ImportOptions;
-  /** This cluster, which receives the nodes and indices. */
-  readonly own: TargetCluster;
   readonly dataNodes: GoDataNodes;
   readonly progress: ProgressLines;
 }
@@ -62,10 +59,9 @@ export async function importCluster(options: ImportOptions, given: CommandContex
   const { timeoutMs = importTimeoutDefaultMs } = given.connection;
   const context = withDefaultTimeout(given, timeoutMs);
   const dataNodes = new GoDataNodes(Math.min(goCallMs, timeoutMs));
-  const own = new TargetCluster(context);
   const progress = new ProgressLines(context);
   try {
-    const report = await importAll({ ...context, options, own, dataNodes, progress });
+    const report = await importAll({ ...context, options, dataNodes, progress });
     showValue(report, () => importLines(report), context);
     finish(report, context);
   } finally {
@@ -86,8 +82,10 @@ function finish(report: ImportReport, { terminal }: Pick<RunContext, "terminal">
 }
 
 async function importAll(context: Context): Promise<ImportReport> {
-  const { options, own, terminal } = context;
-  const upgradeError = upgradeNeeded(await own.featureVersion(), "adoption", "an import");
+  const { options, client, terminal } = context;
+  const { upgrade } = await client.read("GetUpgrade", {}, shortBudgetMs(context));
+  const featureVersion = upgrade?.feature_version ?? 1;
+  const upgradeError = upgradeNeeded({ featureVersion }, "adoption", "an import");
   if (upgradeError !== undefined) throw rejection(upgradeError.message);
   const from = hostPortText(options.from);
   const imported = new Map<string, IndexOutcome>();
@@ -103,8 +101,7 @@ async function importAll(context: Context): Promise<ImportReport> {
     const waiting = await waitForImportedShards([...imported.values()], context);
     const later = await readGo(context);
     if (later.version === go.version) {
-      const dangling = await own.danglingOn(nodes.map(({ nodeId }) => nodeId));
-      const leftOver = danglingShards(dangling, outcomes);
+      const leftOver = danglingShards(nodes, await ownNodes(context), outcomes);
       warnOfDeleted(imported, later, context);
       return { ...report, version: go.version, waiting, leftOver };
     }
@@ -138,14 +135,16 @@ async function importOnce(
   readonly nodes: readonly PlannedNode[];
   readonly indices: readonly IndexOutcome[];
 }> {
-  const { options, own, dataNodes, progress } = context;
-  const ours = await own.nodes();
+  const { options, dataNodes, progress } = context;
+  const ours = await ownNodes(context);
   const nodes = await planNodes({ go, addresses: options.addresses, ours, dataNodes });
   if (!options.isDryRun) {
     for (const node of nodes.values())
       if (node.action === "register") await register(node, context);
   }
-  const sources = { ours: await own.indexUuids(), nodes, dataNodes };
+  const existing = await ownIndices(context);
+  const uuids = new Map(existing.map((index) => [index.index_name, index.index_uuid]));
+  const sources = { ours: uuids, nodes, dataNodes };
   const indices: IndexOutcome[] = [];
   for (const index of go.indices) {
     progress.report(
@@ -166,11 +165,8 @@ async function register({ nodeId, at }: PlannedNode, context: Context): Promise<
   if (at === undefined) return;
   const node = { node_id: nodeId, node_type: "NODE_TYPE_DATA" } as const;
   const request = { ...node, bind_addr: at.host, grpc_port: at.port };
-  await context.client.change(
-    "RegisterNode",
-    request,
-    changeCall("node list", withCallTimeout(context)),
-  );
+  const call = changeCall("node list", withCallTimeout(context));
+  await context.client.change("RegisterNode", request, call);
   context.terminal.interruptNote = continueNote;
 }
 
@@ -237,10 +233,12 @@ async function waitForImportedShards(
   indices: readonly IndexOutcome[],
   context: Context,
 ): Promise<readonly string[]> {
-  const { clock, own, progress } = context;
+  const { clock, progress } = context;
   const endMs = clock.monotonicMs() + Math.min(servedWaitMs, callBudgetMs(context));
   for (;;) {
-    const red = await own.redIndices();
+    const own = await ownIndices(context);
+    const unusable = own.filter(({ health }) => health === "CLUSTER_STATUS_RED");
+    const red = new Set(unusable.map((index) => index.index_name));
     const waiting = indices.filter(({ indexName }) => red.has(indexName));
     const count = waiting.filter(({ awayNodeIds }) => awayNodeIds.length === 0).length;
     if (count === 0 || clock.monotonicMs() >= endMs) {
@@ -263,15 +261,19 @@ async function waitForImportedShards(
  * an imported copy as dangling for a moment.
  */
 function danglingShards(
-  dangling: readonly DanglingShard[],
+  nodes: readonly PlannedNode[],
+  registered: ReadonlyMap<string, NodeInfo__Output>,
   indices: readonly IndexOutcome[],
 ): readonly string[] {
   const imported = indices.filter(({ outcome }) => outcome !== "refused");
   const importedNodeIds = new Map(imported.map(({ indexName, nodeIds }) => [indexName, nodeIds]));
   const nodesOf = new Map<string, Set<string>>();
-  for (const { nodeId, indexName, shard } of dangling) {
-    if (importedNodeIds.get(indexName)?.[shard] === nodeId) continue;
-    nodesOf.set(indexName, (nodesOf.get(indexName) ?? new Set()).add(nodeId));
+  for (const { nodeId } of nodes) {
+    const dangling = registered.get(nodeId)?.dangling_shards ?? [];
+    for (const { index_name: name, shard_id: shard } of dangling) {
+      if (importedNodeIds.get(name)?.[shard] === nodeId) continue;
+      nodesOf.set(name, (nodesOf.get(name) ?? new Set()).add(nodeId));
+    }
   }
   return sortedStrings(nodesOf.keys()).map((name) => {
     return `${name} (${sortedStrings(nodesOf.get(name) ?? []).join(", ")})`;
@@ -317,7 +319,7 @@ interface ImportReport {
   readonly version: number;
   readonly isDryRun: boolean;
   readonly indices: readonly IndexOutcome[];
-  readonly nodes: readonly Pick<PlannedNode, "nodeId" | "at" | "action" | "problem" | "shown">[];
+  readonly nodes: readonly PlannedNode[];
   /** Imported indices that are still red, each as `INDEX (NODES)`. */
   readonly waiting: readonly string[];
   /** Shards on the nodes that the cluster does not use, each as `INDEX (NODES)`. */
@@ -383,61 +385,16 @@ function listed(title: string, names: readonly string[]): string[] {
   return names.length === 0 ? [] : ["", `${title}: ${names.join(", ")}`];
 }
 
-interface DanglingShard {
-  readonly nodeId: string;
-  readonly indexName: string;
-  readonly shard: number;
+/** Returns the data nodes of this cluster, which receives the import. */
+async function ownNodes(context: Context): Promise<ReadonlyMap<string, NodeInfo__Output>> {
+  const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
+  const { nodes } = await context.client.read("GetClusterState", request, shortBudgetMs(context));
+  return new Map(nodes.map((node) => [node.node_id, node]));
 }
 
-class TargetCluster {
-  readonly #client: MasterClient;
-  readonly #context: RunContext;
-
-  constructor(context: CommandContext) {
-    this.#client = context.client;
-    this.#context = context;
-  }
-
-  async featureVersion(): Promise<{ readonly featureVersion: number }> {
-    const { upgrade } = await this.#client.read("GetUpgrade", {}, this.#budgetMs());
-    return { featureVersion: upgrade?.feature_version ?? 1 };
-  }
-
-  async nodes(): Promise<ReadonlyMap<string, NodeInfo__Output>> {
-    const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-    const { nodes } = await this.#client.read("GetClusterState", request, this.#budgetMs());
-    return new Map(nodes.map((node) => [node.node_id, node]));
-  }
-
-  async indexUuids(): Promise<ReadonlyMap<string, string>> {
-    const indices = await this.#indices();
-    return new Map(indices.map((index) => [index.index_name, index.index_uuid]));
-  }
-
-  async redIndices(): Promise<ReadonlySet<string>> {
-    const indices = await this.#indices();
-    const red = indices.filter(({ health }) => health === "CLUSTER_STATUS_RED");
-    return new Set(red.map((index) => index.index_name));
-  }
-
-  async danglingOn(nodeIds: readonly string[]): Promise<readonly DanglingShard[]> {
-    const nodes = await this.nodes();
-    return nodeIds.flatMap((nodeId) =>
-      (nodes.get(nodeId)?.dangling_shards ?? []).map((one) => {
-        return { nodeId, indexName: one.index_name, shard: one.shard_id };
-      }),
-    );
-  }
-
-  async #indices(): Promise<readonly IndexSummary__Output[]> {
-    const { indices } = await readAllPages("indices", (token) => {
-      const request = { page_size: indicesPerPageCount, page_token: token };
-      return this.#client.read("ListIndices", request, this.#budgetMs());
-    });
-    return indices;
-  }
-
-  #budgetMs(): number {
-    return shortBudgetMs(this.#context);
-  }
+async function ownIndices(context: Context): Promise<readonly IndexSummary__Output[]> {
+  const { indices } = await readAllPages("indices", indicesPerPageCount, (page) =>
+    context.client.read("ListIndices", page, shortBudgetMs(context)),
+  );
+  return indices;
 }

@@ -1,5 +1,4 @@
 /** Runs `quidditch-admin status` in this process against a local gRPC port. Drops stderr. */
-import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { runAdminCommand } from "./run-admin-command.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
@@ -10,15 +9,7 @@ export async function runStatus(
 ): Promise<{ readonly text: string; readonly exit: number }> {
   const line = `status --endpoint 127.0.0.1:${String(port)} ${flags}`;
   const terminal = new RecordedTerminal();
-  let exit: number = exitCode.clean;
-  try {
-    await runAdminCommand(line.trim().split(" "), {
-      clock: VirtualClock.skippingWaits(),
-      terminal,
-    });
-  } catch (thrown) {
-    if (!(thrown instanceof FatalError)) throw thrown;
-    exit = thrown.exit;
-  }
+  const options = { clock: VirtualClock.skippingWaits(), terminal };
+  const exit = await terminal.exitOf(runAdminCommand(line.trim().split(" "), options));
   return { text: terminal.stdout.join("\n"), exit };
 }

@@ -43,11 +43,7 @@ export async function runSimulatedAdmin(
   const terminal = new RecordedTerminal();
   const context = { clock: leader.clock, terminal, json: false, userName: "eve" };
   const partialContext = { ...context, client: clientOf(leader) } as Partial<CommandContext>;
-  const exit = await invocation.run(partialContext as CommandContext).catch((thrown: unknown) => {
-    if (!(thrown instanceof FatalError)) throw thrown;
-    terminal.err(thrown.message);
-    return thrown.exit;
-  });
+  const exit = await terminal.exitOf(invocation.run(partialContext as CommandContext));
   return { exit, output: [...terminal.stdout, ...terminal.stderr].join("\n") };
 }
 
@@ -80,6 +76,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
     // Stubs for the methods that reach other masters.
     rotate: doNothing,
     learn: doNothing,
+    discover: () => Promise.resolve([]),
     readFromEach: () => Promise.resolve([]),
   } as Partial<MasterClient> as MasterClient;
 }

@@ -286,7 +286,7 @@ describe("parsing of units", () => {
     const drain = ["node", "drain", "n1", "--expires", text];
     expect(parseAdminArguments(drain)).toMatchObject({ options: { expiresInMs: ms } });
     const token = ["token", "create", "ci", "--role", "reader", "--expires", text];
-    expect(parseAdminArguments(token)).toMatchObject({ options: { expiresInMs: ms } });
+    expect(parseAdminArguments(token)).toMatchObject({ options: { expires_in_ms: ms } });
   });
 
   it("accepts known units in flag values, such as '--days 30d' and 'disk=4TB'", () => {
@@ -294,7 +294,7 @@ describe("parsing of units", () => {
       options: { request: { days: 30 } },
     });
     expect(parse("plan --add-nodes 1,disk=4TB")).toMatchObject({
-      options: { supposition: { addNodes: [{ diskBytes: 4 * 1024 ** 4 }] } },
+      options: { hypothetical: { add_nodes: [{ disk_bytes: 4 * 1024 ** 4 }] } },
     });
     expect(refusal("node drain n1 --expires 30x").message).toContain("ms, s, m, h, d");
   });
