@@ -64,12 +64,7 @@ variables, and variables override the file. Times and sizes have a unit, such as
 64MB, 64M and 64MiB all mean 64 x 1024 x 1024 bytes.
 `;
 
-/**
- * `argv` does not include the name of the program.
- *
- * @throws FatalError with exit status 64 if a command, a flag or a value is unknown, repeated or
- * missing.
- */
+/** @throws FatalError as {@link parseCommandLine} does. */
 export function parseArgs(argv: readonly string[]): CommandLine {
   return parseCommandLine(argv, "quidditch-master", (command) => {
     if (command !== "health") return flagHelps.ofDaemon;

@@ -52,8 +52,5 @@ export function adminVariables(): Readonly<
 export function programVersion(): string {
   // This relative path works from both src/config and dist/config.
   const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
-  const parsed: unknown = JSON.parse(text);
-  const version =
-    typeof parsed === "object" && parsed !== null && "version" in parsed ? parsed.version : "";
-  return typeof version === "string" ? version : "";
+  return (JSON.parse(text) as { readonly version: string }).version;
 }

@@ -18,7 +18,7 @@ import {
   settings,
   topics,
 } from "./settings.js";
-import type { AnySetting } from "./setting.js";
+import { type AnySetting, labelOf } from "./setting.js";
 import * as limits from "./limits.js";
 import type { ConfigWarning, HealthTarget, Invocation, MasterConfig } from "./model.js";
 import { nearestKey } from "../base/edit-distance.js";
@@ -146,30 +146,28 @@ function pickConfig(picker: Picker, hostname: string): MasterConfig {
 }
 
 function checkPorts(config: MasterConfig, picker: Picker): void {
-  const ports = [
-    { label: "raft_port", port: config.raftPort, setting: settings.raftPort },
-    { label: "grpc_port", port: config.grpcPort, setting: settings.grpcPort },
-    { label: "http_port", port: config.httpPort, setting: settings.httpPort },
-  ];
-  for (const [position, { label, port, setting }] of ports.entries()) {
-    const same = ports.slice(0, position).find((earlier) => earlier.port === port);
-    if (same === undefined || picker.isWrong(setting) || picker.isWrong(same.setting)) continue;
-    const text = `${label}: ${port} is already used for ${same.label} (${picker.originOf(same.setting)}). Each needs a different port`;
-    picker.problems.push({ origin: picker.originOf(setting), text, key: label });
+  const names = ["raftPort", "grpcPort", "httpPort"] as const;
+  for (const name of names) {
+    const port = config[name];
+    const setting = settings[name];
+    const first = settings[names.find((one) => config[one] === port) ?? name];
+    if (first === setting || picker.isWrong(setting) || picker.isWrong(first)) continue;
+    const text = `${port} is already used for ${labelOf(first)} (${picker.originOf(first)}). Each needs a different port`;
+    picker.reject(setting, text);
   }
 }
 
 function checkJoin(config: MasterConfig, picker: Picker): void {
   const isAlone = config.peers.length === 0 && config.controlPlaneMode !== "kubernetes";
   if (config.join && isAlone && !picker.isWrong(peersSetting(config.raftPort))) {
-    const text = "cluster.join: to join a cluster, peers must contain at least one of its members";
-    picker.problems.push({ origin: picker.originOf(settings.join), text, key: "cluster.join" });
+    const text = "to join a cluster, peers must contain at least one of its members";
+    picker.reject(settings.join, text);
   }
   if (config.joinsAsSpare && config.tls.raft.mode !== "required") {
     const text =
-      "cluster.join: a spare adds itself to the cluster, which requires tls.raft.mode: required. " +
+      "a spare adds itself to the cluster, which requires tls.raft.mode: required. " +
       "Without TLS, set cluster.join: true, and run `quidditch-admin member add ADDRESS --spare`";
-    picker.problems.push({ origin: picker.originOf(settings.join), text, key: "cluster.join" });
+    picker.reject(settings.join, text);
   }
 }
 
@@ -191,28 +189,22 @@ function checkCombinations(config: MasterConfig, picker: Picker, warnings: Confi
   );
   const tooShort = electionTimeoutMs < heartbeatIntervalMs * limits.electionHeartbeatsCountMin;
   if (tooShort && !hasInvalidTiming) {
-    picker.problems.push({
-      key: "raft.election_timeout",
-      origin: picker.originOf(raftSettings.electionTimeoutMs),
-      text:
-        `raft.election_timeout: ${electionTimeoutMs}ms is less than ` +
-        `${limits.electionHeartbeatsCountMin} heartbeat intervals of ${heartbeatIntervalMs}ms ` +
-        `(${picker.originOf(raftSettings.heartbeatIntervalMs)})`,
-    });
+    const text =
+      `${electionTimeoutMs}ms is less than ` +
+      `${limits.electionHeartbeatsCountMin} heartbeat intervals of ${heartbeatIntervalMs}ms ` +
+      `(${picker.originOf(raftSettings.heartbeatIntervalMs)})`;
+    picker.reject(raftSettings.electionTimeoutMs, text);
   }
   const lowest = config.raft.walSegmentSizeBytes * limits.diskLowSegmentsCountMin;
   const hasInvalidSize = [settings.diskLowBytes, raftSettings.walSegmentSizeBytes].some((one) =>
     picker.isWrong(one),
   );
   if (config.diskLowBytes < lowest && !hasInvalidSize) {
-    picker.problems.push({
-      key: "disk_low_bytes",
-      origin: picker.originOf(settings.diskLowBytes),
-      text:
-        `disk_low_bytes: ${config.diskLowBytes} is less than ${limits.diskLowSegmentsCountMin} ` +
-        `segments of ${config.raft.walSegmentSizeBytes} bytes ` +
-        `(${picker.originOf(raftSettings.walSegmentSizeBytes)})`,
-    });
+    const text =
+      `${config.diskLowBytes} is less than ${limits.diskLowSegmentsCountMin} ` +
+      `segments of ${config.raft.walSegmentSizeBytes} bytes ` +
+      `(${picker.originOf(raftSettings.walSegmentSizeBytes)})`;
+    picker.reject(settings.diskLowBytes, text);
   }
   const remotePeer = config.peers.map(hostPortText).find((address) => !isLoopback(address));
   const peers = peersSetting(config.raftPort);

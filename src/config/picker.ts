@@ -92,6 +92,12 @@ export class Picker {
     return raw?.origin ?? "default";
   }
 
+  /** Records a problem of a setting at the origin of its value. */
+  reject(setting: AnySetting, text: string): void {
+    const key = labelOf(setting);
+    this.problems.push({ origin: this.originOf(setting), text: `${key}: ${text}`, key });
+  }
+
   #parse<T>(setting: Setting<T>, raw: RawValue): { readonly value: T } | undefined {
     const parsed = setting.parse(raw, this.#env);
     if (parsed.ok) return { value: parsed.value };
@@ -228,15 +234,13 @@ export function pickPlainTextRoles(
   { grpc }: MasterConfig["tls"],
 ): readonly AccessRole[] {
   const setting = settings.plainTextRoles;
-  const origin = picker.originOf(setting);
-  if (grpc.mode === "off" && origin === "default") return rolesDefault.off;
+  if (grpc.mode === "off" && picker.originOf(setting) === "default") return rolesDefault.off;
   const roles = picker.pick(setting, rolesDefault[grpc.mode]);
   if (grpc.mode !== "off" || picker.isWrong(setting)) return roles;
-  const [key = ""] = setting.keys;
   const text =
-    `${key}: this setting needs TLS, which masters use to authenticate each other, but ` +
+    "this setting needs TLS, which masters use to authenticate each other, but " +
     'tls.grpc.mode is "off". Set tls.mode to "optional" or "required", or remove this setting';
-  picker.problems.push({ origin, text, key });
+  picker.reject(setting, text);
   return rolesDefault.off;
 }
 

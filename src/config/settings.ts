@@ -34,7 +34,13 @@ import {
   grpcServerKind,
   logFormat,
 } from "./values.js";
-import type { AnySetting, DefaultedSetting, Setting, Topic } from "./setting.js";
+import {
+  type AnySetting,
+  type DefaultedSetting,
+  type Setting,
+  type Topic,
+  named,
+} from "./setting.js";
 
 /** The settings that both masters and data nodes have. */
 export interface ServerSettings {
@@ -127,8 +133,7 @@ export const settings: SettingsTable = {
     help: "port of the gRPC API, for data and coordination nodes",
   },
   grpcServer: {
-    keys: ["grpc_server"],
-    env: ["QUIDDITCH_GRPC_SERVER"],
+    ...named("grpc_server"),
     flag: "grpc-server",
     flagValue: "KIND",
     parse: grpcServerKind,
@@ -154,8 +159,7 @@ export const settings: SettingsTable = {
     help: "data directory",
   },
   diskLowBytes: {
-    keys: ["disk_low_bytes"],
-    env: ["QUIDDITCH_DISK_LOW_BYTES"],
+    ...named("disk_low_bytes"),
     parse: sizeBytes(limits.diskLowBytesMin, limits.diskLowBytesMax),
     show: sizeText,
     without: "`256MiB`, or two log segments if that is more",
@@ -178,8 +182,7 @@ export const settings: SettingsTable = {
       "master adds itself as a spare; this requires `tls.raft.mode: required`.",
   },
   zone: {
-    keys: ["cluster.zone"],
-    env: ["QUIDDITCH_CLUSTER_ZONE"],
+    ...named("cluster.zone"),
     parse: name,
     without: "none",
     example: "zone-a",
@@ -196,8 +199,7 @@ export const settings: SettingsTable = {
     isReloaded: true,
   },
   logFormat: {
-    keys: ["log_format"],
-    env: ["QUIDDITCH_LOG_FORMAT"],
+    ...named("log_format"),
     parse: logFormat,
     fallback: "json",
     help: "format of the log lines on standard error",
@@ -215,8 +217,7 @@ export const settings: SettingsTable = {
       "environment of the master.",
   },
   plainTextRoles: {
-    keys: ["security.plain_text_roles"],
-    env: ["QUIDDITCH_SECURITY_PLAIN_TEXT_ROLES"],
+    ...named("security.plain_text_roles"),
     flag: "plain-text-roles",
     flagValue: "LIST",
     parse: plainTextRoleList,
@@ -265,8 +266,7 @@ export const httpSettings: {
   readonly coordinationUrl: Setting<string | undefined>;
 } = {
   writes: {
-    keys: ["http_writes"],
-    env: ["QUIDDITCH_HTTP_WRITES"],
+    ...named("http_writes"),
     flag: "http-writes",
     parse: flag,
     fallback: false,
@@ -274,8 +274,7 @@ export const httpSettings: {
     more: "Changes from `localhost` are always accepted.",
   },
   corsOrigins: {
-    keys: ["http_cors_origins"],
-    env: ["QUIDDITCH_HTTP_CORS_ORIGINS"],
+    ...named("http_cors_origins"),
     flag: "http-cors-origins",
     flagValue: "LIST",
     parse: listOf(origin, "a list of origins", limits.httpCorsOriginsMax),
@@ -285,8 +284,7 @@ export const httpSettings: {
     more: "An origin has the form `https://tools.example.org`.",
   },
   coordinationUrl: {
-    keys: ["http.coordination_url"],
-    env: ["QUIDDITCH_HTTP_COORDINATION_URL"],
+    ...named("http.coordination_url"),
     flag: "http-coordination-url",
     flagValue: "URL",
     parse: serverUrl,
@@ -307,32 +305,28 @@ export const kubernetesSettings: {
   readonly fromKubernetes: DefaultedSetting<boolean>;
 } = {
   server: {
-    keys: ["kubernetes_server"],
-    env: ["QUIDDITCH_KUBERNETES_SERVER"],
+    ...named("kubernetes_server"),
     parse: serverUrl,
     without: "the API server of the pod",
     example: "https://10.0.0.1:6443",
     help: "address of the Kubernetes API, as in a kubeconfig",
   },
   caFile: {
-    keys: ["kubernetes_ca_file"],
-    env: ["QUIDDITCH_KUBERNETES_CA_FILE"],
+    ...named("kubernetes_ca_file"),
     parse: path,
     without: "the pod's CA; with `kubernetes_server`, the CAs of Node.js",
     example: "/etc/quidditch/kubernetes-ca.crt",
     help: "CA certificates for the API server",
   },
   tokenFile: {
-    keys: ["kubernetes_token_file"],
-    env: ["QUIDDITCH_KUBERNETES_TOKEN_FILE"],
+    ...named("kubernetes_token_file"),
     parse: path,
     without: "the pod's token; with `kubernetes_server`, none",
     example: "/etc/quidditch/kubernetes-token",
     help: "file with a bearer token. It is read again every minute",
   },
   namespace: {
-    keys: ["kubernetes_namespace"],
-    env: ["QUIDDITCH_KUBERNETES_NAMESPACE"],
+    ...named("kubernetes_namespace"),
     parse: kubernetesNamespace,
     without: "the pod's namespace, or `default`",
     example: "search",
@@ -351,16 +345,14 @@ export const kubernetesSettings: {
 
 export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<number>>> = {
   heartbeatIntervalMs: {
-    keys: ["raft.heartbeat_interval"],
-    env: ["QUIDDITCH_RAFT_HEARTBEAT_INTERVAL"],
+    ...named("raft.heartbeat_interval"),
     parse: durationMs(limits.heartbeatIntervalMsMin, limits.heartbeatIntervalMsMax),
     show: durationText,
     fallback: 100,
     help: "time between two heartbeats of the leader",
   },
   electionTimeoutMs: {
-    keys: ["raft.election_timeout"],
-    env: ["QUIDDITCH_RAFT_ELECTION_TIMEOUT"],
+    ...named("raft.election_timeout"),
     parse: durationMs(limits.electionTimeoutMsMin, limits.electionTimeoutMsMax),
     show: durationText,
     fallback: 1000,
@@ -370,23 +362,20 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
       `This setting must be at least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
   },
   appendEntriesCountMax: {
-    keys: ["raft.max_append_entries"],
-    env: ["QUIDDITCH_RAFT_MAX_APPEND_ENTRIES"],
+    ...named("raft.max_append_entries"),
     parse: wholeNumber(limits.appendEntriesCountMin, limits.appendEntriesCountMax),
     fallback: 100,
     help: "maximum number of log entries in a message to a follower",
   },
   snapshotEntriesCount: {
-    keys: ["raft.snapshot_threshold"],
-    env: ["QUIDDITCH_RAFT_SNAPSHOT_THRESHOLD"],
+    ...named("raft.snapshot_threshold"),
     parse: wholeNumber(limits.snapshotEntriesCountMin, limits.snapshotEntriesCountMax),
     fallback: 10_000,
     help: "number of log entries after which a snapshot is created",
     isReloaded: true,
   },
   snapshotSizeBytes: {
-    keys: ["raft.snapshot_size"],
-    env: ["QUIDDITCH_RAFT_SNAPSHOT_SIZE"],
+    ...named("raft.snapshot_size"),
     parse: sizeBytes(limits.snapshotSizeBytesMin, limits.snapshotSizeBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
@@ -394,8 +383,7 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
     isReloaded: true,
   },
   walSegmentSizeBytes: {
-    keys: ["raft.wal_segment_size"],
-    env: ["QUIDDITCH_RAFT_WAL_SEGMENT_SIZE"],
+    ...named("raft.wal_segment_size"),
     parse: sizeBytes(limits.walSegmentSizeBytesMin, limits.walSegmentSizeBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
@@ -410,31 +398,27 @@ export const auditSettings: {
   readonly required: DefaultedSetting<boolean>;
 } = {
   file: {
-    keys: ["audit.file"],
-    env: ["QUIDDITCH_AUDIT_FILE"],
+    ...named("audit.file"),
     parse: path,
     without: "no audit log",
     example: "/var/log/quidditch/audit.log",
     help: "file with a line for each requested change, accepted or rejected",
   },
   fileBytes: {
-    keys: ["audit.file_bytes"],
-    env: ["QUIDDITCH_AUDIT_FILE_BYTES"],
+    ...named("audit.file_bytes"),
     parse: sizeBytes(limits.auditFileBytesMin, limits.auditFileBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
     help: "size at which the file is renamed and a new one is started",
   },
   filesCount: {
-    keys: ["audit.files_count"],
-    env: ["QUIDDITCH_AUDIT_FILES_COUNT"],
+    ...named("audit.files_count"),
     parse: wholeNumber(limits.auditFilesCountMin, limits.auditFilesCountMax),
     fallback: 10,
     help: "number of files to keep, including the current one",
   },
   required: {
-    keys: ["audit.required"],
-    env: ["QUIDDITCH_AUDIT_REQUIRED"],
+    ...named("audit.required"),
     parse: flag,
     fallback: false,
     help: "reject changes while the file cannot be written",
