@@ -19,7 +19,7 @@ import {
 } from "../security/tls/certificate-files.js";
 import type { Caller } from "../security/access/callers.js";
 import { callerOfChain } from "../security/tls/client-chain.js";
-import { Dialer } from "../security/tls/dialer.js";
+import { Dialer, type DialerOptions } from "../security/tls/dialer.js";
 import { DistrustedPeers } from "../security/tls/distrust.js";
 import { roles } from "../security/tls/identity.js";
 import {
@@ -72,11 +72,7 @@ export class DaemonTls {
     const grpcSecurity = this.of("grpc");
     const files = this.#filesByPort.get("raft");
     if (grpcSecurity !== undefined || files === undefined) return grpcSecurity;
-    const { clusterName: cluster } = this.#config;
-    const expected = { cluster, roles: ["master"] } as const;
-    const onPlain = (): void => undefined;
-    const options = { expected, trustsHostNames: false, onPlain, clock: this.#deps.clock };
-    return new Dialer(options, () => files.tlsFiles);
+    return this.#dialer(files, { onPlain: () => undefined });
   }
 
   /**
@@ -88,9 +84,7 @@ export class DaemonTls {
     const files = this.#filesByPort.get("grpc");
     if (name === undefined || files === undefined) return undefined;
     const expected = { cluster: this.#config.clusterName, roles: ["node"], name } as const;
-    const { clock } = this.#deps;
-    const options = { expected, trustsHostNames: false, onPlain: undefined, clock };
-    return new Dialer(options, () => files.tlsFiles);
+    return this.#dialer(files, { expected });
   }
 
   /**
@@ -158,27 +152,16 @@ export class DaemonTls {
     if (mode === "off") return;
     const files = await this.#open(pathsOf(paths), listener);
     this.#filesByPort.set(listener, files);
-    const { clock, log } = this.#deps;
     const isRequired = mode === "required";
-    const expected = { cluster, roles: ["master"] } as const;
     const isRaft = listener === "raft";
-    const dialer = new Dialer(
-      {
-        expected,
-        ...(isRaft && { watcher: this.#distrusted }),
-        trustsHostNames: false,
-        clock,
-        onPlain: isRequired
-          ? undefined
-          : (address) => {
-              const text = "a peer does not use TLS yet; the connection is not encrypted";
-              log.info({ event: "tls-plain-peer", listener, address }, text);
-            },
-      },
-      () => files.tlsFiles,
-    );
-    const onPlain = isRequired ? undefined : (): void => undefined;
-    const quietOptions = { expected, trustsHostNames: false, clock, onPlain };
+    const logPlain = (address: string): void => {
+      const text = "a peer does not use TLS yet; the connection is not encrypted";
+      this.#deps.log.info({ event: "tls-plain-peer", listener, address }, text);
+    };
+    const dialer = this.#dialer(files, {
+      ...(isRaft && { watcher: this.#distrusted }),
+      onPlain: isRequired ? undefined : logPlain,
+    });
     // A TLS client without a certificate is refused on the Raft port. On the other ports, it has no
     // role unless it sends a token (mode `required`), or it has the roles of plain-text callers
     // (mode `optional`).
@@ -187,19 +170,26 @@ export class DaemonTls {
       listener,
       isRequired,
       uncertified: isRaft ? undefined : uncertified,
-      expected: isRaft ? expected : { cluster, roles },
+      expected: { cluster, roles: isRaft ? ["master"] : roles },
       protocol: listener === "http" ? "http/1.1" : "h2",
     };
     this.#securityByPort.set(listener, {
       credentials: dialer.credentials,
       connect: (address) => dialer.connect(address),
-      quiet: new Dialer(quietOptions, () => files.tlsFiles),
+      quiet: this.#dialer(files, { onPlain: isRequired ? undefined : () => undefined }),
       gate: (serve) => {
         const tlsGate = new TlsGate(gate, files, { ...this.#deps, serve });
         if (isRaft) this.#raftGate = tlsGate;
         return tlsGate;
       },
     });
+  }
+
+  /** By default, the dialer accepts only masters of this cluster, and no plain text. */
+  #dialer(files: CertificateFiles, options: Partial<DialerOptions>): Dialer {
+    const expected = { cluster: this.#config.clusterName, roles: ["master"] } as const;
+    const defaults = { expected, trustsHostNames: false, onPlain: undefined };
+    return new Dialer({ ...defaults, clock: this.#deps.clock, ...options }, () => files.tlsFiles);
   }
 
   async #open(paths: TlsPaths, listener: Listener): Promise<CertificateFiles> {

@@ -57,23 +57,32 @@ export async function openRaftMember(
   deps: RaftModeDeps,
 ): Promise<OpenedMember> {
   const { config } = running;
+  const { log, onFatal } = deps;
+  const { electionTimeoutMs } = config.raft;
   const guard = foundingGuardOf(config, "raft");
   const member = await RaftMember.open(memberOptions(running, deps), {
     ...openDeps(deps),
     ...(guard && { whyNotFound: () => guard.whyNotFound(guardPatienceMs) }),
     ...(config.fromKubernetes && { takeOver: takeoverOf(config, deps) }),
   });
-  const move = createMoveToKubernetes(member, config, deps);
+  const move = new MoveToKubernetes({
+    side: raftSideOf(member),
+    openLog: () => openLog(config, deps),
+    clock,
+    logger: log.child({ component: "move" }),
+    onFatal,
+  });
   const status = (): RaftStatus => statusOf(member);
   let watchdog: WalWatchdog | undefined;
   return {
     member,
     moveAdmin: move,
-    electionTimeoutMs: running.config.raft.electionTimeoutMs,
+    electionTimeoutMs,
     stats: { memberStatus: status, raftStatus: status },
     joinCluster: (listening) => {
       const joining = joinCluster(member, listening);
-      watchdog = startWalWatchdog(member, running, deps);
+      const { dataDir } = config;
+      watchdog = new WalWatchdog(member, { clock, log, onFatal, electionTimeoutMs, dataDir });
       move.start();
       return joining;
     },
@@ -92,21 +101,6 @@ function joinCluster(member: RaftMember, listening: Promise<unknown>): JoinProgr
   const joined = member.join(listening);
   const restored = Promise.race([joined, member.leftOwnCluster]);
   return { ready: member.clusterUuid === "" ? Promise.resolve() : restored, joined };
-}
-
-function startWalWatchdog(
-  member: RaftMember,
-  { config }: RunningConfig,
-  deps: RaftModeDeps,
-): WalWatchdog {
-  const { log, onFatal } = deps;
-  return new WalWatchdog(member, {
-    clock,
-    log,
-    onFatal,
-    electionTimeoutMs: config.raft.electionTimeoutMs,
-    dataDir: config.dataDir,
-  });
 }
 
 function openDeps(deps: RaftModeDeps): OpenDeps {
@@ -195,20 +189,6 @@ const noStatus: RaftStatus = {
   waitsBecause: undefined,
   selfCheck: undefined,
 };
-
-function createMoveToKubernetes(
-  member: RaftMember,
-  config: MasterConfig,
-  deps: ModeDeps,
-): MoveToKubernetes {
-  return new MoveToKubernetes({
-    side: raftSideOf(member),
-    openLog: () => openLog(config, deps),
-    clock,
-    logger: deps.log.child({ component: "move" }),
-    onFatal: deps.onFatal,
-  });
-}
 
 function takeoverOf(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps["takeOver"]> {
   const grpcAddress = hostPortText({ host: deps.advertiseHost, port: config.grpcPort });

@@ -167,17 +167,23 @@ interface Started {
   daemon?: Daemon;
 }
 
+/** The parts that stay the same if the daemon restarts within this process. */
+interface ProcessParts {
+  readonly mode: Mode;
+  readonly running: RunningConfig;
+  readonly tls: DaemonTls;
+  readonly audit: AuditLog | undefined;
+  readonly log: ProcessLogger;
+}
+
 /** Starts the master, and restarts it with new peers if others invite it to form a cluster. */
 async function run(
   peers: readonly string[],
   started: Started,
-  deps: Pick<DaemonParts, "running" | "tls" | "audit" | "log"> & {
-    readonly mode: Mode;
-    readonly notifier: Notifier;
-    readonly fail: (thrown: unknown) => void;
-  },
+  deps: ProcessParts & { readonly notifier: Notifier; readonly fail: (thrown: unknown) => void },
 ): Promise<void> {
-  const { mode, running, tls, audit, log, notifier, fail } = deps;
+  const { notifier, fail, ...parts } = deps;
+  const { log } = parts;
   const onInvited = (founders: readonly string[]): void => {
     const { daemon } = started;
     if (daemon === undefined) return;
@@ -190,7 +196,7 @@ async function run(
       .then(() => run(founders, started, deps))
       .catch(fail);
   };
-  const daemon = await startDaemon(running, log, { mode, tls, audit, peers, onInvited });
+  const daemon = await startDaemon({ ...parts, peers, onInvited });
   started.daemon = daemon;
   await daemon.ready;
   await notifier.ready();
@@ -238,15 +244,10 @@ interface Daemon extends JoinProgress {
 }
 
 async function startDaemon(
-  running: RunningConfig,
-  log: ProcessLogger,
-  options: Pick<RaftModeDeps, "onInvited" | "peers" | "tls"> & {
-    readonly mode: Mode;
-    readonly audit: AuditLog | undefined;
-  },
+  options: ProcessParts & Pick<RaftModeDeps, "onInvited" | "peers">,
 ): Promise<Daemon> {
+  const { running, tls, audit, log } = options;
   const { config } = running;
-  const { tls, audit } = options;
   const advertiseHost = await advertiseHostOf(config, log);
   const random = systemRandom();
   const clock = systemClock;
@@ -264,7 +265,7 @@ async function startDaemon(
   audit?.expose(metrics.registry);
   const onBug = modeDeps.onFatal;
   const self = selfOf(config, advertiseHost, options.mode);
-  const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
+  const parts = { ...options, self, controller, metrics, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
   const journal = new EventJournal(ofServers.newId());
@@ -342,14 +343,10 @@ function localSocketPath({ dataDir }: MasterConfig, mode: Mode): string | undefi
   return mode === "raft" || folder !== undefined ? localSocketOf(dataDir, folder) : undefined;
 }
 
-interface DaemonParts {
+interface DaemonParts extends ProcessParts {
   readonly self: SelfView;
-  readonly running: RunningConfig;
-  readonly tls: DaemonTls;
   readonly controller: Controller;
   readonly metrics: ClusterMetrics;
-  readonly audit: AuditLog | undefined;
-  readonly log: ProcessLogger;
   readonly arrivals: PendingRegistrations;
 }
 

@@ -34,103 +34,53 @@ export function createLineLogger(
   options: { readonly level: LogLevel; readonly nodeId: string; readonly prefix: LinePrefix },
   sink: LineSink,
 ): ProcessLogger {
-  return new LineLogger(new LineFormat(options, sink), { node: options.nodeId });
-}
-
-/**
- * Formats the lines of a logger and its children. Each logger merges its bindings (fields that all
- * its lines have) with the fields of a line before it calls `write`, so that no key is repeated.
- */
-class LineFormat {
-  readonly sink: LineSink;
-  readonly #pino: pino.Logger;
-  #lineLevel: LineLevel = "info";
-
-  constructor({ level, prefix }: Parameters<typeof createLineLogger>[0], sink: LineSink) {
-    this.sink = sink;
-    const write = (line: string): void => {
-      sink.write(`${prefix(this.#lineLevel)}${line}`, this.#lineLevel === "fatal");
+  /** Level of the line that pino is formatting. */
+  let lineLevel: LineLevel = "info";
+  const write = (line: string): void => {
+    sink.write(`${options.prefix(lineLevel)}${line}`, lineLevel === "fatal");
+  };
+  const format = pino(
+    {
+      level: options.level,
+      base: null,
+      timestamp: pino.stdTimeFunctions.isoTime,
+      formatters: { level: (label) => ({ level: label }) },
+      serializers: { error: textOfError },
+    },
+    { write },
+  );
+  // Each logger merges its bindings (fields that all its lines have) with the fields of a line
+  // before it calls pino, so that no key is repeated.
+  const loggerWith = (bindings: Readonly<Record<string, unknown>>): ProcessLogger => {
+    const writerOf = (level: LineLevel): Logger["info"] => {
+      return (fields, text) => {
+        if (!format.isLevelEnabled(level)) return;
+        lineLevel = level;
+        format[level]({ ...bindings, ...fields }, text);
+      };
     };
-    this.#pino = pino(
-      {
-        level,
-        base: null,
-        timestamp: pino.stdTimeFunctions.isoTime,
-        formatters: { level: (label) => ({ level: label }) },
-        serializers: { error: textOfError },
+    return {
+      fatal: writerOf("fatal"),
+      error: writerOf("error"),
+      warn: writerOf("warn"),
+      info: writerOf("info"),
+      debug: writerOf("debug"),
+      child: (more) => loggerWith({ ...bindings, ...more }),
+      setLevel: (level) => {
+        format.level = level;
       },
-      { write },
-    );
-  }
-
-  setLevel(level: LogLevel): void {
-    this.#pino.level = level;
-  }
-
-  isWritten(level: LineLevel): boolean {
-    return this.#pino.isLevelEnabled(level);
-  }
-
-  write(level: LineLevel, fields: LogFields, text: string): void {
-    this.#lineLevel = level;
-    this.#pino[level](fields, text);
-  }
+      flush: () => sink.flush(),
+      get droppedCount() {
+        return sink.droppedCount;
+      },
+    };
+  };
+  return loggerWith({ node: options.nodeId });
 }
 
 /** JSON.stringify would write an error as an empty object. */
 function textOfError(thrown: unknown): unknown {
   return thrown instanceof Error ? (thrown.stack ?? thrown.message) : thrown;
-}
-
-class LineLogger implements ProcessLogger {
-  readonly #format: LineFormat;
-  readonly #bindings: Readonly<Record<string, unknown>>;
-
-  constructor(format: LineFormat, bindings: Readonly<Record<string, unknown>>) {
-    this.#format = format;
-    this.#bindings = bindings;
-  }
-
-  fatal(fields: LogFields, text: string): void {
-    this.#write("fatal", fields, text);
-  }
-
-  error(fields: LogFields, text: string): void {
-    this.#write("error", fields, text);
-  }
-
-  warn(fields: LogFields, text: string): void {
-    this.#write("warn", fields, text);
-  }
-
-  info(fields: LogFields, text: string): void {
-    this.#write("info", fields, text);
-  }
-
-  debug(fields: LogFields, text: string): void {
-    this.#write("debug", fields, text);
-  }
-
-  child(bindings: Readonly<Record<string, unknown>>): Logger {
-    return new LineLogger(this.#format, { ...this.#bindings, ...bindings });
-  }
-
-  setLevel(level: LogLevel): void {
-    this.#format.setLevel(level);
-  }
-
-  flush(): boolean {
-    return this.#format.sink.flush();
-  }
-
-  get droppedCount(): number {
-    return this.#format.sink.droppedCount;
-  }
-
-  #write(level: LineLevel, fields: LogFields, text: string): void {
-    if (!this.#format.isWritten(level)) return;
-    this.#format.write(level, { ...this.#bindings, ...fields }, text);
-  }
 }
 
 interface LogLevelsDeps {
