@@ -3,20 +3,17 @@
  * certificate gets a subdirectory, which the operator copies to one machine.
  */
 import {
-  createHash,
   createPrivateKey,
   generateKeyPairSync,
   type KeyObject,
   randomBytes,
-  sign,
   X509Certificate,
 } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { isIP } from "node:net";
 import { join } from "node:path";
 
 import { exitCode, FatalError } from "../../base/errors.js";
-import { comparableAddress, hostPortText } from "../../base/host-port.js";
+import * as der from "./der.js";
 import { identityUri, isUriHost, type Role } from "./identity.js";
 import { dayMs } from "./limits.js";
 
@@ -225,70 +222,13 @@ function refusal(text: string): FatalError {
   return new FatalError(exitCode.bug, text);
 }
 
-interface CertificateContent {
-  readonly serial: string;
-  readonly subject: string;
-  readonly publicKey: KeyObject;
-  readonly notBefore: Date;
-  readonly notAfter: Date;
-  /** Subject alternative names, or undefined for the certificate of a CA. */
+/** `names` are the subject alternative names, or undefined for the certificate of a CA. */
+interface CertificateContent extends Omit<der.CertificateFields, "extensions"> {
   readonly names: { readonly uri: string; readonly hosts: readonly string[] } | undefined;
 }
 
-interface Issuer {
-  readonly subject: string;
-  readonly publicKey: KeyObject;
-  readonly privateKey: KeyObject;
-}
-
-const tags = {
-  boolean: 0x01,
-  integer: 0x02,
-  bitString: 0x03,
-  octetString: 0x04,
-  objectId: 0x06,
-  utf8String: 0x0c,
-  utcTime: 0x17,
-  generalizedTime: 0x18,
-  sequence: 0x30,
-  set: 0x31,
-} as const;
-
-/** Object identifiers in DER, without tag and length. */
-const ids = {
-  commonName: "550403",
-  subjectKeyId: "551d0e",
-  keyUsage: "551d0f",
-  alternativeNames: "551d11",
-  basicConstraints: "551d13",
-  authorityKeyId: "551d23",
-  extendedKeyUsage: "551d25",
-  serverAuth: "2b06010505070301",
-  clientAuth: "2b06010505070302",
-  ecdsaWithSha256: "2a8648ce3d040302",
-} as const;
-
-/**
- * Returns an X.509 certificate (RFC 5280) with an ECDSA key, in PEM format. DER tags from 0x80 on
- * are context-specific: 0xa0 version, 0xa3 extensions, 0x80 key ID, 0x82 DNS name, 0x86 URI, 0x87
- * IP address.
- */
-function makeCertificate(content: CertificateContent, issuer: Issuer): string {
-  const algorithm = sequence(objectId("ecdsaWithSha256"));
-  const body = sequence(
-    tagged(0xa0, tagged(tags.integer, Buffer.from([2]))),
-    tagged(tags.integer, Buffer.from(content.serial, "hex")),
-    algorithm,
-    nameOf(issuer.subject),
-    sequence(time(content.notBefore), time(content.notAfter)),
-    nameOf(content.subject),
-    content.publicKey.export({ format: "der", type: "spki" }),
-    tagged(0xa3, sequence(...extensionsOf(content, issuer))),
-  );
-  const signature = sign("sha256", body, issuer.privateKey);
-  const bytes = sequence(body, algorithm, bitString(signature, 0));
-  const lines = bytes.toString("base64").match(/.{1,64}/g) ?? [];
-  return ["-----BEGIN CERTIFICATE-----", ...lines, "-----END CERTIFICATE-----", ""].join("\n");
+function makeCertificate(content: CertificateContent, issuer: der.Issuer): string {
+  return der.certificate({ ...content, extensions: extensionsOf(content) }, issuer);
 }
 
 /** Returns a random serial number that is positive and has no leading zeros. */
@@ -298,90 +238,24 @@ function newSerial(): string {
   return bytes.toString("hex").toUpperCase();
 }
 
-function extensionsOf({ names, publicKey }: CertificateContent, issuer: Issuer): Buffer[] {
-  const keyIds = [
-    extension("subjectKeyId", tagged(tags.octetString, keyIdOf(publicKey))),
-    extension("authorityKeyId", sequence(tagged(0x80, keyIdOf(issuer.publicKey)))),
-  ];
+function extensionsOf({ names }: CertificateContent): Buffer[] {
   if (names === undefined) {
-    const isAuthority = tagged(tags.boolean, Buffer.from([0xff]));
-    const pathLength = tagged(tags.integer, Buffer.from([0]));
+    const isAuthority = der.tagged(der.tags.boolean, Buffer.from([0xff]));
+    const pathLength = der.tagged(der.tags.integer, Buffer.from([0]));
     return [
-      extension("basicConstraints", sequence(isAuthority, pathLength), true),
+      der.extension("basicConstraints", der.sequence(isAuthority, pathLength), true),
       // keyCertSign and cRLSign: bits 5 and 6.
-      extension("keyUsage", bitString(Buffer.from([0b0000_0110]), 1), true),
-      ...keyIds,
+      der.extension("keyUsage", der.bitString(Buffer.from([0b0000_0110]), 1), true),
     ];
   }
   return [
-    extension("basicConstraints", sequence(), true),
+    der.extension("basicConstraints", der.sequence(), true),
     // digitalSignature: bit 0.
-    extension("keyUsage", bitString(Buffer.from([0b1000_0000]), 7), true),
-    extension("extendedKeyUsage", sequence(objectId("serverAuth"), objectId("clientAuth"))),
-    extension(
-      "alternativeNames",
-      sequence(tagged(0x86, Buffer.from(names.uri)), ...names.hosts.map(hostName)),
+    der.extension("keyUsage", der.bitString(Buffer.from([0b1000_0000]), 7), true),
+    der.extension(
+      "extendedKeyUsage",
+      der.sequence(der.objectId("serverAuth"), der.objectId("clientAuth")),
     ),
-    ...keyIds,
+    der.alternativeNames(names.uri, names.hosts),
   ];
-}
-
-function extension(id: keyof typeof ids, value: Buffer, isCritical = false): Buffer {
-  const critical = isCritical ? [tagged(tags.boolean, Buffer.from([0xff]))] : [];
-  return sequence(objectId(id), ...critical, tagged(tags.octetString, value));
-}
-
-function hostName(host: string): Buffer {
-  return isIP(host) === 0
-    ? tagged(0x82, Buffer.from(host))
-    : tagged(0x87, Buffer.from(addressBytes(host)));
-}
-
-function addressBytes(address: string): number[] {
-  const [plain = ""] = comparableAddress(hostPortText({ host: address, port: 0 })).split(" ");
-  if (!plain.includes(":")) return plain.split(".").map(Number);
-  return plain.split(":").flatMap((group) => {
-    const value = Number.parseInt(group, 16);
-    return [value >> 8, value & 255];
-  });
-}
-
-function keyIdOf(key: KeyObject): Buffer {
-  const bytes = key.export({ format: "der", type: "spki" });
-  return createHash("sha256").update(bytes).digest().subarray(0, 20);
-}
-
-function nameOf(subject: string): Buffer {
-  const name = tagged(tags.utf8String, Buffer.from(subject));
-  return sequence(tagged(tags.set, sequence(objectId("commonName"), name)));
-}
-
-/** RFC 5280 requires UTCTime (two-digit years) before 2050, and GeneralizedTime from then on. */
-function time(date: Date): Buffer {
-  const digits = `${date.toISOString().replace(/\D/g, "").slice(0, 14)}Z`;
-  return date.getUTCFullYear() < 2050
-    ? tagged(tags.utcTime, Buffer.from(digits.slice(2)))
-    : tagged(tags.generalizedTime, Buffer.from(digits));
-}
-
-function objectId(id: keyof typeof ids): Buffer {
-  return tagged(tags.objectId, Buffer.from(ids[id], "hex"));
-}
-
-function bitString(bytes: Buffer, unusedBits: number): Buffer {
-  return tagged(tags.bitString, Buffer.from([unusedBits]), bytes);
-}
-
-function sequence(...parts: readonly Buffer[]): Buffer {
-  return tagged(tags.sequence, ...parts);
-}
-
-/** Encodes a DER value: tag, length (from 128 on, preceded by its number of bytes), content. */
-function tagged(tag: number, ...parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  const { length } = content;
-  if (length < 0x80) return Buffer.concat([Buffer.from([tag, length]), content]);
-  const digits = length.toString(16);
-  const bytes = Buffer.from(digits.padStart(digits.length + (digits.length % 2), "0"), "hex");
-  return Buffer.concat([Buffer.from([tag, 0x80 | bytes.length]), bytes, content]);
 }
