@@ -105,18 +105,11 @@ function shardsOf(state: ClusterStateResponse__Output): ShardView[] {
     .map((one) => ({ indexName: demoIndex, shard: one.shard_id, copies: one.copies.map(copyOf) }));
 }
 
-const states: Readonly<Record<string, CopyView["state"]>> = {
-  SHARD_STATE_INITIALIZING: "INITIALIZING",
-  SHARD_STATE_STARTED: "STARTED",
-  SHARD_STATE_RELOCATING: "RELOCATING",
-  SHARD_STATE_UNASSIGNED: "UNASSIGNED",
-};
-
 function copyOf(copy: ShardCopy__Output): CopyView {
   return {
     role: copy.is_primary ? "primary" : "replica",
     nodeId: copy.node_id,
-    state: states[copy.state] ?? "UNKNOWN",
+    state: copy.state.replace("SHARD_STATE_", "") as CopyView["state"],
     reason: copy.unassigned_reason,
   };
 }

@@ -5,7 +5,6 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 import { errorText, FatalError, exitCode } from "../../base/errors.js";
@@ -17,6 +16,7 @@ import {
   type DemoTls,
   openDemoTls,
 } from "./children.js";
+import { pause } from "../../host/pause.js";
 import { systemClock } from "../../host/system-clock.js";
 import {
   contentOf,
@@ -165,7 +165,7 @@ class Demo {
         this.#terminal.footer(exampleCommands(plan, host, kubeconfig, this.#tls?.guest));
       }
       if (this.#options.once && performance.now() > endMs) this.#giveUp(view);
-      await this.#pause(pollIntervalMs);
+      await pause(systemClock, pollIntervalMs, this.#stopping.signal);
     }
   }
 
@@ -256,11 +256,6 @@ class Demo {
 
   #isOver(): boolean {
     return this.#stopping.signal.aborted || this.#failure !== undefined;
-  }
-
-  async #pause(delayMs: number): Promise<void> {
-    const { signal } = this.#stopping;
-    await sleep(delayMs, undefined, { signal }).catch(() => undefined);
   }
 }
 

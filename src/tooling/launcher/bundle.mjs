@@ -8,14 +8,13 @@ import { copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } fro
 import { SourceMap } from "node:module";
 import { dirname, join, relative } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
 
 import { build } from "esbuild";
 
 import { keepCode } from "./run-bundle.cjs";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "../../..");
+const root = join(import.meta.dirname, "../../..");
 const [target] = process.argv.slice(2);
 if (target === undefined) throw new Error("usage: node src/tooling/launcher/bundle.mjs FOLDER");
 

@@ -7,12 +7,11 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 
 import { build } from "esbuild";
 import ts from "typescript";
 
-const sources = join(dirname(fileURLToPath(import.meta.url)), "../..");
+const sources = join(import.meta.dirname, "../..");
 const entry = "node-library/data-node.ts";
 const [target] = process.argv.slice(2);
 if (target === undefined) throw new Error("usage: node src/tooling/launcher/library.mjs FOLDER");

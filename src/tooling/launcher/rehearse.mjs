@@ -8,14 +8,13 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 
 const [target, ...masterFlags] = process.argv.slice(2);
 if (target === undefined) throw new Error("usage: node src/tooling/launcher/rehearse.mjs FOLDER");
-const keepCode = join(dirname(fileURLToPath(import.meta.url)), "keep-code.cjs");
+const keepCode = join(import.meta.dirname, "keep-code.cjs");
 const folder = mkdtempSync(join(tmpdir(), "quidditch-build-"));
 try {
   await rehearse();

@@ -83,15 +83,11 @@ export function installedFiles(
 
 const launchers = ["quidditch-master", "quidditch-admin", "quidditch-node", "quidditch-devnode"];
 
-function withDependencies(
-  path: string,
-  packages: readonly ProductionPackage[],
-  found: Set<string> = new Set(),
-): ReadonlySet<string> {
-  if (found.has(path)) return found;
-  found.add(path);
-  const needs = packages.find((one) => one.path === path)?.needs ?? [];
-  for (const need of needs) withDependencies(need, packages, found);
+function withDependencies(first: string, packages: readonly ProductionPackage[]): Set<string> {
+  const found = new Set([first]);
+  for (const path of found) {
+    for (const need of packages.find((one) => one.path === path)?.needs ?? []) found.add(need);
+  }
   return found;
 }
 
