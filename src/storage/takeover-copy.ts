@@ -27,14 +27,10 @@ export function setAsideTakeoverCopy(disk: Disk, directory: string, nowMs: numbe
   moveAside(disk, paths, unusedName(disk, paths, { reason: takeoverCopyReason, nowMs }), parts);
 }
 
-export function beginTakeoverCopy(disk: Disk, directory: string): void {
+/** Also removes a copy that this process has written and never served. */
+export async function beginTakeoverCopy(disk: Disk, directory: string): Promise<void> {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
   markTakeover(disk, directory, true);
-}
-
-/** Removes a copy that this process has written and never served, to start from a newer state. */
-export async function discardOwnCopy(disk: Disk, directory: string): Promise<void> {
-  assert(!isFormed(disk, directory), "an unfinished copy has no formation file");
   for (const path of partsOf(dataPaths(directory))) await disk.background.remove(path);
   await disk.background.syncDirectory(directory);
 }

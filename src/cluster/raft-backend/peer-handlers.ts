@@ -52,40 +52,28 @@ export function createPeerTransport(host: PeerHost, deps: OpenDeps): Transport {
   const self = { nodeId, listenAddress, peerAddress, grpcAddress, nonce: host.nonce, boot };
   const featureVersion = featureVersionOf(host.options);
   const options = { memberId: identity.memberId, featureVersion, release, zone, ...self };
-  const handlers = { ...greetingHandlers(host), ...raftHandlers(host, deps) };
+  const handlers = handlersOf(host, deps);
   return (
     createTransport?.(options, handlers) ??
     new GrpcTransport(options, { handlers, clock, log: logger, security })
   );
 }
 
-type GreetingHandlers = Pick<
-  PeerHandlers,
-  | "describe"
-  | "describeData"
-  | "admit"
-  | "meet"
-  | "onRemovedWithoutLineage"
-  | "onNewerIncarnation"
-  | "onInvited"
-  | "onProbedBy"
-  | "onRefused"
->;
-
-function greetingHandlers(host: PeerHost): GreetingHandlers {
-  const { options, opened, nonce, running, incarnations } = host;
+function handlersOf(host: PeerHost, { clock }: OpenDeps): PeerHandlers {
+  const { options, opened, nonce, running, trusted, incarnations } = host;
+  const { ledger } = opened;
   return {
     describe: () => describeMember(host),
     describeData: () => ({ lineage: host.introduction(), startPosition: running()?.startPosition }),
     admit: (hello) => {
       const { memberId, boot, startPosition } = hello;
-      if (opened.ledger?.admits(memberId, boot, startPosition) === false) return "bootRegress";
+      if (ledger?.admits(memberId, boot, startPosition) === false) return "bootRegress";
       return running()?.upgrades.admits(hello) === false ? "outdated" : undefined;
     },
     meet: (sender) => incarnations.meet(sender),
     onRemovedWithoutLineage: ({ clusterUuid, memberId, nodeId, peerAddress: address }) => {
       // Each incarnation begins with an empty ledger, so a known peer was a member of this one.
-      if (opened.ledger?.knows(memberId) !== false) return;
+      if (ledger?.knows(memberId) !== false) return;
       incarnations.onRemovedStranger({ clusterUuid, memberId, nodeId, address });
     },
     onNewerIncarnation: (master) => {
@@ -98,14 +86,6 @@ function greetingHandlers(host: PeerHost): GreetingHandlers {
     },
     onProbedBy: host.existing.onProbed,
     onRefused: host.onRefused,
-  };
-}
-
-function raftHandlers(
-  { opened: { ledger }, running, trusted }: PeerHost,
-  { clock }: OpenDeps,
-): Omit<PeerHandlers, keyof GreetingHandlers> {
-  return {
     onMessages: (messages) => {
       ledger?.onMessages(messages);
       running()?.replica.onMessages(messages);
@@ -125,7 +105,7 @@ function raftHandlers(
       running()?.replica.onUnreachable(member);
     },
     onPeerLost: (member) => {
-      running()?.selfCheck.onPeerLost(member);
+      running()?.diskWatch.onPeerLost(member);
       running()?.replica.onPeerLost(member);
     },
   };

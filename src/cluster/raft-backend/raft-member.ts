@@ -176,7 +176,14 @@ export class RaftMember implements ClusterMember {
         this.#onSuperseded(supersededSuspicion(newer));
       },
     });
-    this.#quarantine = this.#createQuarantine();
+    this.#quarantine = new Quarantine({
+      ...deps,
+      dataDir: options.dataDir,
+      onBegin: (suspicion) => {
+        this.controlPlane.quarantine(distrustText(suspicion));
+        deps.onQuarantine?.();
+      },
+    });
     this.#transport = this.#createTransport();
   }
 
@@ -337,7 +344,6 @@ export class RaftMember implements ClusterMember {
       identity: this.#identity,
       options: this.#options,
       deps: this.#deps,
-      paths: dataPaths(this.#options.dataDir),
       transport: this.#transport,
       hub: this.#hub,
       controlPlane: this.controlPlane,
@@ -345,9 +351,6 @@ export class RaftMember implements ClusterMember {
       bootCount: this.#openedDir.boot.count,
       onSuspicion: (suspicion) => {
         this.#onSuspicion(suspicion);
-      },
-      onLeaderChange: () => {
-        this.controlPlane.announceLeader();
       },
       onMembersChanged: (directory) => {
         this.#onMembersChanged(directory);
@@ -508,17 +511,6 @@ export class RaftMember implements ClusterMember {
       },
     };
     return createPeerTransport(host, this.#deps);
-  }
-
-  #createQuarantine(): Quarantine {
-    return new Quarantine({
-      ...this.#deps,
-      dataDir: this.#options.dataDir,
-      onBegin: (suspicion) => {
-        this.controlPlane.quarantine(distrustText(suspicion));
-        this.#deps.onQuarantine?.();
-      },
-    });
   }
 
   #onSuspicion(suspicion: Suspicion): void {

@@ -5,9 +5,9 @@
  */
 import { defaultRaftConfig } from "../../raft/limits.js";
 import { RaftNode } from "../../raft/node.js";
-import type { Entry, RaftView } from "../../raft/types.js";
+import type { Entry, MemberId } from "../../raft/types.js";
 import {
-  type DataPaths,
+  dataPaths,
   type Identity,
   markLogCreated,
   refuseLostLog,
@@ -18,7 +18,7 @@ import { openWal } from "../../storage/wal/background-wal.js";
 import type { Wal } from "../../storage/wal/wal.js";
 import type { DurablePosition, BootstrapRecord, Transport } from "../../net/peers/types.js";
 import { compareWithDirectory } from "./recovery/cluster-record.js";
-import { DiskWatch, type DiskWatchDeps } from "./replica/disk-watch.js";
+import { DiskWatch } from "./replica/disk-watch.js";
 import type { Directory } from "../machine/member-directory.js";
 import { AddressProbe, AddressUpdater, MemberFinder } from "./membership/member-addresses.js";
 import { LeaderAdmin } from "./membership/leader-admin.js";
@@ -28,7 +28,6 @@ import {
   comparablePosition,
   emptyMachineState,
   hashText,
-  metaOf,
   pauseBy,
 } from "../machine/machine-codec.js";
 import { administerBudgetMs } from "../limits.js";
@@ -36,7 +35,7 @@ import type { MemberOptions, MemberStatus, OpenDeps } from "./member-options.js"
 import type { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { Replica, type ReplicaEvents } from "./replica/replica.js";
 import type { LogEnd } from "./replica/driver.js";
-import { Persistence } from "./persistence/persistence.js";
+import { Persistence, type SnapshotSize } from "./persistence/persistence.js";
 import { openStores, restoreMachine, type Stores } from "./persistence/restore.js";
 import { isEmptyAfterReplay } from "./recovery/single-member-cluster.js";
 import type { QuarantinedMember } from "./recovery/data-trust.js";
@@ -71,7 +70,6 @@ export interface RunningParts {
   readonly identity: Identity;
   readonly options: MemberOptions;
   readonly deps: OpenDeps;
-  readonly paths: DataPaths;
   readonly transport: Transport;
   /** Probes with the check of the incarnation (recovery/incarnation-watch.ts). */
   readonly probe: Transport["probe"];
@@ -83,7 +81,6 @@ export interface RunningParts {
    * Its data directory has no cluster record yet.
    */
   readonly isCopy: boolean;
-  readonly onLeaderChange: () => void;
   readonly onSuspicion: (suspicion: Suspicion) => void;
   readonly onMembersChanged: (directory: Directory) => void;
 }
@@ -98,22 +95,9 @@ interface Part {
 }
 
 /** Returns the parts that run timers, in start order, to be closed in reverse. */
-export function partsOf({
-  replica,
-  selfCheck,
-  leaderAdmin,
-  memberFinder,
-  addressUpdater,
-}: RunningMember): Part[] {
-  const loop = {
-    start: () => {
-      replica.start();
-    },
-    close: () => {
-      replica.stop();
-    },
-  };
-  return [loop, selfCheck, leaderAdmin, memberFinder, addressUpdater];
+export function partsOf(member: RunningMember): Part[] {
+  const { replica, selfCheck, leaderAdmin, memberFinder, addressUpdater } = member;
+  return [replica, selfCheck, leaderAdmin, memberFinder, addressUpdater];
 }
 
 /** Returns the operations that data-trust.ts needs to stop a member whose data is damaged. */
@@ -125,7 +109,7 @@ export function quarantined({ replica, leaderAdmin }: RunningMember): Quarantine
       replica.driver.withNode((node) => node.transferLeadership(memberId));
     },
     stop: () => {
-      replica.stop();
+      replica.close();
     },
   };
 }
@@ -170,7 +154,8 @@ async function openInto(
   bootstrapRecord: BootstrapRecord,
   parts: RunningParts,
 ): Promise<RunningMember> {
-  const { identity, options, deps, paths } = parts;
+  const { identity, options, deps } = parts;
+  const paths = dataPaths(options.dataDir);
   const { logger } = deps;
   const { sliceLength } = options;
   const openKeyValue = deps.openKeyValue ?? openLevel;
@@ -197,8 +182,7 @@ async function openInto(
   const holdsNothing = isEmptyAfterReplay(restored.machine, entries, identity.memberId);
   if (!holdsNothing)
     compareWithDirectory(restored.machine.directory, { identity, options, logger });
-  const meta = metaOf(restored.machine, bootstrapRecord.clusterUuid);
-  await stores.align(restored.machine, meta, saved.stored);
+  await stores.align(restored.machine, bootstrapRecord.clusterUuid, saved.stored);
   const config = {
     ...defaultRaftConfig(identity.memberId, deps.random),
     electionTimeoutTicks: options.electionTimeoutTicks,
@@ -217,6 +201,7 @@ async function openInto(
     node,
     applied,
     logEnd,
+    lastSnapshot: { logIndex: saved.snapshot?.logIndex ?? 0, bytes: saved.snapshot?.bytes ?? 0 },
   });
   const addressTracking = createAddressTracking(bootstrapRecord, { ...parts, ...running });
   return { ...running, ...addressTracking, holdsNothing };
@@ -229,13 +214,14 @@ interface WiringParts extends RunningParts {
   readonly node: RaftNode;
   readonly applied: readonly Entry[];
   readonly logEnd: LogEnd;
+  readonly lastSnapshot: SnapshotSize;
 }
 
 function wireUp(
   bootstrapRecord: BootstrapRecord,
   parts: WiringParts,
 ): Omit<RunningMember, "memberFinder" | "addressUpdater" | "holdsNothing"> {
-  const { options, deps, transport, stores, wal, machine, controlPlane } = parts;
+  const { options, deps, transport, stores, wal, machine } = parts;
   const { clock, soon, logger, onFatal } = deps;
   const persistence = createPersistence(bootstrapRecord, parts);
   const receiver = new SnapshotReceiver({
@@ -250,19 +236,14 @@ function wireUp(
     },
     onFatal,
   });
-  const diskWatch = createDiskWatch(parts, {
-    handOver: (to) => {
-      replica.driver.withNode((core) => core.transferLeadership(to));
-    },
-    onFallingBehind: () => {
-      controlPlane.endWaiting();
-    },
+  const diskWatch = createDiskWatch(parts, (to) => {
+    replica.driver.withNode((core) => core.transferLeadership(to));
   });
   const selfCheck = createSelfCheck(parts, diskWatch, () => replica.driver.durablePosition);
   const isChanging = (): boolean => leaderAdmin.isBusy;
   const upgrades = new Upgrades({ transport, logger, replica: () => replica, isChanging });
-  const events = memberEvents(parts, { persistence, receiver, selfCheck, machine });
-  const replica: Replica = createReplica(parts, { diskWatch, upgrades }, events);
+  const events = memberEvents(parts, { persistence, diskWatch, selfCheck });
+  const replica: Replica = createReplica(parts, { diskWatch, upgrades, receiver }, events);
   wal.onError(onFatal);
   const leaderAdmin: LeaderAdmin = new LeaderAdmin({
     replica,
@@ -289,28 +270,30 @@ function wireUp(
   };
 }
 
+const contradictionTexts = {
+  "entries-lost":
+    "the leader has an acknowledgement from this member for entries that its log lacks",
+  "log-diverged":
+    "the leader lacks an entry that is committed here, so the disk of another member was reset",
+} as const;
+
 function createReplica(
   parts: WiringParts,
-  { diskWatch, upgrades }: Pick<RunningMember, "diskWatch" | "upgrades">,
+  { diskWatch, upgrades, receiver }: Pick<RunningMember, "diskWatch" | "upgrades" | "receiver">,
   events: ReplicaEvents,
 ): Replica {
   const { identity, options, deps, transport, hub, wal, machine, node } = parts;
-  const { controlPlane, logEnd } = parts;
-  const { clock, random, soon, logger, newUuid } = deps;
+  const { controlPlane, logEnd, onSuspicion } = parts;
   const { nodeId, grpcAddress, tickMs } = options;
   return new Replica(
     { memberId: identity.memberId, nodeId, grpcAddress, boot: deps.newId() },
     {
+      ...deps,
       node,
       machine,
       log: wal,
       transport,
       hub,
-      clock,
-      random,
-      soon,
-      logger,
-      newUuid,
       tickMs,
       proposals: controlPlane.proposals,
       reads: controlPlane.reads,
@@ -319,6 +302,12 @@ function createReplica(
       refuseUpgrade: (featureVersion) => upgrades.refuse(featureVersion),
       onWriteStage: deps.onWriteStage ?? (() => undefined),
       events,
+      onSnapshotOffered: (message) => {
+        receiver.onOffered(message);
+      },
+      onLogContradicted: (reason) => {
+        onSuspicion({ reason, detail: contradictionTexts[reason] });
+      },
     },
   );
 }
@@ -341,7 +330,7 @@ function createPersistence({ clusterUuid }: BootstrapRecord, parts: WiringParts)
       },
       onError: onFatal,
     },
-    stores.newestSnapshot,
+    parts.lastSnapshot,
     parts.applied,
   );
 }
@@ -377,19 +366,17 @@ function createAddressTracking(
 }
 
 function createDiskWatch(
-  { options, deps, node }: RunningParts & { readonly node: RaftNode },
-  effects: Pick<DiskWatchDeps, "handOver" | "onFallingBehind">,
+  { options, deps, node, controlPlane }: WiringParts,
+  handOver: (to: MemberId) => void,
 ): DiskWatch {
-  const { clock, logger, disk } = deps;
-  const view = (): RaftView => node.inspect();
-  const { dataDir: directory } = options;
   return new DiskWatch({
-    directory,
-    disk,
-    clock,
-    logger,
-    view,
-    ...effects,
+    ...deps,
+    directory: options.dataDir,
+    view: () => node.inspect(),
+    handOver,
+    onFallingBehind: () => {
+      controlPlane.endWaiting();
+    },
     // Read at each check, because it may change while the member runs.
     get lowBytes() {
       return options.diskLowBytes;
@@ -398,46 +385,30 @@ function createDiskWatch(
 }
 
 function createSelfCheck(
-  parts: RunningParts & { readonly node: RaftNode; readonly machine: Machine },
+  { deps, transport, node, machine, bootCount, onSuspicion }: WiringParts,
   disk: DiskWatch,
   durablePosition: () => DurablePosition,
 ): SelfCheck {
-  const { deps, transport, node, machine, bootCount, onSuspicion } = parts;
-  const { clock, logger } = deps;
-  const view = (): RaftView => node.inspect();
   return new SelfCheck(comparablePosition(machine), {
+    ...deps,
     disk,
-    clock,
-    logger,
     transport,
     bootCount,
-    view,
+    view: () => node.inspect(),
     durablePosition,
     onSuspicion,
   });
 }
 
-const contradictionTexts = {
-  "entries-lost":
-    "the leader has an acknowledgement from this member for entries that its log lacks",
-  "log-diverged":
-    "the leader lacks an entry that is committed here, so the disk of another member was reset",
-} as const;
-
 function memberEvents(
-  { deps, onLeaderChange, onMembersChanged, onSuspicion }: RunningParts,
-  receivers: {
-    readonly persistence: Persistence;
-    readonly receiver: SnapshotReceiver;
-    readonly selfCheck: SelfCheck;
-    readonly machine: Machine;
-  },
+  { controlPlane, machine, onMembersChanged }: WiringParts,
+  receivers: Pick<RunningMember, "persistence" | "diskWatch" | "selfCheck">,
 ): ReplicaEvents {
-  const { persistence, receiver, selfCheck, machine } = receivers;
+  const { persistence, diskWatch, selfCheck } = receivers;
   return {
     onLeaderChange: () => {
-      selfCheck.onLeaderChange();
-      onLeaderChange();
+      diskWatch.onLeaderChange();
+      controlPlane.announceLeader();
     },
     onApplied: (entry, { delta }) => {
       persistence.onApplied(entry);
@@ -456,14 +427,7 @@ function memberEvents(
     onInstallDurable: () => {
       persistence.onInstallDurable();
     },
-    onSnapshotOffered: (message) => {
-      receiver.onOffered(message);
-    },
     onMembersChanged,
-    onLogContradicted: (reason) => {
-      onSuspicion({ reason, detail: contradictionTexts[reason] });
-    },
-    onFatal: deps.onFatal,
   };
 }
 

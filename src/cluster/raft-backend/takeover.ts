@@ -13,7 +13,6 @@ import type { MemberId } from "../../raft/types.js";
 import { dataPaths, isFormed, type Identity } from "../../storage/data-directory.js";
 import {
   beginTakeoverCopy,
-  discardOwnCopy,
   endTakeover,
   setAsideTakeoverCopy,
 } from "../../storage/takeover-copy.js";
@@ -181,7 +180,7 @@ class FollowingCopy implements FollowedCluster {
     const copied = this.#openedCopy;
     this.#openedCopy = undefined;
     if (copied === undefined) return;
-    copied.running.replica.stop();
+    copied.running.replica.close();
     await closeFiles(copied.running);
   }
 
@@ -191,8 +190,7 @@ class FollowingCopy implements FollowedCluster {
     const { disk, open } = this.#deps;
     const { dataDir } = this.#options;
     await this.#closeCopy();
-    beginTakeoverCopy(disk, dataDir);
-    await discardOwnCopy(disk, dataDir);
+    await beginTakeoverCopy(disk, dataDir);
     const { clusterUuid, featureVersion } = state.cluster;
     const { memberId } = this.#self;
     const paths = dataPaths(dataDir);

@@ -23,7 +23,7 @@ import {
   trailingStepsCount,
 } from "../../limits.js";
 import { afterHashing, hashed, type Machine, type MachineState } from "../../machine/machine.js";
-import { encodeMeta, type MachineMeta, metaOf } from "../../machine/machine-codec.js";
+import { encodeMeta, metaOf } from "../../machine/machine-codec.js";
 import { openSnapshotFile, writeSnapshot } from "./snapshots.js";
 import { StoreWriter } from "./store-writer.js";
 
@@ -41,7 +41,7 @@ export interface PersistenceDeps {
   readonly onError: (error: unknown) => void;
 }
 
-interface SnapshotSize {
+export interface SnapshotSize {
   readonly logIndex: number;
   readonly bytes: number;
 }
@@ -83,7 +83,7 @@ export class Persistence {
       withMark: (use) => {
         const { state } = deps.machine;
         afterHashing(state, () => {
-          use(markOf(state, metaOf(state, deps.clusterUuid)));
+          use(markOf(state, deps.clusterUuid));
         });
       },
       onError: deps.onError,
@@ -150,9 +150,8 @@ export class Persistence {
     this.#bytesSince = 0;
     this.#lastSnapshot = { logIndex: state.logIndex, bytes: this.#lastSnapshot.bytes };
     this.#isLastDamaged = false;
-    const { clusterUuid } = this.#deps;
     this.#writer.suspend();
-    this.#installed = { state, mark: markOf(state, metaOf(state, clusterUuid)) };
+    this.#installed = { state, mark: markOf(state, this.#deps.clusterUuid) };
   }
 
   /**
@@ -229,7 +228,7 @@ export class Persistence {
   }
 }
 
-export function markOf(state: MachineState, meta: MachineMeta): AppliedState {
+export function markOf(state: MachineState, clusterUuid: string): AppliedState {
   const { logIndex, term, hash } = state;
-  return { logIndex, term, hash, meta: encodeMeta(meta) };
+  return { logIndex, term, hash, meta: encodeMeta(metaOf(state, clusterUuid)) };
 }

@@ -24,7 +24,6 @@ import {
   type CollectedState,
   collectState,
   decodeMeta,
-  type MachineMeta,
   pauseBy,
 } from "../../machine/machine-codec.js";
 import {
@@ -62,22 +61,12 @@ export class Stores {
   readonly snapshots: SnapshotStore;
   readonly #log: Logger;
   readonly #reader: SnapshotReader;
-  #newest: { logIndex: number; bytes: number } = { logIndex: 0, bytes: 0 };
 
-  constructor(
-    held: { readonly store: StateStore; readonly snapshots: SnapshotStore },
-    reader: SnapshotReader,
-    log: Logger,
-  ) {
-    this.store = held.store;
-    this.snapshots = held.snapshots;
+  constructor(store: StateStore, snapshots: SnapshotStore, reader: SnapshotReader, log: Logger) {
+    this.store = store;
+    this.snapshots = snapshots;
     this.#reader = reader;
     this.#log = log;
-  }
-
-  /** Valid after {@link load}. */
-  get newestSnapshot(): { logIndex: number; bytes: number } {
-    return this.#newest;
   }
 
   /** Damaged files are skipped with a warning. */
@@ -85,16 +74,11 @@ export class Stores {
     const problems: string[] = [];
     const stored = await this.#loadStore(problems);
     const snapshot = await this.#loadSnapshot(problems, stored?.logIndex ?? 0);
-    if (snapshot !== undefined) {
-      this.#newest = { logIndex: snapshot.logIndex, bytes: snapshot.bytes };
-    }
     for (const reason of problems) {
       this.#log.warn({ event: "state-rebuild", reason }, "rebuilding a part of the state");
     }
-    const witnesses: LogWitness[] = [];
-    if (stored !== undefined) {
-      witnesses.push({ source: "the state store", logIndex: stored.logIndex });
-    }
+    const witnesses =
+      stored === undefined ? [] : [{ source: "the state store", logIndex: stored.logIndex }];
     const lacking = problems.join("; ") || `there is no snapshot in ${this.snapshots.directory}`;
     return { stored, snapshot, lacking, witnesses };
   }
@@ -105,11 +89,11 @@ export class Stores {
    */
   async align(
     state: MachineState,
-    meta: MachineMeta,
+    clusterUuid: string,
     stored: MachineState | undefined,
   ): Promise<void> {
     if (stored === state) return;
-    await this.store.replaceAll(itemsOf(state.cluster), markOf(state, meta));
+    await this.store.replaceAll(itemsOf(state.cluster), markOf(state, clusterUuid));
   }
 
   close(): Promise<void> {
@@ -167,7 +151,7 @@ export interface StoresDeps {
 
 export async function openStores(
   paths: DataPaths,
-  bootstrapRecord: BootstrapRecord,
+  { clusterUuid, members: founders }: BootstrapRecord,
   deps: StoresDeps,
 ): Promise<Stores> {
   const { disk, logger, openKeyValue, soon } = deps;
@@ -180,17 +164,8 @@ export async function openStores(
     partLength: deps.sliceLength,
     readLarge: openKeyValue === openLevel ? (path) => new ThreadedReading(path) : undefined,
   });
-  const directory = paths.snapshots;
-  const snapshots = new SnapshotStore({
-    disk,
-    directory,
-    clusterUuid: bootstrapRecord.clusterUuid,
-  });
-  return new Stores(
-    { store, snapshots },
-    { founders: bootstrapRecord.members, pause: pauseBy(soon) },
-    logger,
-  );
+  const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
+  return new Stores(store, snapshots, { founders, pause: pauseBy(soon) }, logger);
 }
 
 export interface RestoredMachine {

@@ -1,19 +1,21 @@
 /** Collects the changed items of the state, and writes them to the state store in batches. */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { AppliedState } from "../../../storage/sealed-items.js";
-import type { StateChange } from "../../../storage/state-store.js";
+import type { StateChange, StateStore } from "../../../storage/state-store.js";
 import { storeFlushDelayMs } from "../../limits.js";
 import type { ItemsToStore } from "../../machine/rolling-hash.js";
 
-export interface ItemStore {
-  write(batch: StateChange, options: { readonly sync: boolean }): Promise<void>;
-}
+export type ItemStore = Pick<StateStore, "write">;
 
-/**
- * Calls `use` with the position that is applied now, at once or later. At that call,
- * {@link StoreWriter.onItems} must have received exactly the changes up to that position.
- */
-type WithMark = (use: (mark: AppliedState) => void) => void;
+interface StoreWriterDeps {
+  readonly clock: Clock;
+  /**
+   * Calls `use` with the position that is applied now, at once or later. At that call,
+   * {@link StoreWriter.onItems} must have received exactly the changes up to that position.
+   */
+  readonly withMark: (use: (mark: AppliedState) => void) => void;
+  readonly onError: (error: unknown) => void;
+}
 
 /**
  * Writes applied changes to the state store with a short delay. Each batch contains all items
@@ -23,9 +25,7 @@ type WithMark = (use: (mark: AppliedState) => void) => void;
  */
 export class StoreWriter {
   readonly #store: ItemStore;
-  readonly #clock: Clock;
-  readonly #withMark: WithMark;
-  readonly #onError: (error: unknown) => void;
+  readonly #deps: StoreWriterDeps;
   /** A changed key is either in `#puts` or in `#deletes`, never in both. */
   #puts = new Map<string, ItemsToStore["puts"][number][1]>();
   #deletes = new Set<string>();
@@ -39,18 +39,9 @@ export class StoreWriter {
   /** Number of batches whose changes are still being hashed. */
   #unmarkedCount = 0;
 
-  constructor(
-    store: ItemStore,
-    deps: {
-      readonly clock: Clock;
-      readonly withMark: WithMark;
-      readonly onError: (error: unknown) => void;
-    },
-  ) {
+  constructor(store: ItemStore, deps: StoreWriterDeps) {
     this.#store = store;
-    this.#clock = deps.clock;
-    this.#withMark = deps.withMark;
-    this.#onError = deps.onError;
+    this.#deps = deps;
   }
 
   onItems(items: ItemsToStore): void {
@@ -67,7 +58,7 @@ export class StoreWriter {
   onApplied(): void {
     this.#dirty = true;
     if (this.#paused || this.#closed || this.#timer !== undefined) return;
-    this.#timer = this.#clock.after(storeFlushDelayMs, () => {
+    this.#timer = this.#deps.clock.after(storeFlushDelayMs, () => {
       this.#timer = undefined;
       if (this.#unmarkedCount > 0) this.onApplied();
       else this.#enqueue({ sync: false });
@@ -125,7 +116,7 @@ export class StoreWriter {
     const batch = this.#nextBatch();
     this.#writing = Promise.all([batch, this.#writing])
       .then(([taken]) => taken && this.#store.write(taken, options))
-      .catch(this.#onError);
+      .catch(this.#deps.onError);
   }
 
   /** Resolves with undefined if a snapshot has replaced the state while it was hashed. */
@@ -133,7 +124,7 @@ export class StoreWriter {
     const suspension = this.#suspensionsCount;
     this.#unmarkedCount += 1;
     return new Promise((resolve) => {
-      this.#withMark((applied) => {
+      this.#deps.withMark((applied) => {
         this.#unmarkedCount -= 1;
         const isCurrent = suspension === this.#suspensionsCount;
         resolve(isCurrent ? { ...this.#takeChanges(), applied } : undefined);

@@ -74,7 +74,9 @@ export class SelfCheck {
 
   start(): void {
     this.#check();
-    this.#scheduleCheck();
+    this.#timer = this.#deps.clock.after(selfCheckIntervalMs, () => {
+      this.start();
+    });
   }
 
   close(): void {
@@ -83,14 +85,6 @@ export class SelfCheck {
 
   onApplied({ logIndex, readHash, isQuick }: ComparablePosition, changesCount = 0): void {
     this.#hashes.onApplied(logIndex, { changesCount, read: readHash, isQuick });
-  }
-
-  onLeaderChange(): void {
-    this.#deps.disk.onLeaderChange();
-  }
-
-  onPeerLost(member: MemberId): void {
-    this.#deps.disk.onPeerLost(member);
   }
 
   onReport(member: MemberId, report: StateReport): void {
@@ -137,13 +131,6 @@ export class SelfCheck {
         const seconds = entriesCount === 0 ? 0 : (nowMs - sinceMs) / 1000;
         return { memberId: member, entriesCount, seconds };
       });
-  }
-
-  #scheduleCheck(): void {
-    this.#timer = this.#deps.clock.after(selfCheckIntervalMs, () => {
-      this.#check();
-      this.#scheduleCheck();
-    });
   }
 
   #check(): void {

@@ -63,21 +63,11 @@ export interface DriverEvents {
    */
   onMembershipDurable(logIndex: number): void;
   onReadState(response: ReadState): void;
-  /**
-   * The leader offers a snapshot. The handler of this event must fetch and verify its data, then
-   * call {@link Driver.installSnapshot}.
-   */
-  onSnapshotOffered(message: SnapshotMessage): void;
   /** This member is about to send a vote or pre-vote for another member. */
   onVoteGranted(): void;
-  /**
-   * The log contradicts the leader: it lacks entries that this member has acknowledged
-   * (`entries-lost`), or it has a committed entry that the leader lacks (`log-diverged`).
-   */
-  onLogContradicted(reason: LogContradiction): void;
-  onFatal(error: unknown): void;
 }
 
+/** The callbacks must not throw, like the {@link DriverEvents}. */
 export interface DriverDeps {
   readonly node: RaftNodeApi;
   readonly machine: Machine;
@@ -93,6 +83,14 @@ export interface DriverDeps {
    */
   readonly beforeReady: (node: RaftNodeApi) => void;
   readonly events: DriverEvents;
+  /** Must fetch and verify the leader's snapshot, then call {@link Driver.installSnapshot}. */
+  readonly onSnapshotOffered: (message: SnapshotMessage) => void;
+  /**
+   * The log contradicts the leader: it lacks entries that this member has acknowledged
+   * (`entries-lost`), or it has a committed entry that the leader lacks (`log-diverged`).
+   */
+  readonly onLogContradicted: (reason: "entries-lost" | "log-diverged") => void;
+  readonly onFatal: (error: unknown) => void;
   readonly writeTimer: WriteTimer;
   readonly tickMs: number;
 }
@@ -111,8 +109,6 @@ interface PendingBatch {
   /** End of the log after this batch, if the batch changes it. */
   readonly logEnd: LogEnd | undefined;
 }
-
-export type LogContradiction = "entries-lost" | "log-diverged";
 
 export type LogEnd = Pick<Entry, "logIndex" | "term">;
 
@@ -372,7 +368,7 @@ export class Driver {
       message.kind === "snapshot" && message.snapshot.logIndex > this.appliedLogIndex;
     // An offer of an old snapshot goes to the core, whose response stops the leader from repeating
     // the offer.
-    if (isNewSnapshot) this.#deps.events.onSnapshotOffered(message);
+    if (isNewSnapshot) this.#deps.onSnapshotOffered(message);
     else this.#step(message);
   }
 
@@ -389,11 +385,11 @@ export class Driver {
   }
 
   #handleReady(ready: Ready): void {
-    const { events, logger, machine, writeTimer } = this.#deps;
+    const { events, logger, machine, writeTimer, onLogContradicted } = this.#deps;
     for (const { event, fields } of ready.events) {
       logger.debug({ event: `raft-${event}`, ...fields }, "consensus event");
-      if (event === "impossible-commit") events.onLogContradicted("entries-lost");
-      if (event === "committed-conflict") events.onLogContradicted("log-diverged");
+      if (event === "impossible-commit") onLogContradicted("entries-lost");
+      if (event === "committed-conflict") onLogContradicted("log-diverged");
     }
     if (this.#isStopped) return;
     if (ready.softState !== undefined) {
@@ -587,7 +583,7 @@ export class Driver {
 
   #fail(thrown: unknown): void {
     this.stop();
-    this.#deps.events.onFatal(thrown);
+    this.#deps.onFatal(thrown);
   }
 }
 

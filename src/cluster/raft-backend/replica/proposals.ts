@@ -157,8 +157,9 @@ export class Proposals {
         if (this.#route?.leader()?.epoch !== call.epoch) continue;
       }
       const leader = await this.#findLeader(options, budget);
-      if (leader === undefined) throw this.#failure(mayBeAppended);
-      const tag = this.#routeOrThrow(mayBeAppended).tagOf(sequence);
+      // The member may have left its cluster while the call waited for a leader.
+      if (leader === undefined || this.#route === undefined) throw this.#failure(mayBeAppended);
+      const tag = this.#route.tagOf(sequence);
       call.epoch = leader.epoch;
       const tagged = { epoch: leader.epoch, command, tag, origin: options.origin };
       const result = await this.#send(tagged, leader, call);
@@ -248,12 +249,6 @@ export class Proposals {
       throw new MasterError("leader_lost", "a snapshot was installed; the outcome is unknown");
     }
     return outcome;
-  }
-
-  /** The member may have left its cluster while the call waited for a leader. */
-  #routeOrThrow(mayBeAppended: boolean): ProposalRoute {
-    if (this.#route === undefined) throw this.#failure(mayBeAppended);
-    return this.#route;
   }
 
   #failure(mayBeAppended: boolean): MasterError {

@@ -46,23 +46,19 @@ export interface ControlPlaneDeps {
 export class RaftControlPlane implements ControlPlane {
   readonly proposals: Proposals;
   readonly reads: Reads;
-  readonly #clock: Clock;
-  readonly #hub: WatchHub;
-  readonly #waitsBecause: () => string | undefined;
+  readonly #deps: ControlPlaneDeps;
   readonly #initial: ClusterState;
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   #joined: Joined | undefined;
   #complete: ((command: Command) => Command) | undefined;
   #lastLeader: LeaderView = unknownLeader;
-  #stopping = false;
-  #stoppingReason = stoppingText;
-  #distrustReason: string | undefined;
+  /** Undefined until {@link stop} is called. */
+  #stoppingReason: string | undefined;
+  #isQuarantined = false;
 
   constructor(initial: ClusterState, deps: ControlPlaneDeps) {
     this.#initial = initial;
-    this.#hub = deps.hub;
-    this.#clock = deps.clock;
-    this.#waitsBecause = deps.waitsBecause;
+    this.#deps = deps;
     const timer = new SharedTimer(deps.clock);
     this.proposals = new Proposals(timer);
     this.reads = new Reads(timer);
@@ -81,8 +77,8 @@ export class RaftControlPlane implements ControlPlane {
   /** Ends all calls and watches, and returns to the state before {@link join}. */
   leave(): void {
     this.#joined = undefined;
-    this.#hub.close();
-    this.#hub.replace(this.#initial);
+    this.#deps.hub.close();
+    this.#deps.hub.replace(this.#initial);
     this.proposals.leave();
     this.reads.leave();
     this.announceLeader();
@@ -96,9 +92,8 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   stop(why?: string): void {
-    this.#stopping = true;
-    this.#stoppingReason = why ?? this.#stoppingReason;
-    this.#hub.close();
+    this.#stoppingReason = why ?? this.#stoppingReason ?? stoppingText;
+    this.#deps.hub.close();
     this.proposals.stop();
     this.reads.stop();
   }
@@ -108,7 +103,7 @@ export class RaftControlPlane implements ControlPlane {
    * entries (its disk is nearly full).
    */
   endWaiting(): void {
-    this.#hub.close();
+    this.#deps.hub.close();
     this.proposals.endWaiting();
     this.reads.endWaiting();
   }
@@ -118,18 +113,18 @@ export class RaftControlPlane implements ControlPlane {
    * returns the initial state instead of the applied one.
    */
   quarantine(why: string): void {
-    this.#distrustReason = why;
+    this.#isQuarantined = true;
     this.#joined = undefined;
     this.stop(why);
     this.announceLeader();
   }
 
   nowMs(): number {
-    return this.#joined?.replica.time.nowMs() ?? this.#clock.wallMs();
+    return this.#joined?.replica.time.nowMs() ?? this.#deps.clock.wallMs();
   }
 
   async propose(command: Command, options: ProposeOptions): Promise<Proposed> {
-    if (this.#stopping) throw this.#stoppingError();
+    this.#throwIfStopping();
     if (options.epoch !== undefined && this.#joined === undefined) {
       throw new MasterError("not_leader", notInCluster);
     }
@@ -156,9 +151,8 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   async read(consistency: Consistency, options: CallOptions): Promise<ReadView> {
-    if (this.#distrustReason !== undefined) throw this.#stoppingError();
-    if (consistency === "local") return this.local();
-    if (this.#stopping) throw this.#stoppingError();
+    if (consistency === "local" && !this.#isQuarantined) return this.local();
+    this.#throwIfStopping();
     this.#throwIfBehind();
     const confirmed = await this.reads.confirm(options);
     const joined = this.#joined;
@@ -167,7 +161,7 @@ export class RaftControlPlane implements ControlPlane {
       if (view.leader.movedTo !== undefined) throw movedError(view.leader.movedTo);
       return view;
     }
-    if (this.#isStopping()) throw this.#stoppingError();
+    this.#throwIfStopping();
     this.#throwIfBehind();
     const unconfirmed = "no leader responded in time";
     throw new MasterError(
@@ -177,7 +171,7 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   #noClusterReason(): string {
-    return this.#waitsBecause() ?? notInCluster;
+    return this.#deps.waitsBecause() ?? notInCluster;
   }
 
   local(): ReadView {
@@ -191,9 +185,9 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   watch(fromVersion: number | undefined, sink: ResumingSink): Subscription {
-    if (this.#stopping) throw this.#stoppingError();
+    this.#throwIfStopping();
     this.#throwIfBehind();
-    return this.#hub.subscribe(fromVersion, sink);
+    return this.#deps.hub.subscribe(fromVersion, sink);
   }
 
   /** Sets the function with which the leader adds details to a command before appending it. */
@@ -239,12 +233,7 @@ export class RaftControlPlane implements ControlPlane {
     throw new MasterError("falling_behind", `use another master: ${disk.refusal ?? ""}`);
   }
 
-  /** A method, because TypeScript would assume that the field cannot change across an `await`. */
-  #isStopping(): boolean {
-    return this.#stopping;
-  }
-
-  #stoppingError(): MasterError {
-    return new MasterError("stopping", this.#stoppingReason);
+  #throwIfStopping(): void {
+    if (this.#stoppingReason !== undefined) throw new MasterError("stopping", this.#stoppingReason);
   }
 }

@@ -10,6 +10,7 @@ import type { ReadState } from "../../../raft/types.js";
 import { Budget, isExpired } from "../../machine/budget.js";
 import type { CallOptions } from "../../control-plane.js";
 import { readRetryMs, readRoundPauseMs, readRoundsMax, waitingReadsMax } from "../../limits.js";
+import type { Driver } from "./driver.js";
 
 /** Reads that wait for the same log position. */
 type Batch = Set<Waiter>;
@@ -25,13 +26,8 @@ interface Round {
   readonly waiters: Batch;
 }
 
-export interface ReadDriver {
-  /** Returns false if there is no leader. */
-  requestReadIndex(requestId: number): boolean;
-  readonly appliedLogIndex: number;
-  /** Schedules the loop of the Raft driver (driver.ts), which calls {@link Reads.startRound}. */
-  wake(): void;
-}
+/** `wake` schedules the loop of the driver, which calls {@link Reads.startRound}. */
+type ReadDriver = Pick<Driver, "requestReadIndex" | "appliedLogIndex" | "wake">;
 
 export class Reads {
   readonly #clock: Clock;

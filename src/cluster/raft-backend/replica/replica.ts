@@ -6,12 +6,12 @@ import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Random } from "../../../base/random.js";
 import {
   type Entry,
+  type LocalInput,
   type MemberId,
   type Message,
   noMember,
   type RaftView,
   type ReadState,
-  type SnapshotMessage,
   type SoftState,
 } from "../../../raft/types.js";
 import type { PeerSet, StateReport, Transport } from "../../../net/peers/types.js";
@@ -29,13 +29,7 @@ import type { WatchHub } from "../../machine/watch-hub.js";
 import { type LeaderView, type ReadView, unknownLeader } from "../../control-plane.js";
 import type { MemberPosition } from "../member-options.js";
 import type { DiskWatch } from "./disk-watch.js";
-import {
-  Driver,
-  type DriverDeps,
-  type DriverEvents,
-  type LogContradiction,
-  type LogEnd,
-} from "./driver.js";
+import { Driver, type DriverDeps, type DriverEvents, type LogEnd } from "./driver.js";
 import { type OnWriteStage, WriteTimer } from "./write-timer.js";
 import { LeaderRoute, type MemberIdentity, type Proposals, type RouteDeps } from "./proposals.js";
 import type { Reads } from "./reads.js";
@@ -117,7 +111,7 @@ export class Replica implements DriverEvents {
   constructor(identity: MemberIdentity, deps: ReplicaDeps) {
     this.identity = identity;
     this.#deps = deps;
-    const { clock, transport, machine, node, log, soon, logger, tickMs, reads } = deps;
+    const { clock, transport, machine, node, reads } = deps;
     const { logIndex, directory } = machine.state;
     this.#settled = { logIndex, directory };
     this.roster = new Roster(directory, { selfId: identity.memberId, transport, clock });
@@ -130,19 +124,7 @@ export class Replica implements DriverEvents {
     const { term, vote, commit } = node.inspect();
     const writeTimer = new WriteTimer(clock, deps.onWriteStage);
     this.driver = new Driver(
-      {
-        node,
-        machine,
-        log,
-        send,
-        soon,
-        clock,
-        logger,
-        tickMs,
-        beforeReady,
-        writeTimer,
-        events: this,
-      },
+      { ...deps, send, beforeReady, writeTimer, events: this },
       { term, vote, commit },
       deps.logEnd,
     );
@@ -155,11 +137,11 @@ export class Replica implements DriverEvents {
     this.driver.start();
     const { voters, votersOutgoing } = this.directory.membership;
     if (!voters.includes(this.identity.memberId)) return;
-    if (voters.length === 1 && votersOutgoing.length === 0) this.#campaign();
+    if (voters.length === 1 && votersOutgoing.length === 0) this.#stepLocal({ kind: "hup" });
     else if (this.view().lastLogIndex === 0) this.#electFirstLeader();
   }
 
-  stop(): void {
+  close(): void {
     this.#stopped = true;
     this.#failover.close();
     this.driver.stop();
@@ -275,9 +257,7 @@ export class Replica implements DriverEvents {
   }
 
   onUnreachable(member: MemberId): void {
-    this.driver.withNode((node) => {
-      node.stepLocal({ kind: "unreachable", member });
-    });
+    this.#stepLocal({ kind: "unreachable", member });
   }
 
   onSoftState(soft: SoftState): void {
@@ -315,20 +295,8 @@ export class Replica implements DriverEvents {
     this.#deps.reads.onReadState(response);
   }
 
-  onSnapshotOffered(message: SnapshotMessage): void {
-    this.#deps.events.onSnapshotOffered(message);
-  }
-
   onVoteGranted(): void {
     this.#lastGrantMs = this.#deps.clock.monotonicMs();
-  }
-
-  onLogContradicted(reason: LogContradiction): void {
-    this.#deps.events.onLogContradicted(reason);
-  }
-
-  onFatal(error: unknown): void {
-    this.#deps.events.onFatal(error);
   }
 
   onApplied(entry: Entry, applied: AppliedEntry): void {
@@ -411,12 +379,10 @@ export class Replica implements DriverEvents {
       {
         isLeaderless: () => this.driver.leader === noMember,
         forgetLeader: () => {
-          this.driver.withNode((node) => {
-            node.stepLocal({ kind: "forgetLeader" });
-          });
+          this.#stepLocal({ kind: "forgetLeader" });
         },
         campaign: () => {
-          this.#campaign();
+          this.#stepLocal({ kind: "hup" });
         },
         lastGrantMs: () => this.#lastGrantMs,
       },
@@ -425,9 +391,9 @@ export class Replica implements DriverEvents {
     );
   }
 
-  #campaign(): void {
+  #stepLocal(input: LocalInput): void {
     this.driver.withNode((node) => {
-      node.stepLocal({ kind: "hup" });
+      node.stepLocal(input);
     });
   }
 }
@@ -524,8 +490,7 @@ class Roster {
   follow(directory: Directory): void {
     this.#directory = directory;
     this.#deps.transport.setPeers(this.peers());
-    const { members } = this.#directory;
-    const known = new Set(members.map((member) => member.memberId));
+    const known = new Set(directory.members.map((member) => member.memberId));
     for (const perMember of [this.#lastMessageMs, this.#reports, this.#lost]) {
       for (const member of [...perMember.keys()]) if (!known.has(member)) perMember.delete(member);
     }
@@ -560,7 +525,6 @@ class Roster {
   }
 
   nodeIdOf(member: MemberId): string {
-    if (member === noMember) return "";
     return recordOf(this.#directory, member)?.nodeId ?? "";
   }
 

@@ -68,10 +68,7 @@ function loopOf(node: RaftNode): Loop {
     onInstalled: ignore,
     onInstallDurable: ignore,
     onReadState: ignore,
-    onSnapshotOffered: ignore,
     onVoteGranted: ignore,
-    onLogContradicted: ignore,
-    onFatal: (error) => fatal.push(error),
     onMembershipDurable: (logIndex) => {
       expect(machine.state.logIndex).toBeGreaterThanOrEqual(logIndex);
       told.push(logIndex);
@@ -104,6 +101,9 @@ function loopOf(node: RaftNode): Loop {
       logger: silentLogger,
       beforeReady: ignore,
       events,
+      onSnapshotOffered: ignore,
+      onLogContradicted: ignore,
+      onFatal: (error) => fatal.push(error),
       send: (messages) => sent.push(...messages),
       soon: (callback) => later.push(callback),
       clock,
