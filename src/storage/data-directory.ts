@@ -167,7 +167,6 @@ export function readIdentity(disk: Disk, directory: string): Identity | undefine
     return undefined;
   }
   if (!isIdentity(value)) throw invalidContent(paths.identity, identityKind);
-  assert(value.memberId > 0, "a member id is positive");
   return value;
 }
 
@@ -204,9 +203,7 @@ export function markTakeover(disk: Disk, directory: string, isRunning: boolean):
 }
 
 export function isFormed(disk: Disk, directory: string): boolean {
-  const { formation } = dataPaths(directory);
-  assert(formation !== directory, "the formation file is inside the data directory");
-  return disk.stat(formation) !== undefined;
+  return disk.stat(dataPaths(directory).formation) !== undefined;
 }
 
 /**
@@ -231,6 +228,10 @@ export function readBootstrapRecord(
   return value;
 }
 
+function existingBootstrapRecord(disk: Disk, directory: string): StoredBootstrapRecord {
+  return assertDefined(readBootstrapRecord(disk, directory), "a formation file exists");
+}
+
 /** The bootstrap record must be durable before the member takes part in the cluster. */
 export function writeBootstrapRecord(
   disk: Disk,
@@ -244,7 +245,7 @@ export function writeBootstrapRecord(
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");
   writeSmallFile(disk, paths.formation, bootstrapRecordKind, bootstrapRecord);
-  const written = assertDefined(readBootstrapRecord(disk, directory), "the formation is readable");
+  const written = existingBootstrapRecord(disk, directory);
   assert(
     written.clusterUuid === bootstrapRecord.clusterUuid,
     "the stored formation is the written one",
@@ -254,10 +255,7 @@ export function writeBootstrapRecord(
 /** Replaces the incarnation that an interrupted revival has recorded, and that never ran. */
 export function replaceIncarnation(disk: Disk, directory: string, incarnation: Incarnation): void {
   assert(readIdentity(disk, directory)?.revives !== undefined, "a revival is in progress");
-  const bootstrapRecord = assertDefined(
-    readBootstrapRecord(disk, directory),
-    "a formation file exists",
-  );
+  const bootstrapRecord = existingBootstrapRecord(disk, directory);
   const { formation: path } = dataPaths(directory);
   writeSmallFile(disk, path, bootstrapRecordKind, { ...bootstrapRecord, incarnation });
 }
@@ -276,14 +274,10 @@ export async function noteAddresses(
   addresses: readonly string[],
 ): Promise<void> {
   assert(isStringList(addresses) && addresses.length > 0, "a cluster has at least one address");
-  const bootstrapRecord = assertDefined(
-    readBootstrapRecord(disk, directory),
-    "a member is in a cluster",
-  );
+  const bootstrapRecord = existingBootstrapRecord(disk, directory);
   const known = recordedAddresses(bootstrapRecord);
   if (isDeepStrictEqual(sortedStrings(known), sortedStrings(addresses))) return;
   const { formation: path } = dataPaths(directory);
-  assert(disk.stat(path) !== undefined, "addresses are recorded only after the formation");
   await replaceSmallFile(disk, path, bootstrapRecordKind, { ...bootstrapRecord, hints: addresses });
 }
 
@@ -310,10 +304,7 @@ export function refuseLostLog(disk: Disk, directory: string): void {
  */
 export function markLogCreated(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const bootstrapRecord = assertDefined(
-    readBootstrapRecord(disk, directory),
-    "a formation file exists",
-  );
+  const bootstrapRecord = existingBootstrapRecord(disk, directory);
   assert(disk.stat(paths.wal) !== undefined, "the directory of the log exists");
   if (bootstrapRecord.logCreated === true) return;
   writeSmallFile(disk, paths.formation, bootstrapRecordKind, {

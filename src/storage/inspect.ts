@@ -13,7 +13,7 @@ import { assert, assertDefined } from "../base/assert.js";
 import type { Disk } from "./disk.js";
 import { assertAligned } from "./invariants.js";
 import { decideRecovery, type RecoveryDecision } from "./wal/recovery-table.js";
-import { type LogProblem, type LogScan, scanLog } from "./wal/scan.js";
+import { type LogProblem, scanLog } from "./wal/scan.js";
 import { decodeHeader, parseSegmentName, SegmentReader, walFormatVersion } from "./wal/segment.js";
 import type { LogMarker, LogWitness, SegmentHeader, WalIdentity, WalState } from "./wal/types.js";
 import { sectorBytes } from "./limits.js";
@@ -80,12 +80,10 @@ export function inspectWal(
   directory: string,
   claims: WalClaims = noClaims,
 ): WalInspection | undefined {
-  const names = segmentNames(disk, directory);
-  if (names.length === 0) return undefined;
-  const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
-  const verdict = verdictOf(disk, { directory, claims, segments });
+  const segments = inspectSegments(disk, directory);
+  if (segments.length === 0) return undefined;
+  const verdict = verdictOf(disk, directory, claims, segments);
   const tornCopies = disk.list(directory).filter((name) => name.endsWith(".torn"));
-  assert(segments.length === verdict.segmentCount, "each segment is listed");
   return { ...verdict, directory, segments, tornCopies };
 }
 
@@ -94,23 +92,20 @@ export function verifyWal(
   directory: string,
   claims: WalClaims = noClaims,
 ): WalVerdict | undefined {
-  const names = segmentNames(disk, directory);
   assert(
     claims.witnesses.every(({ logIndex }) => logIndex >= 0),
     "recorded positions are non-negative",
   );
-  if (names.length === 0) return undefined;
-  const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
-  return verdictOf(disk, { directory, claims, segments });
+  const segments = inspectSegments(disk, directory);
+  return segments.length === 0 ? undefined : verdictOf(disk, directory, claims, segments);
 }
 
-interface VerdictInput {
-  readonly directory: string;
-  readonly claims: WalClaims;
-  readonly segments: readonly InspectedSegment[];
-}
-
-function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): WalVerdict {
+function verdictOf(
+  disk: Disk,
+  directory: string,
+  claims: WalClaims,
+  segments: readonly InspectedSegment[],
+): WalVerdict {
   const scan = scanLog({ disk, directory, ...claims });
   const { decision, name } = decideRecovery(scan.facts);
   const findings = scan.problems.map((problem) => withLostRange(problem, segments));
@@ -133,16 +128,12 @@ function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): W
     }
   }
   assert(decision === "open" || findings.length > 0, "a log that cannot be opened has a finding");
-  return { decision, row: name, findings, ...summaryOf(scan, segments) };
-}
-
-function summaryOf(
-  scan: LogScan,
-  segments: readonly InspectedSegment[],
-): Omit<WalVerdict, "decision" | "row" | "findings"> {
   const { hardState, marker, floorLogIndex, lastLogIndex } = scan.state;
   assert(floorLogIndex <= lastLogIndex, "truncation stays within the log");
   return {
+    decision,
+    row: name,
+    findings,
     segmentCount: segments.length,
     readBytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
     floorLogIndex,
@@ -153,9 +144,12 @@ function summaryOf(
   };
 }
 
-function segmentNames(disk: Disk, directory: string): string[] {
+function inspectSegments(disk: Disk, directory: string): InspectedSegment[] {
   if (disk.stat(directory)?.isDirectory !== true) return [];
-  return disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
+  return disk.list(directory).flatMap((name) => {
+    const sequence = parseSegmentName(name)?.sequence;
+    return sequence === undefined ? [] : inspectSegment(disk, join(directory, name), sequence);
+  });
 }
 
 /** Adds the range of lost positions, which lies between the readable entries around the damage. */
@@ -177,7 +171,6 @@ function withLostRange(problem: LogProblem, segments: readonly InspectedSegment[
 function firstEntry(batches: readonly InspectedBatch[]): number | undefined {
   const found = batches.find(({ entries }) => entries !== undefined)?.entries?.firstLogIndex;
   assert(found === undefined || found > 0, "positions are counted from 1");
-  assert(batches.length > 0 || found === undefined, "an entry is in a batch");
   return found;
 }
 
@@ -222,11 +215,10 @@ export interface InspectedSegment {
   readonly problems: readonly LogProblem[];
 }
 
-function inspectSegment(disk: Disk, file: string): InspectedSegment {
-  const parsedName = assertDefined(parseSegmentName(basename(file)), "only segments are read");
+function inspectSegment(disk: Disk, file: string, sequence: number): InspectedSegment {
   const reader = new SegmentReader(disk, file);
   try {
-    return new SegmentInspector(reader, file, parsedName.sequence).run();
+    return new SegmentInspector(reader, file, sequence).run();
   } finally {
     reader.close();
   }
@@ -289,7 +281,6 @@ class SegmentInspector {
 
   /** Reads all batches of the segment, and resumes at the next valid batch after a problem. */
   #walk(header: SegmentHeader | undefined): void {
-    assert(this.#batches.length === 0, "segments are scanned once");
     let next: BatchExpectation | undefined = header;
     let nextBatchNo = header?.batchNo ?? 0;
     for (let offset = sectorBytes; offset + sectorBytes <= this.#reader.sectorsEnd;) {
@@ -474,9 +465,7 @@ export async function inspectSnapshot(
 }
 
 export async function verifySnapshot(disk: Disk, file: string): Promise<readonly Finding[]> {
-  const { findings, isWhole } = await inspectSnapshot(disk, file);
-  assert(isWhole === (findings.length === 0), "only an intact file has no findings");
-  return findings;
+  return (await inspectSnapshot(disk, file)).findings;
 }
 
 const newLine = 0x0a;

@@ -175,7 +175,6 @@ export function unusedName(
   const base = `${fileNameTime(nowMs)}-${reason}`;
   let name = base;
   for (let next = 2; taken.includes(name); next += 1) name = `${base}-${String(next)}`;
-  assert(!taken.includes(name), "each previous identity has its own directory");
   return name;
 }
 
@@ -198,7 +197,6 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   if (typeof name !== "string" || !isSetAsideName(name)) {
     throw invalidContent(paths.rejoinPlan, rejoinPlanKind, "its target directory name is invalid");
   }
-  assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };
 }
 

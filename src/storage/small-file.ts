@@ -7,7 +7,14 @@ import { dirname } from "node:path";
 import { assert } from "../base/assert.js";
 import { FatalError, exitCode } from "../base/errors.js";
 import { checksum, hex32, viewOf } from "./bytes.js";
-import { type Disk, type FileId, systemCode, writeFailure } from "./disk.js";
+import {
+  type Disk,
+  type DiskWork,
+  systemCode,
+  workInBackground,
+  workNow,
+  writeFailure,
+} from "./disk.js";
 import { assertSize } from "./invariants.js";
 import { smallFileBytesMax } from "./limits.js";
 
@@ -35,22 +42,8 @@ export function writeSmallFile(
   kind: SmallFileKind,
   value: unknown,
 ): void {
-  assert(kind.version > 0, "versions are counted from 1");
-  const bytes = encode(kind, value);
-  try {
-    const temporary = openTemporary(disk, path);
-    try {
-      disk.pwrite(temporary.file, bytes, 0);
-      disk.fdatasync(temporary.file);
-    } finally {
-      disk.close(temporary.file);
-    }
-    disk.rename(temporary.path, path);
-    disk.syncDirectory(dirname(path));
-  } catch (error) {
-    throw writeFailure(`the ${kind.name} file`, path, error);
-  }
-  assert(disk.stat(path)?.bytes === bytes.byteLength, "a file has the length that was written");
+  const byteLength = workNow(disk, writing(disk, path, kind, value));
+  assert(disk.stat(path)?.bytes === byteLength, "a file has the length that was written");
 }
 
 /**
@@ -63,21 +56,30 @@ export async function replaceSmallFile(
   kind: SmallFileKind,
   value: unknown,
 ): Promise<void> {
+  await workInBackground(disk.background, writing(disk, path, kind, value));
+}
+
+/** Yields only the slow calls. Returns the length of the file. */
+function* writing(disk: Disk, path: string, kind: SmallFileKind, value: unknown): DiskWork<number> {
   assert(kind.version > 0, "versions are counted from 1");
   const bytes = encode(kind, value);
+  const temporary = `${path}.tmp`;
   try {
-    const temporary = openTemporary(disk, path);
+    if (disk.stat(temporary) !== undefined) disk.unlink(temporary);
+    assert(disk.stat(temporary) === undefined, "a new file begins empty");
+    const file = disk.open(temporary, "create");
     try {
-      await disk.background.pwrite(temporary.file, bytes, 0);
-      await disk.background.fdatasync(temporary.file);
+      yield (calls) => calls.pwrite(file, bytes, 0);
+      yield (calls) => calls.fdatasync(file);
     } finally {
-      disk.close(temporary.file);
+      disk.close(file);
     }
-    await disk.background.rename(temporary.path, path);
-    await disk.background.syncDirectory(dirname(path));
+    yield (calls) => calls.rename(temporary, path);
+    yield (calls) => calls.syncDirectory(dirname(path));
   } catch (error) {
     throw writeFailure(`the ${kind.name} file`, path, error);
   }
+  return bytes.byteLength;
 }
 
 /**
@@ -127,13 +129,6 @@ export function isDamage(thrown: unknown): thrown is FatalError {
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null;
-}
-
-function openTemporary(disk: Disk, path: string): { readonly file: FileId; readonly path: string } {
-  const temporary = `${path}.tmp`;
-  if (disk.stat(temporary) !== undefined) disk.unlink(temporary);
-  assert(disk.stat(temporary) === undefined, "a new file begins empty");
-  return { file: disk.open(temporary, "create"), path: temporary };
 }
 
 function encode(kind: SmallFileKind, value: unknown): Uint8Array {

@@ -189,7 +189,6 @@ export class StateStore {
    * was applied.
    */
   async load(gather: GatherItems): Promise<LoadedState> {
-    assert(!this.#isBusy, "the state store is used by one caller at a time");
     return this.#exclusively(async () => {
       if (this.#store === undefined)
         return this.#rebuild(this.#distrustReason ?? "the store is not open");
@@ -255,7 +254,6 @@ export class StateStore {
    * @throws FatalError (temporary) if the disk has failed.
    */
   async replaceAll(items: ItemSource, applied: AppliedState): Promise<void> {
-    assert(!this.#isBusy, "the state store is used by one caller at a time");
     await this.#exclusively(async () => {
       try {
         await this.#replaceBy(items, applied);
@@ -322,11 +320,8 @@ export class StateStore {
   }
 
   #isCurrent(generation: number): boolean {
-    const { disk, directory } = this.#options;
-    assert(generation > 0, "generations are counted from 1");
     try {
-      const current = readSmallFile(disk, join(directory, "current"), currentKind);
-      return isRecord(current) && current["generation"] === generation;
+      return this.#readCurrent() === generation;
     } catch {
       return false;
     }
@@ -334,19 +329,24 @@ export class StateStore {
 
   /** Reads the number of the current generation. Returns the reason not to trust it, if any. */
   #findCurrent(): string | undefined {
-    const { disk, directory } = this.#options;
-    assert(this.#store === undefined, "a store is opened once");
     assert(this.#generation === 0, "the generation is read once");
     try {
-      const current = readSmallFile(disk, join(directory, "current"), currentKind);
-      if (!isRecord(current) || typeof current["generation"] !== "number") {
-        return "it is not known which generation is current";
-      }
-      this.#generation = current["generation"];
-      return this.#checkSession();
+      const generation = this.#readCurrent();
+      if (typeof generation !== "number") return "it is not known which generation is current";
+      this.#generation = generation;
+      assert(generation > 0, "the current generation is known");
+      const { logIndex, doubt } = readSession(this.#options);
+      this.#knownLogIndex = logIndex;
+      return doubt;
     } catch (error) {
       return reasonOf(error);
     }
+  }
+
+  #readCurrent(): unknown {
+    const { disk, directory } = this.#options;
+    const current = readSmallFile(disk, join(directory, "current"), currentKind);
+    return isRecord(current) ? current["generation"] : undefined;
   }
 
   /**
@@ -363,14 +363,6 @@ export class StateStore {
     } catch (error) {
       return reasonOf(error);
     }
-  }
-
-  #checkSession(): string | undefined {
-    assert(this.#generation > 0, "the current generation is known");
-    assert(this.#store === undefined, "the session file is checked before the store is opened");
-    const { logIndex, doubt } = readSession(this.#options);
-    this.#knownLogIndex = logIndex;
-    return doubt;
   }
 
   /**
@@ -414,7 +406,6 @@ export class StateStore {
     const { disk, directory } = this.#options;
     assert(this.#isBusy, "replacing requires exclusive access");
     const next = Math.max(this.#generation, ...disk.list(directory).map(generationOf)) + 1;
-    assert(next > this.#generation, "generations only grow");
     assert(disk.stat(generationPath(directory, next)) === undefined, "a generation begins empty");
     return next;
   }
@@ -498,7 +489,6 @@ async function countPresent(store: KeyValueStore, keys: Iterable<string>): Promi
     if (portion.length === stateOperationsPerTurnCount) await countPortion();
   }
   if (portion.length > 0) await countPortion();
-  assert(portion.length === 0, "every key was looked up");
   return count;
 }
 

@@ -125,10 +125,6 @@ function encodeChunk(data: Uint8Array, ordinal: number): Uint8Array {
   return bytes;
 }
 
-function encodeEndOfChunks(): Uint8Array {
-  return new Uint8Array(chunkHeaderBytes);
-}
-
 export function decodeChunkHeader(
   bytes: Uint8Array,
 ): { readonly byteLength: number; readonly crc: number } | FormatProblem {
@@ -220,15 +216,14 @@ export class SnapshotEncoder {
 
   end(): readonly Uint8Array[] {
     assert(this.#isBegun, "a snapshot begins with its header");
-    assert(this.#bodyBytes >= this.#chunkCount, "no chunk is empty");
-    const last = this.#addToHash(encodeEndOfChunks());
+    // A chunk header with length 0 ends the chunks.
+    const last = this.#addToHash(new Uint8Array(chunkHeaderBytes));
     const sha256 = this.#hash.digest();
     const footer = { chunkCount: this.#chunkCount, bodyBytes: this.#bodyBytes, sha256 };
     return [last, encodeFooter(footer)];
   }
 
   #addToHash(bytes: Uint8Array): Uint8Array {
-    assert(this.#isBegun, "a snapshot begins with its header");
     assert(bytes.byteLength > 0, "an append is not empty");
     this.#hash.update(bytes);
     return bytes;

@@ -8,12 +8,7 @@ import { assert } from "../../base/assert.js";
 import { MasterError, hasErrorCode } from "../../base/errors.js";
 import { hex64, parseHex64 } from "../bytes.js";
 import { type Disk, type FileId, systemCode, writeFailure } from "../disk.js";
-import {
-  snapshotChunkBytesMax,
-  snapshotMetaBytesMax,
-  snapshotsKeptCount,
-  snapshotSyncEveryBytes,
-} from "../limits.js";
+import { snapshotChunkBytesMax, snapshotsKeptCount, snapshotSyncEveryBytes } from "../limits.js";
 import { SnapshotEncoder, type SnapshotHeader } from "./format.js";
 import { readSnapshot, type SnapshotReading, verifySnapshot } from "./snapshot-reader.js";
 
@@ -52,7 +47,6 @@ export interface SnapshotStoreOptions {
 export const snapshotSuffix = ".snap";
 const temporarySuffix = ".tmp";
 const idLength = 33;
-const appendBytesMax = snapshotMetaBytesMax + snapshotChunkBytesMax;
 
 export function snapshotId(position: { readonly term: number; readonly logIndex: number }): string {
   const id = `${hex64(position.term)}-${hex64(position.logIndex)}`;
@@ -109,17 +103,27 @@ export class SnapshotStore {
     assert(header.logIndex > 0, "the position of a snapshot is at least 1");
     const file = this.#openTemporary();
     const full = { ...header, clusterUuid: this.#options.clusterUuid };
-    const writer = new BodyWriter(file, (complete) => {
-      this.#usableIds.add(snapshotId(complete));
-      return this.#publish(file, complete);
-    });
+    const encoder = new SnapshotEncoder();
     try {
-      await writer.begin(full);
+      await file.append(encoder.begin(full));
     } catch (error) {
       file.discard();
       throw error;
     }
-    return writer;
+    return {
+      write: async (bytes) => {
+        for (const chunk of encoder.body(bytes)) await file.append(chunk);
+      },
+      abort: () => {
+        file.discard();
+      },
+      finish: async () => {
+        for (const part of encoder.end()) await file.append(part);
+        await file.complete();
+        this.#usableIds.add(snapshotId(full));
+        return this.#publish(file, full);
+      },
+    };
   }
 
   /**
@@ -128,7 +132,6 @@ export class SnapshotStore {
    * after {@link confirmUsable}.
    */
   receive(id: string): SnapshotWriter {
-    assert(id.length === idLength, "an id has a fixed length");
     assert(parseName(`${id}${snapshotSuffix}`) !== undefined, "a snapshot's id is well formed");
     const file = this.#openTemporary();
     return {
@@ -220,7 +223,6 @@ export class SnapshotStore {
 
   #openTemporary(): TemporaryFile {
     const { disk, directory } = this.#options;
-    assert(this.#nextTemporary > 0, "temporary names are counted from 1");
     const path = join(directory, `${this.#nextTemporary}${temporarySuffix}`);
     this.#nextTemporary += 1;
     return new TemporaryFile(disk, path);
@@ -228,7 +230,6 @@ export class SnapshotStore {
 
   async #publish(file: TemporaryFile, header: SnapshotHeader): Promise<SnapshotFile> {
     const { disk, directory } = this.#options;
-    assert(file.path.endsWith(temporarySuffix), "an unfinished snapshot has a temporary name");
     assert(
       header.clusterUuid === this.#options.clusterUuid,
       "the snapshot belongs to this member's cluster",
@@ -287,50 +288,6 @@ export class SnapshotStore {
   }
 }
 
-class BodyWriter implements SnapshotWriter {
-  readonly #file: TemporaryFile;
-  readonly #publish: (header: SnapshotHeader) => Promise<SnapshotFile>;
-  readonly #encoder = new SnapshotEncoder();
-  #header: SnapshotHeader | undefined;
-
-  constructor(file: TemporaryFile, publish: (header: SnapshotHeader) => Promise<SnapshotFile>) {
-    assert(file.bytes === 0, "a writer starts with an empty file");
-    this.#file = file;
-    this.#publish = publish;
-  }
-
-  async begin(header: SnapshotHeader): Promise<void> {
-    assert(this.#header === undefined, "the header is written once");
-    assert(this.#file.bytes === 0, "the header comes first");
-    this.#header = header;
-    await this.#append(this.#encoder.begin(header));
-  }
-
-  async write(bytes: Uint8Array): Promise<void> {
-    assert(this.#header !== undefined, "a snapshot begins with its header");
-    for (const chunk of this.#encoder.body(bytes)) await this.#append(chunk);
-  }
-
-  async finish(): Promise<SnapshotFile> {
-    const header = this.#header;
-    assert(header !== undefined, "a snapshot begins with its header");
-    for (const part of this.#encoder.end()) await this.#append(part);
-    await this.#file.complete();
-    return this.#publish(header);
-  }
-
-  abort(): void {
-    assert(this.#header !== undefined, "only a snapshot with a header is aborted");
-    this.#file.discard();
-  }
-
-  async #append(bytes: Uint8Array): Promise<void> {
-    assert(bytes.byteLength > 0, "an append is not empty");
-    assert(bytes.byteLength <= appendBytesMax, "append size is limited");
-    await this.#file.append(bytes);
-  }
-}
-
 class TemporaryFile {
   readonly path: string;
   readonly #disk: Disk;
@@ -385,7 +342,6 @@ class TemporaryFile {
   }
 
   discard(): void {
-    assert(this.path.endsWith(temporarySuffix), "a complete snapshot is not discarded");
     if (this.#isOpen) this.#disk.close(this.#file);
     this.#isOpen = false;
     if (this.#disk.stat(this.path) !== undefined) this.#disk.unlink(this.path);

@@ -91,39 +91,15 @@ export class MemoryDisk implements Disk {
 
   constructor() {
     this.background = {
-      open: async (path, mode) => {
-        await Promise.resolve();
-        return this.open(path, mode);
-      },
-      close: async (file) => {
-        await Promise.resolve();
-        this.close(file);
-      },
+      open: deferred(this.open.bind(this)),
+      close: deferred(this.close.bind(this)),
       pread: (file, target, position) => Promise.resolve(this.pread(file, target, position)),
-      pwrite: async (file, source, position) => {
-        await Promise.resolve();
-        this.pwrite(file, source, position);
-      },
-      fdatasync: async (file) => {
-        await Promise.resolve();
-        this.fdatasync(file);
-      },
-      syncDirectory: async (path) => {
-        await Promise.resolve();
-        this.syncDirectory(path);
-      },
-      rename: async (from, to) => {
-        await Promise.resolve();
-        this.rename(from, to);
-      },
-      unlink: async (path) => {
-        await Promise.resolve();
-        this.unlink(path);
-      },
-      remove: async (path) => {
-        await Promise.resolve();
-        this.remove(path);
-      },
+      pwrite: deferred(this.pwrite.bind(this)),
+      fdatasync: deferred(this.fdatasync.bind(this)),
+      syncDirectory: deferred(this.syncDirectory.bind(this)),
+      rename: deferred(this.rename.bind(this)),
+      unlink: deferred(this.unlink.bind(this)),
+      remove: deferred(this.remove.bind(this)),
     };
   }
 
@@ -341,6 +317,15 @@ export class MemoryDisk implements Disk {
     this.onMutation?.(call, path);
     if (this.failure?.mutation === this.mutations) throw systemError(this.failure.code, path);
   }
+}
+
+function deferred<Args extends unknown[], Result>(
+  call: (...args: Args) => Result,
+): (...args: Args) => Promise<Result> {
+  return async (...args) => {
+    await Promise.resolve();
+    return call(...args);
+  };
 }
 
 function writeUnsynced(inode: Inode, source: Uint8Array, position: number): void {
