@@ -120,14 +120,11 @@ async function testCopyOf(
     }));
     return [name, { ...index, shards }] as const;
   });
-  const withoutNodes = {
+  return {
+    ...state,
     nodes: PersistentMap.empty<never>(),
     absences: PersistentMap.empty<never>(),
     intents: PersistentMap.empty<never>(),
-  };
-  return {
-    ...state,
-    ...withoutNodes,
     clusterUuid,
     ...settledAt("raft"),
     backups: [],

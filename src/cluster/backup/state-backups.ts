@@ -93,21 +93,13 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
 
 /** Estimates the number of records without a loop over all shards. */
 function countItems(cluster: ClusterState): number {
-  const { nodes, indices, tombstones, intents, tokens, templates, moves, backups } = cluster;
+  const { nodes, absences, indices, tombstones, intents, tokens, templates, moves } = cluster;
+  const { backups, settingsHistory, purges } = cluster;
   // The metadata and the settings are one record each, as are the lists of backups, of past
   // settings and of purges unless they are empty.
-  let count = 2 + Math.sign(backups.length) + Math.sign(cluster.settingsHistory.records.length);
-  count += Math.sign(cluster.purges.length);
-  for (const map of [
-    nodes,
-    cluster.absences,
-    indices,
-    tombstones,
-    intents,
-    tokens,
-    templates,
-    moves,
-  ]) {
+  let count =
+    2 + [backups, settingsHistory.records, purges].filter((list) => list.length > 0).length;
+  for (const map of [nodes, absences, indices, tombstones, intents, tokens, templates, moves]) {
     count += map.size;
   }
   for (const { shards } of indices.values()) count += shards.length;

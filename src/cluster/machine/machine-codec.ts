@@ -131,7 +131,7 @@ export function decodeMeta(
   const { clusterUuid, timeMs, hash, version } = raw;
   if (membership === undefined || leader === undefined) return undefined;
   const directory = readDirectory(raw["directory"], membership, founders);
-  if (directory === undefined) return undefined;
+  if (directory === undefined || directoryProblem(directory) !== undefined) return undefined;
   if (typeof clusterUuid !== "string" || typeof hash !== "string") return undefined;
   if (!Number.isSafeInteger(timeMs) || !Number.isSafeInteger(version)) return undefined;
   const numbers = { timeMs: timeMs as number, version: version as number };
@@ -143,16 +143,12 @@ function readDirectory(
   membership: Membership,
   founders: readonly PeerAddress[],
 ): Directory | undefined {
-  if (value === undefined) return ifValid({ ...foundingDirectory(founders), membership });
+  if (value === undefined) return { ...foundingDirectory(founders), membership };
   const raw = fieldsOf(value);
   const removed = readIds(raw["removed"]);
   const members = readRecords(raw["members"]);
   if (removed === undefined || members === undefined) return undefined;
-  return ifValid({ membership, members, removed });
-}
-
-function ifValid(directory: Directory): Directory | undefined {
-  return directoryProblem(directory) === undefined ? directory : undefined;
+  return { membership, members, removed };
 }
 
 function readRecords(value: unknown): MemberRecord[] | undefined {
@@ -175,9 +171,7 @@ function readMembership(value: unknown): Membership | undefined {
 }
 
 function readIds(value: unknown): MemberId[] | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const ids = value as unknown[];
-  return ids.every(isId) ? ids : undefined;
+  return Array.isArray(value) && value.every(isId) ? value : undefined;
 }
 
 export function encodeItemLine(item: Item): string {
@@ -198,7 +192,7 @@ export function decodeItemLine(line: string): Item | undefined {
 export function buildMachineState(
   at: { readonly logIndex: number; readonly term: number },
   meta: MachineMeta,
-  { hash, decoded }: { readonly hash: string; readonly decoded: DecodedState },
+  { hash, decoded }: CollectedState,
 ): MachineState | string {
   if (hash !== meta.hash) return `the items hash to ${hash}, but the recorded hash is ${meta.hash}`;
   if (!decoded.ok) return decoded.problem;

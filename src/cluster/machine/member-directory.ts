@@ -3,7 +3,7 @@
  * removed members to the Raft configuration, which has only IDs. It starts with the initial members
  * (founders) and changes only when a membership entry is applied.
  */
-import { assert, assertDefined } from "../../base/assert.js";
+import { assertDefined } from "../../base/assert.js";
 import { compareNumbers, sortedNumbers } from "../../base/sorted.js";
 import {
   allMembers,
@@ -344,7 +344,7 @@ export function directoryText(directory: Directory): string {
     member.replaces,
     ...(spare || zone !== "" ? [spare, zone] : []),
   ]);
-  const text = JSON.stringify([
+  return JSON.stringify([
     voters,
     votersOutgoing,
     learners,
@@ -353,8 +353,6 @@ export function directoryText(directory: Directory): string {
     members,
     directory.removed,
   ]);
-  assert(text.length > 0, "the text of a member directory is not empty");
-  return text;
 }
 
 /** Error message for a process at `address` whose data directory was copied from `original`. */

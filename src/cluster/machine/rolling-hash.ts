@@ -7,6 +7,7 @@
  * work continues in slices, while later entries are applied.
  */
 import { assertDefined } from "../../base/assert.js";
+import { runToEnd, type Steps } from "../../base/steps.js";
 import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
 import { ItemSum, type StateHash, type TextHash } from "../../state/encoding/hash.js";
 import { ChangedItems } from "../../state/encoding/items.js";
@@ -64,7 +65,7 @@ interface Hashed {
 interface Job {
   readonly segment: Segment;
   readonly next: Segment;
-  readonly slices: Iterator<undefined, Hashed>;
+  readonly slices: Steps<Hashed>;
   readonly waiting: (() => void)[];
   /** False after a snapshot has replaced the state that the segment belongs to. */
   isStored: boolean;
@@ -130,11 +131,7 @@ export class RollingHash {
     while (this.#jobFor(segment, count) !== undefined) this.#runSlice();
     const known = knownHash(segment, count);
     if (known !== undefined) return known;
-    const slices = hashSlices(segment, count, this.#hashText, this.#sliceLength);
-    for (;;) {
-      const slice = slices.next();
-      if (slice.done === true) return slice.value.hash;
-    }
+    return runToEnd(hashSlices(segment, count, this.#hashText, this.#sliceLength)).hash;
   }
 
   afterHashing(segment: Segment, count: number, use: () => void): void {
@@ -239,7 +236,7 @@ function* hashSlices(
   count: number,
   hashText: TextHash,
   sliceLength: number,
-): Generator<undefined, Hashed> {
+): Steps<Hashed> {
   const sum = new ItemSum(hashText, assertDefined(segment.hashBefore, "jobs run in order"));
   let length = 0;
   const isSliceFull = (addedLength: number): boolean => {

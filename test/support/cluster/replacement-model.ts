@@ -6,6 +6,7 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import {
   applyMembershipEntry,
+  currentMembers,
   type Directory,
   foundingDirectory,
 } from "../../../src/cluster/machine/member-directory.js";
@@ -17,6 +18,7 @@ import {
   type PlanView,
 } from "../../../src/cluster/raft-backend/membership/membership-rules.js";
 import {
+  caughtUpLearner,
   type Decision,
   nextChange,
   type ReplacementInput,
@@ -27,7 +29,6 @@ import {
   type BootstrapStep,
 } from "../../../src/cluster/raft-backend/recovery/cluster-bootstrap.js";
 import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
-import { steadyChecksMin } from "../../../src/cluster/limits.js";
 import type {
   BootstrapRecord,
   PeerAddress,
@@ -201,7 +202,7 @@ export class ReplacementModel {
 
   /** Returns the probe response of the process at `address`, or undefined if none runs there. */
   #probe(address: string): PeerProbeResponse | undefined {
-    const { members, membership, removed } = this.directory;
+    const { members, removed } = this.directory;
     const rejoiner = [...this.#awaitingRejoin].find((member) => member.address === address);
     const running =
       rejoiner ??
@@ -224,10 +225,7 @@ export class ReplacementModel {
       peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
     if (rejoiner !== undefined) return emptyDiskResponse;
-    const withSuffrage = members.map((member) => {
-      const suffrage = membership.voters.includes(member.memberId) ? "voter" : "learner";
-      return { ...member, suffrage } as const;
-    });
+    const withSuffrage = currentMembers(this.directory);
     const cluster = { bootstrapRecord: this.#bootstrapRecord, members: withSuffrage, removed };
     return { ...emptyDiskResponse, ...cluster, takesEmptyDisks: true };
   }
@@ -239,10 +237,7 @@ export class ReplacementModel {
 
   /** Promotes a learner that has caught up, or else commits the change from `nextChange`. */
   #changeAutomatically(input: ReplacementInput): void {
-    const caughtUp = this.directory.members.find(({ memberId }) => {
-      const { isJoining = false, steadyChecks = 0 } = input.members.get(memberId) ?? {};
-      return isJoining && steadyChecks >= steadyChecksMin;
-    });
+    const caughtUp = caughtUpLearner(input);
     if (caughtUp !== undefined) {
       this.commitPlan(planPromotion(input.view, caughtUp));
       return;

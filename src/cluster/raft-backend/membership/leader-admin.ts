@@ -23,7 +23,6 @@ import {
   memberCheckIntervalMs,
   newcomerProbeTimeoutMs,
   promoteLagEntriesMax,
-  steadyChecksMin,
   successorLagEntriesMax,
   successorWaitMs,
   staleContactMs,
@@ -49,6 +48,7 @@ import {
 import { emptyDiskProblem, lostSpareToReplace, planZones, timeText } from "./spare-rules.js";
 import type { Upgrades } from "./upgrades.js";
 import {
+  caughtUpLearner,
   type Decision,
   type ObservedMember,
   mixedReleasesReason,
@@ -202,28 +202,30 @@ export class LeaderAdmin {
   }
 
   async #plan(request: Exclude<MemberRequest, { kind: "list" | "transfer" }>): Promise<Plan> {
+    if (request.kind === "remove")
+      return planRemove(this.#planView(request.origin), request.memberId);
+    if (request.kind === "promote") {
+      const { memberId, origin } = request;
+      const progress = this.#progressOf(memberId);
+      return planPromote(this.#planView(origin), memberId, progress, promoteLagEntriesMax);
+    }
+    const probed = await this.#probe(request.peerAddress);
+    const view = this.#planView(request.origin);
     switch (request.kind) {
       case "add": {
-        const newcomer = await this.#probe(request.peerAddress);
-        const view = this.#planView(request.origin);
         const { members } = this.#watch;
         const lost =
           request.spare === true
             ? lostSpareToReplace(view.directory, members, this.#lostAfterChecks())
             : undefined;
-        if (lost === undefined) return planAdd(view, newcomer, request);
+        if (lost === undefined) return planAdd(view, probed, request);
         const { memberId } = lost;
-        return planReplace(view, newcomer, { ...request, kind: "replace", memberId });
+        return planReplace(view, probed, { ...request, kind: "replace", memberId });
       }
-      case "replace": {
-        const newcomer = await this.#probe(request.peerAddress);
-        return planReplace(this.#planView(request.origin), newcomer, request);
-      }
+      case "replace":
+        return planReplace(view, probed, request);
       case "rejoin": {
-        const newcomer = await this.#probe(request.peerAddress);
-        const isOldRunning = this.#isReachable(request.memberId);
-        const view = this.#planView(request.origin);
-        const plan = planRejoin(view, newcomer, request, isOldRunning);
+        const plan = planRejoin(view, probed, request, this.#isReachable(request.memberId));
         if (plan.kind !== "change" || request.reason !== emptyDiskReason) return plan;
         // A master with an empty disk may replace its previous identity (its old member ID) only
         // once that identity has been absent long enough to count as lost.
@@ -234,17 +236,8 @@ export class LeaderAdmin {
         this.#emptyDisks.onRequest(view.directory, request, absence);
         return { kind: "refuse", code: "wrong_state", message };
       }
-      case "update": {
-        const found = await this.#probe(request.peerAddress);
-        return planUpdate(this.#planView(request.origin), found, request);
-      }
-      case "remove":
-        return planRemove(this.#planView(request.origin), request.memberId);
-      case "promote": {
-        const { memberId } = request;
-        const status = this.#progressOf(memberId);
-        return planPromote(this.#planView(request.origin), memberId, status, promoteLagEntriesMax);
-      }
+      case "update":
+        return planUpdate(view, probed, request);
     }
   }
 
@@ -408,11 +401,7 @@ export class LeaderAdmin {
   }
 
   #nextPlan(input: ReplacementInput): Plan | undefined {
-    const { members } = this.#deps.replica.directory;
-    const joined = members.find(({ memberId }) => {
-      const { isJoining = false, steadyChecks = 0 } = input.members.get(memberId) ?? {};
-      return isJoining && steadyChecks >= steadyChecksMin;
-    });
+    const joined = caughtUpLearner(input);
     if (joined !== undefined) return planPromotion(input.view, joined);
     this.#lastDecision = nextChange(input);
     if (this.#lastDecision.kind === "change") return this.#lastDecision.plan;

@@ -1,7 +1,7 @@
 /**
  * Pure functions that validate a membership operation and turn it into a Raft configuration change.
- * leader-admin.ts runs the resulting {@link Plan}. Other functions tell whether an operation has
- * taken effect (`isGoalReached`), and whether a removed member may shut down (`canStop`).
+ * leader-admin.ts runs the resulting {@link Plan}. `canStop` tells whether a removed member may
+ * shut down.
  *
  * The directory is the replicated list of member records. A new member (newcomer) always starts as
  * a learner, and its record says what follows: with `promotes` it becomes a voter once it has

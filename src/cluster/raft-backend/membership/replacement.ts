@@ -102,6 +102,14 @@ export function nextChange(input: ReplacementInput): Decision {
   return { kind: "none", ...explainAwayVoter(input, members) };
 }
 
+/** Returns a joining learner that has kept up long enough to become a voter. */
+export function caughtUpLearner({ view, members }: ReplacementInput): MemberRecord | undefined {
+  return view.directory.members.find(({ memberId }) => {
+    const { isJoining = false, steadyChecks = 0 } = members.get(memberId) ?? {};
+    return isJoining && steadyChecks >= steadyChecksMin;
+  });
+}
+
 /** Spares that can become voters now, the one with the longest log first. */
 function steadySpares({ lostAfterChecks }: ReplacementInput, members: readonly Member[]): Member[] {
   return members

@@ -14,7 +14,6 @@
  * that does not affect the peer's current process. Peers that do not count their starts send the
  * count 0, and are accepted.
  */
-import { assert } from "../../../base/assert.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { exitCode, FatalError } from "../../../base/errors.js";
 import type { MemberId, Message } from "../../../raft/types.js";
@@ -40,6 +39,12 @@ interface KnownBoot {
   readonly position?: DurablePosition | undefined;
 }
 
+interface StoredBoots extends PeerBoot {
+  readonly peers: readonly KnownBoot[];
+}
+
+const noBoots: StoredBoots = { count: 0, nonces: [], peers: [] };
+
 interface LedgerDeps {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -56,7 +61,8 @@ const bootsKind: SmallFileKind = {
 
 export class BootLedger {
   readonly own: PeerBoot;
-  readonly #deps: LedgerDeps & { readonly path: string };
+  readonly #path: string;
+  readonly #deps: LedgerDeps;
   /** Ordered by the time of the last change, oldest first. */
   readonly #peers = new Map<MemberId, KnownBoot>();
   /** A full disk delays the write of a position, but ends the process for the write of a start. */
@@ -65,14 +71,12 @@ export class BootLedger {
   #isClosed = false;
   #saving: Promise<void> | undefined;
 
-  private constructor(
-    own: PeerBoot,
-    peers: readonly KnownBoot[],
-    deps: LedgerDeps & { readonly path: string },
-  ) {
-    assert(own.count > 0, "the count includes this start");
-    this.own = own;
+  private constructor(path: string, before: StoredBoots, nonce: number, deps: LedgerDeps) {
+    const { count, nonces, peers } = before;
+    this.own = { count: count + 1, nonces: [nonce, ...nonces].slice(0, bootNoncesMax) };
+    writeSmallFile(deps.disk, path, bootsKind, { ...this.own, peers });
     for (const peer of peers) this.#peers.set(peer.memberId, peer);
+    this.#path = path;
     this.#deps = deps;
   }
 
@@ -83,13 +87,9 @@ export class BootLedger {
    */
   static open(directory: string, nonce: number, deps: LedgerDeps): BootLedger {
     const path = dataPaths(directory).boots;
-    const value = readSmallFile(deps.disk, path, bootsKind) ?? { count: 0, nonces: [], peers: [] };
-    const known = readBoots(value);
+    const known = readBoots(readSmallFile(deps.disk, path, bootsKind) ?? noBoots);
     if (known === undefined) throw invalidContent(path, bootsKind);
-    const { count, nonces, peers } = known;
-    const own = { count: count + 1, nonces: [nonce, ...nonces].slice(0, bootNoncesMax) };
-    writeSmallFile(deps.disk, path, bootsKind, { ...own, peers });
-    return new BootLedger(own, peers, { ...deps, path });
+    return new BootLedger(path, known, nonce, deps);
   }
 
   /**
@@ -97,10 +97,7 @@ export class BootLedger {
    * that could remember a higher count.
    */
   static startOver(directory: string, nonce: number, deps: LedgerDeps): BootLedger {
-    const path = dataPaths(directory).boots;
-    const own = { count: 1, nonces: [nonce] };
-    writeSmallFile(deps.disk, path, bootsKind, { ...own, peers: [] });
-    return new BootLedger(own, [], { ...deps, path });
+    return new BootLedger(dataPaths(directory).boots, noBoots, nonce, deps);
   }
 
   /**
@@ -188,13 +185,11 @@ export class BootLedger {
       this.#unsaved = "nothing";
       const value = { ...this.own, peers: [...this.#peers.values()] };
       try {
-        await replaceSmallFile(this.#deps.disk, this.#deps.path, bootsKind, value);
+        await replaceSmallFile(this.#deps.disk, this.#path, bootsKind, value);
       } catch (thrown) {
         if (!isRequired && isShortage(thrown)) continue;
-        const text = `${this.#deps.path} cannot be written: check the disk and its free space, then restart`;
-        this.#deps.onError(
-          new FatalError(exitCode.temporary, text, { file: this.#deps.path }, thrown),
-        );
+        const text = `${this.#path} cannot be written: check the disk and its free space, then restart`;
+        this.#deps.onError(new FatalError(exitCode.temporary, text, { file: this.#path }, thrown));
         return;
       }
     }
@@ -214,9 +209,7 @@ function isOldCopy(boot: PeerBoot, known: KnownBoot): boolean {
   return nonceOfKnownStart !== undefined && nonceOfKnownStart !== known.nonce;
 }
 
-function readBoots(
-  value: unknown,
-): (PeerBoot & { readonly peers: readonly KnownBoot[] }) | undefined {
+function readBoots(value: unknown): StoredBoots | undefined {
   if (!isRecord(value)) return undefined;
   const { count, nonces, peers } = value;
   if (!isWhole(count) || !Array.isArray(nonces) || !Array.isArray(peers)) return undefined;

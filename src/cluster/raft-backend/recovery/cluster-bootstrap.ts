@@ -275,7 +275,14 @@ function decideForForeignCluster(
       why: `${address} does not know the members of cluster ${clusterUuid} yet`,
     };
   }
-  if (isClusterOfOne(response)) return decideForClusterOfOne(address, response, self);
+  // A cluster that never had a second member cannot have included this one, so this member may
+  // safely wait to be added.
+  if (isClusterOfOne(response)) {
+    const why =
+      `${response.nodeId} at ${address} has its own cluster, which is not empty. ` +
+      `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
+    return { kind: "wait", why, joins: true };
+  }
   const text =
     `${address} belongs to cluster ${clusterUuid}, which does not include this member, and the` +
     " data directory is empty. If the member is new, start it with --join and add it" +
@@ -330,21 +337,6 @@ function findPreviousIdentity(
  */
 function knowsMembers({ memberId, members }: PeerProbeResponse): boolean {
   return members.some((one) => one.memberId === memberId);
-}
-
-/**
- * A cluster that never had a second member cannot have included this one, so this member may safely
- * wait to be added.
- */
-function decideForClusterOfOne(
-  address: string,
-  response: PeerProbeResponse,
-  self: FormingMember,
-): BootstrapStep {
-  const why =
-    `${response.nodeId} at ${address} has its own cluster, which is not empty. ` +
-    `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
-  return { kind: "wait", why, joins: true };
 }
 
 /** True if a cluster never had a second member, as far as the responding member knows. */
@@ -402,11 +394,8 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   if (founder?.memberId !== self.memberId) {
     return { kind: "wait", why: `${founder?.nodeId ?? "no member"} will create the cluster` };
   }
-  return { kind: "found", members, featureVersion: commonFeatureVersion(probed) };
-}
-
-function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
-  return Math.min(...probed.map(({ response }) => response?.featureVersion ?? 1));
+  const featureVersion = Math.min(...probed.map(({ response }) => response?.featureVersion ?? 1));
+  return { kind: "found", members, featureVersion };
 }
 
 function reasonNotToFoundWith(

@@ -126,7 +126,8 @@ export async function healDirectory(
   const bootstrapRecord = readBootstrapRecord(disk, dataDir);
   const clusterUuid = bootstrapRecord?.clusterUuid ?? identity.replaces?.clusterUuid;
   if (clusterUuid === undefined) throw noPeersError(dataDir, suspicion);
-  const memberId = knownIdOf(identity, disk, dataDir);
+  // The cluster knows this member under its old ID until the new one has joined.
+  const { memberId } = bootstrapRecord === undefined ? (identity.replaces ?? identity) : identity;
   const old = {
     memberId,
     nodeId,
@@ -164,12 +165,6 @@ function createIdentity(
     "formatted an empty data directory",
   );
   return identity;
-}
-
-/** ID under which the cluster knows this member: the old one until the new one has joined. */
-function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
-  const hasJoined = readBootstrapRecord(disk, dataDir) !== undefined;
-  return hasJoined ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
 }
 
 /**
@@ -319,15 +314,12 @@ export class Quarantine {
       "this member's data is not trusted any more; it stops serving immediately",
     );
     const fatal = this.#mark(suspicion);
-    if (member === undefined || reason !== "state-diverged") {
+    const end = (): void => {
       member?.stop();
       onFatal(fatal);
-      return;
-    }
-    this.#stepDown(member, () => {
-      member.stop();
-      onFatal(fatal);
-    });
+    };
+    if (member === undefined || reason !== "state-diverged") end();
+    else this.#stepDown(member, end);
   }
 
   /**

@@ -219,8 +219,9 @@ async function restartCluster(
   const formerAddresses = [...addresses].slice(0, formerAddressesMax);
   const incarnation = { id: deps.newId(), firstTerm: revived.term, formerAddresses };
   const hash = await hashGradually(revived.cluster, pauseBy(deps.soon));
+  recordRevival(disk, dataDir, { ...bootstrapRecord, incarnation }, revived.directory);
   const initialLog = { paths, state: { ...revived, hash }, memberId, clusterUuid };
-  await writeRevived({ ...initialLog, bootstrapRecord, incarnation }, options, disk);
+  await writeInitialLog(initialLog, options, disk);
   logger.warn(
     {
       event: "revived",
@@ -372,21 +373,15 @@ function skipAhead(
   };
 }
 
-async function writeRevived(
-  what: InitialLog & {
-    readonly bootstrapRecord: BootstrapRecord;
-    readonly incarnation: Incarnation;
-  },
-  options: MemberOptions,
+function recordRevival(
   disk: Disk,
-): Promise<void> {
-  const { paths, bootstrapRecord, incarnation, state } = what;
-  const { directory } = paths;
-  if (recordedCluster(disk, directory) === undefined) {
-    const addresses = state.directory.members.map((one) => one.address);
-    recordCluster(disk, directory, { ...bootstrapRecord, incarnation }, addresses);
-  } else replaceIncarnation(disk, directory, incarnation);
-  await writeInitialLog(what, options, disk);
+  dataDir: string,
+  record: BootstrapRecord & { readonly incarnation: Incarnation },
+  { members }: Directory,
+): void {
+  const addresses = members.map((one) => one.address);
+  if (recordedCluster(disk, dataDir) === undefined) recordCluster(disk, dataDir, record, addresses);
+  else replaceIncarnation(disk, dataDir, record.incarnation);
 }
 
 export interface RestartState {
