@@ -67,55 +67,31 @@ export interface MethodFacts {
   readonly isUncharted?: true;
 }
 
+/** By default, no sender repeats a call, and all calls need an audit line unless they only read. */
+type Row = Pick<MethodFacts, "permission" | "runsOn"> & Partial<MethodFacts>;
+
+function withDefaults(row: Row): MethodFacts {
+  return { retry: "never", audit: row.permission === "read" ? "none" : "required", ...row };
+}
+
 const table = {
   // MasterService
   GetClusterState: {
     permission: "read",
     runsOn: "member",
     retry: "always",
-    audit: "none",
     isShared: true,
     hasNameList: true,
   },
-  WatchClusterState: {
-    permission: "read",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "none",
-    isUncharted: true,
-  },
-  CreateIndex: { permission: "index", runsOn: "member", retry: "never", audit: "required" },
-  DeleteIndex: {
-    permission: "index",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  UpdateIndexSettings: {
-    permission: "index",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  GetIndexMetadata: {
-    permission: "read",
-    runsOn: "member",
-    retry: "always",
-    audit: "none",
-    isShared: true,
-  },
-  AllocateShard: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
-  RebalanceShards: {
-    permission: "operate",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    hasNameList: true,
-  },
+  WatchClusterState: { permission: "read", runsOn: "receiver", isUncharted: true },
+  CreateIndex: { permission: "index", runsOn: "member" },
+  DeleteIndex: { permission: "index", runsOn: "member", isLocal: true },
+  UpdateIndexSettings: { permission: "index", runsOn: "member", isLocal: true },
+  GetIndexMetadata: { permission: "read", runsOn: "member", retry: "always", isShared: true },
+  AllocateShard: { permission: "operate", runsOn: "member" },
+  RebalanceShards: { permission: "operate", runsOn: "member", hasNameList: true },
   RegisterNode: { permission: "node", runsOn: "member", retry: "by-master", audit: "all" },
-  UnregisterNode: { permission: "node", runsOn: "member", retry: "never", audit: "all" },
+  UnregisterNode: { permission: "node", runsOn: "member", audit: "all" },
   NodeHeartbeat: {
     permission: "node",
     runsOn: "member",
@@ -127,187 +103,68 @@ const table = {
   ReportShardFailed: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   GetAccess: { permission: "node", runsOn: "receiver", retry: "by-client", audit: "denied" },
   // AllocationAdmin
-  SetNodeIntent: { permission: "operate", runsOn: "leader", retry: "by-master", audit: "required" },
-  ClearNodeIntent: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
-  ListNodeIntents: {
-    permission: "read",
-    runsOn: "leader",
-    retry: "always",
-    audit: "none",
-    isLocal: true,
-  },
-  WatchDrain: {
-    permission: "read",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "none",
-    isUncharted: true,
-  },
-  SafeToRestart: { permission: "read", runsOn: "leader", retry: "always", audit: "none" },
-  Reroute: {
-    permission: "operate",
-    runsOn: "leader",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  RetryFailed: {
-    permission: "operate",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  ExplainShard: {
-    permission: "read",
-    runsOn: "leader",
-    retry: "always",
-    audit: "none",
-    isLocal: true,
-  },
+  SetNodeIntent: { permission: "operate", runsOn: "leader", retry: "by-master" },
+  ClearNodeIntent: { permission: "operate", runsOn: "member" },
+  ListNodeIntents: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
+  WatchDrain: { permission: "read", runsOn: "receiver", isUncharted: true },
+  SafeToRestart: { permission: "read", runsOn: "leader", retry: "always" },
+  Reroute: { permission: "operate", runsOn: "leader", isLocal: true },
+  RetryFailed: { permission: "operate", runsOn: "member", isLocal: true },
+  ExplainShard: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
   // Changes nothing, but a plan that crashes one leader must not crash the next.
-  PlanAllocation: { permission: "read", runsOn: "leader", retry: "never", audit: "none" },
-  ApplyPlan: { permission: "operate", runsOn: "leader", retry: "never", audit: "required" },
-  ListMoves: { permission: "read", runsOn: "member", retry: "by-client", audit: "none" },
-  GetClusterSettings: { permission: "read", runsOn: "member", retry: "by-client", audit: "none" },
-  UpdateClusterSettings: {
-    permission: "operate",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  SetExpiringSettings: {
-    permission: "operate",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-  },
-  ListSettingsHistory: { permission: "read", runsOn: "member", retry: "by-client", audit: "none" },
-  RevertSettings: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
-  OpenIndex: {
-    permission: "index",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  CloseIndex: {
-    permission: "index",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  ListDataNodes: {
-    permission: "read",
-    runsOn: "leader",
-    retry: "always",
-    audit: "none",
-    isLocal: true,
-  },
-  ListIndices: { permission: "read", runsOn: "member", retry: "by-client", audit: "none" },
-  ListShardFigures: {
-    permission: "read",
-    runsOn: "leader",
-    retry: "by-master",
-    audit: "none",
-    isLocal: true,
-  },
-  RemoveNode: { permission: "operate", runsOn: "leader", retry: "never", audit: "required" },
-  ListRecoveries: {
-    permission: "read",
-    runsOn: "leader",
-    retry: "always",
-    audit: "none",
-    isLocal: true,
-  },
-  AdoptIndex: {
-    permission: "operate",
-    runsOn: "leader",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  DiscardIndex: {
-    permission: "operate",
-    runsOn: "leader",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  ListDeletedIndices: { permission: "read", runsOn: "member", retry: "by-client", audit: "none" },
-  UndeleteIndex: {
-    permission: "operate",
-    runsOn: "member",
-    retry: "never",
-    audit: "required",
-    isLocal: true,
-  },
-  PurgeIndex: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
+  PlanAllocation: { permission: "read", runsOn: "leader", retry: "never" },
+  ApplyPlan: { permission: "operate", runsOn: "leader" },
+  ListMoves: { permission: "read", runsOn: "member", retry: "by-client" },
+  GetClusterSettings: { permission: "read", runsOn: "member", retry: "by-client" },
+  UpdateClusterSettings: { permission: "operate", runsOn: "member", isLocal: true },
+  SetExpiringSettings: { permission: "operate", runsOn: "member" },
+  ListSettingsHistory: { permission: "read", runsOn: "member", retry: "by-client" },
+  RevertSettings: { permission: "operate", runsOn: "member" },
+  OpenIndex: { permission: "index", runsOn: "member", isLocal: true },
+  CloseIndex: { permission: "index", runsOn: "member", isLocal: true },
+  ListDataNodes: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
+  ListIndices: { permission: "read", runsOn: "member", retry: "by-client" },
+  ListShardFigures: { permission: "read", runsOn: "leader", retry: "by-master", isLocal: true },
+  RemoveNode: { permission: "operate", runsOn: "leader" },
+  ListRecoveries: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
+  AdoptIndex: { permission: "operate", runsOn: "leader", isLocal: true },
+  DiscardIndex: { permission: "operate", runsOn: "leader", isLocal: true },
+  ListDeletedIndices: { permission: "read", runsOn: "member", retry: "by-client" },
+  UndeleteIndex: { permission: "operate", runsOn: "member", isLocal: true },
+  PurgeIndex: { permission: "operate", runsOn: "member" },
   // AdminService
-  ListMembers: { permission: "read", runsOn: "receiver", retry: "by-client", audit: "none" },
-  AddMember: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  PromoteMember: {
-    permission: "administer",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "required",
-  },
-  RemoveMember: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  ReplaceMember: {
-    permission: "administer",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "required",
-  },
-  UpdateMember: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  TransferLeadership: {
-    permission: "operate",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "required",
-  },
-  GetUpgrade: { permission: "read", runsOn: "receiver", retry: "by-client", audit: "none" },
-  FinishUpgrade: {
-    permission: "administer",
-    runsOn: "receiver",
-    retry: "never",
-    audit: "required",
-  },
-  MoveCluster: {
-    permission: "administer",
-    runsOn: "receiver",
-    retry: "by-client",
-    audit: "required",
-    isPolled: true,
-  },
-  RewriteLog: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  CreateToken: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
+  ListMembers: { permission: "read", runsOn: "receiver", retry: "by-client" },
+  AddMember: { permission: "administer", runsOn: "receiver" },
+  PromoteMember: { permission: "administer", runsOn: "receiver" },
+  RemoveMember: { permission: "administer", runsOn: "receiver" },
+  ReplaceMember: { permission: "administer", runsOn: "receiver" },
+  UpdateMember: { permission: "administer", runsOn: "receiver" },
+  TransferLeadership: { permission: "operate", runsOn: "receiver" },
+  GetUpgrade: { permission: "read", runsOn: "receiver", retry: "by-client" },
+  FinishUpgrade: { permission: "administer", runsOn: "receiver" },
+  MoveCluster: { permission: "administer", runsOn: "receiver", retry: "by-client", isPolled: true },
+  RewriteLog: { permission: "administer", runsOn: "receiver" },
+  CreateToken: { permission: "administer", runsOn: "receiver" },
   ListTokens: { permission: "administer", runsOn: "receiver", retry: "by-client", audit: "none" },
-  RevokeToken: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  ReadBackup: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  ReportBackup: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
-  ListFindings: { permission: "read", runsOn: "receiver", retry: "by-client", audit: "none" },
-  ListEvents: {
-    permission: "read",
-    runsOn: "receiver",
-    retry: "by-client",
-    audit: "none",
-    isUncharted: true,
-  },
-  SetLogLevel: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
+  RevokeToken: { permission: "administer", runsOn: "receiver" },
+  ReadBackup: { permission: "administer", runsOn: "receiver" },
+  ReportBackup: { permission: "administer", runsOn: "receiver" },
+  ListFindings: { permission: "read", runsOn: "receiver", retry: "by-client" },
+  ListEvents: { permission: "read", runsOn: "receiver", retry: "by-client", isUncharted: true },
+  SetLogLevel: { permission: "administer", runsOn: "receiver" },
 } as const;
 
-/** A method without an entry does not compile. */
-export const methodFacts: Readonly<Record<MethodName, MethodFacts>> = table;
+export const methodNames = Object.keys(table) as readonly MethodName[];
 
-/** The methods that have these facts, such as `MethodWith<{ runsOn: "leader" }>`. */
+/** A method without a row does not compile. */
+export const methodFacts = Object.fromEntries(
+  methodNames.map((name) => [name, withDefaults(table[name])]),
+) as Readonly<Record<MethodName, MethodFacts>>;
+
+/** The methods whose rows state these facts, such as `MethodWith<{ runsOn: "leader" }>`. */
 export type MethodWith<Facts extends Partial<MethodFacts>> = {
   [Name in MethodName]: (typeof table)[Name] extends Facts ? Name : never;
 }[MethodName];
-
-export const methodNames = Object.keys(table) as readonly MethodName[];
 
 export function isMethodName(name: string): name is MethodName {
   return Object.hasOwn(methodFacts, name);
