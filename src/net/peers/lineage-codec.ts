@@ -2,32 +2,19 @@
  * Converts the fields that identify an incarnation or a position on disk to and from protobuf. The
  * encoders return null for an absent value.
  */
-import type {
-  DurablePosition as WirePosition,
-  DurablePosition__Output,
-} from "../../generated/quidditch/raft/DurablePosition.js";
-import type {
-  Incarnation as WireIncarnation,
-  Incarnation__Output,
-} from "../../generated/quidditch/raft/Incarnation.js";
-import type {
-  Introduction as WireIntroduction,
-  Introduction__Output,
-} from "../../generated/quidditch/raft/Introduction.js";
-import type {
-  Lineage as WireLineage,
-  Lineage__Output,
-} from "../../generated/quidditch/raft/Lineage.js";
 import { checkedTexts, malformed, memberId, position, text } from "./message-codec.js";
+import type { Received, Sent } from "./message-codec.js";
 import type { DurablePosition, Incarnation, Introduction, Lineage } from "./types.js";
 
-export function encodeIncarnation(incarnation: Incarnation | undefined): WireIncarnation | null {
+export function encodeIncarnation(
+  incarnation: Incarnation | undefined,
+): Sent<"Incarnation"> | null {
   if (incarnation === undefined) return null;
   const { id, firstTerm, formerAddresses } = incarnation;
   return { id, first_term: firstTerm, former_addresses: [...formerAddresses] };
 }
 
-export function decodeIncarnation(wire: Incarnation__Output): Incarnation {
+export function decodeIncarnation(wire: Received<"Incarnation">): Incarnation {
   return {
     id: memberId(wire.id, "incarnation.id"),
     firstTerm: position(wire.first_term, "incarnation.first_term"),
@@ -35,13 +22,13 @@ export function decodeIncarnation(wire: Incarnation__Output): Incarnation {
   };
 }
 
-export function encodeLineage(lineage: Lineage | undefined): WireLineage | null {
+export function encodeLineage(lineage: Lineage | undefined): Sent<"Lineage"> | null {
   if (lineage === undefined) return null;
   const { incarnationId, firstTerm, logTerm } = lineage;
   return { incarnation_id: incarnationId, first_term: firstTerm, log_term: logTerm };
 }
 
-export function decodeLineage(wire: Lineage__Output): Lineage {
+export function decodeLineage(wire: Received<"Lineage">): Lineage {
   return {
     incarnationId: position(wire.incarnation_id, "lineage.incarnation_id"),
     firstTerm: position(wire.first_term, "lineage.first_term"),
@@ -49,7 +36,7 @@ export function decodeLineage(wire: Lineage__Output): Lineage {
   };
 }
 
-export function encodeIntroduction(master: Introduction | undefined): WireIntroduction | null {
+export function encodeIntroduction(master: Introduction | undefined): Sent<"Introduction"> | null {
   if (master === undefined) return null;
   return {
     cluster_uuid: master.clusterUuid,
@@ -60,7 +47,7 @@ export function encodeIntroduction(master: Introduction | undefined): WireIntrod
   };
 }
 
-export function decodeIntroduction(wire: Introduction__Output): Introduction {
+export function decodeIntroduction(wire: Received<"Introduction">): Introduction {
   if (wire.lineage === null) throw malformed("introduction.lineage", "absent");
   return {
     ...decodeLineage(wire.lineage),
@@ -71,13 +58,15 @@ export function decodeIntroduction(wire: Introduction__Output): Introduction {
   };
 }
 
-export function encodePosition(durable: DurablePosition | undefined): WirePosition | null {
+export function encodePosition(
+  durable: DurablePosition | undefined,
+): Sent<"DurablePosition"> | null {
   if (durable === undefined) return null;
   const { term, vote, logIndex, logTerm, commitLogIndex } = durable;
   return { term, vote, log_index: logIndex, log_term: logTerm, commit_log_index: commitLogIndex };
 }
 
-export function decodePosition(wire: DurablePosition__Output): DurablePosition {
+export function decodePosition(wire: Received<"DurablePosition">): DurablePosition {
   return {
     term: position(wire.term, "position.term"),
     vote: position(wire.vote, "position.vote"),

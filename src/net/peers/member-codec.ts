@@ -5,37 +5,6 @@
  * MasterError `invalid_argument` with the name of the field.
  */
 import type { MemberView } from "../../base/members.js";
-import type { MemberId } from "../../raft/types.js";
-import type {
-  AdministerRequest,
-  AdministerRequest__Output,
-} from "../../generated/quidditch/raft/AdministerRequest.js";
-import type {
-  AdministerResponse,
-  AdministerResponse__Output,
-} from "../../generated/quidditch/raft/AdministerResponse.js";
-import type { Formation, Formation__Output } from "../../generated/quidditch/raft/Formation.js";
-import type {
-  MemberAddress,
-  MemberAddress__Output,
-} from "../../generated/quidditch/raft/MemberAddress.js";
-import type {
-  MemberDescription as WireMember,
-  MemberDescription__Output,
-} from "../../generated/quidditch/raft/MemberDescription.js";
-import type { MembersDescription__Output } from "../../generated/quidditch/raft/MembersDescription.js";
-import type {
-  ProbeRequest,
-  ProbeRequest__Output,
-} from "../../generated/quidditch/raft/ProbeRequest.js";
-import type {
-  ProbeResponse,
-  ProbeResponse__Output,
-} from "../../generated/quidditch/raft/ProbeResponse.js";
-import type {
-  StateReport as WireReport,
-  StateReport__Output,
-} from "../../generated/quidditch/raft/StateReport.js";
 import { wire as protocol } from "../protocol/load.js";
 import { administerBudgetMsMax, membersCountMax, removedCountMax } from "./limits.js";
 import {
@@ -48,7 +17,8 @@ import {
   encodeLineage,
   encodePosition,
 } from "./lineage-codec.js";
-import { checkedTexts, malformed, memberId, position, text } from "./message-codec.js";
+import { checkedTexts, malformed, memberId, memberIds, position, text } from "./message-codec.js";
+import type { Received, Sent } from "./message-codec.js";
 import type {
   AdministerCall,
   AdministerResult,
@@ -62,7 +32,7 @@ import type {
   StateReport,
 } from "./types.js";
 
-export function encodeProbe(response: PeerProbeResponse): ProbeResponse {
+export function encodeProbe(response: PeerProbeResponse): Sent<"ProbeResponse"> {
   return {
     nonce: response.nonce,
     member_id: response.memberId,
@@ -91,7 +61,7 @@ export function encodeProbe(response: PeerProbeResponse): ProbeResponse {
   };
 }
 
-export function decodeProbe(wire: ProbeResponse__Output): PeerProbeResponse {
+export function decodeProbe(wire: Received<"ProbeResponse">): PeerProbeResponse {
   if (wire.peers.length > membersCountMax) throw malformed("peers", wire.peers.length);
   if (wire.members.length > membersCountMax) throw malformed("members", wire.members.length);
   return {
@@ -112,7 +82,7 @@ export function decodeProbe(wire: ProbeResponse__Output): PeerProbeResponse {
       if (member === null) throw malformed("members.member", "absent");
       return { ...decodeAddress(member), suffrage: learner ? "learner" : "voter" };
     }),
-    removed: removedIds(wire.removed),
+    removed: memberIds(wire.removed, "removed", removedCountMax),
     leaderEpoch: position(wire.leader_epoch, "leader_epoch"),
     wantedClusterUuid: text(wire.wanted_cluster_uuid, "wanted_cluster_uuid") || undefined,
     ...(wire.feature_version === undefined ? {} : { featureVersion: wire.feature_version }),
@@ -124,7 +94,12 @@ export function decodeProbe(wire: ProbeResponse__Output): PeerProbeResponse {
   };
 }
 
-export function encodeNotice({ founders = [], cluster, sender, newer }: ProbeNotice): ProbeRequest {
+export function encodeNotice({
+  founders = [],
+  cluster,
+  sender,
+  newer,
+}: ProbeNotice): Sent<"ProbeRequest"> {
   return {
     founders: [...founders],
     cluster_uuid: cluster?.clusterUuid ?? "",
@@ -134,7 +109,7 @@ export function encodeNotice({ founders = [], cluster, sender, newer }: ProbeNot
   };
 }
 
-export function decodeNotice(wire: ProbeRequest__Output): ProbeNotice {
+export function decodeNotice(wire: Received<"ProbeRequest">): ProbeNotice {
   const clusterUuid = text(wire.cluster_uuid, "cluster_uuid");
   const addresses = checkedTexts(wire.members, "members");
   return {
@@ -159,7 +134,7 @@ export function decodeNewerMaster(bytes: Buffer): Introduction | undefined {
   }
 }
 
-function encodeBootstrapRecord(bootstrapRecord: BootstrapRecord): Formation {
+function encodeBootstrapRecord(bootstrapRecord: BootstrapRecord): Sent<"Formation"> {
   const { clusterUuid, members, featureVersion } = bootstrapRecord;
   return {
     cluster_uuid: clusterUuid,
@@ -169,7 +144,7 @@ function encodeBootstrapRecord(bootstrapRecord: BootstrapRecord): Formation {
   };
 }
 
-function decodeBootstrapRecord(wire: Formation__Output): BootstrapRecord {
+function decodeBootstrapRecord(wire: Received<"Formation">): BootstrapRecord {
   if (wire.members.length > membersCountMax) {
     throw malformed("formation.members", wire.members.length);
   }
@@ -181,11 +156,11 @@ function decodeBootstrapRecord(wire: Formation__Output): BootstrapRecord {
   };
 }
 
-function encodeAddress(member: PeerAddress): MemberAddress {
+function encodeAddress(member: PeerAddress): Sent<"MemberAddress"> {
   return { member_id: member.memberId, node_id: member.nodeId, address: member.address };
 }
 
-function decodeAddress(wire: MemberAddress__Output): PeerAddress {
+function decodeAddress(wire: Received<"MemberAddress">): PeerAddress {
   return {
     memberId: memberId(wire.member_id, "member_id"),
     nodeId: text(wire.node_id, "node_id"),
@@ -193,7 +168,7 @@ function decodeAddress(wire: MemberAddress__Output): PeerAddress {
   };
 }
 
-export function encodeReport(report: StateReport): WireReport {
+export function encodeReport(report: StateReport): Sent<"StateReport"> {
   return {
     term: report.term,
     last_log_index: report.lastLogIndex,
@@ -208,7 +183,7 @@ export function encodeReport(report: StateReport): WireReport {
   };
 }
 
-export function decodeReport(wire: StateReport__Output): StateReport {
+export function decodeReport(wire: Received<"StateReport">): StateReport {
   return {
     term: position(wire.term, "report.term"),
     lastLogIndex: position(wire.last_log_index, "report.last_log_index"),
@@ -223,7 +198,7 @@ export function decodeReport(wire: StateReport__Output): StateReport {
   };
 }
 
-export function encodeAdminister(call: AdministerCall): AdministerRequest {
+export function encodeAdminister(call: AdministerCall): Sent<"AdministerRequest"> {
   const { request } = call;
   const base = {
     cluster_uuid: call.clusterUuid,
@@ -262,7 +237,7 @@ export function encodeAdminister(call: AdministerCall): AdministerRequest {
   }
 }
 
-export function decodeAdminister(wire: AdministerRequest__Output): AdministerCall {
+export function decodeAdminister(wire: Received<"AdministerRequest">): AdministerCall {
   const clusterUuid = text(wire.cluster_uuid, "cluster_uuid");
   const origin = text(wire.origin, "origin");
   const request = decodeRequest(wire);
@@ -273,7 +248,7 @@ export function decodeAdminister(wire: AdministerRequest__Output): AdministerCal
   };
 }
 
-function decodeRequest(wire: AdministerRequest__Output): MemberRequest {
+function decodeRequest(wire: Received<"AdministerRequest">): MemberRequest {
   const peerAddress = text(wire.peer_address, "peer_address");
   switch (wire.kind) {
     case "KIND_LIST":
@@ -307,7 +282,7 @@ function decodeRequest(wire: AdministerRequest__Output): MemberRequest {
   }
 }
 
-export function encodeAdministered(result: AdministerResult): AdministerResponse {
+export function encodeAdministered(result: AdministerResult): Sent<"AdministerResponse"> {
   if (!result.accepted) return { accepted: false, code: result.code, message: result.message };
   const { after } = result;
   return {
@@ -324,29 +299,30 @@ export function encodeAdministered(result: AdministerResult): AdministerResponse
   };
 }
 
-export function decodeAdministered(wire: AdministerResponse__Output): AdministerResult {
+export function decodeAdministered(wire: Received<"AdministerResponse">): AdministerResult {
   if (!wire.accepted) return { accepted: false, code: wire.code, message: wire.message };
   if (wire.members === null) throw malformed("members", "absent");
   const member = position(wire.member_id, "member_id");
   return { accepted: true, memberId: member, after: decodeMembers(wire.members) };
 }
 
-function decodeMembers(wire: MembersDescription__Output): MembersDescription {
+function decodeMembers(wire: Received<"MembersDescription">): MembersDescription {
   if (wire.members.length > membersCountMax) throw malformed("members", wire.members.length);
   return {
     clusterUuid: text(wire.cluster_uuid, "cluster_uuid"),
     epoch: position(wire.epoch, "epoch"),
     members: wire.members.map(decodeMember),
     isJoint: wire.joint,
-    removed: removedIds(wire.removed),
+    removed: memberIds(wire.removed, "removed", removedCountMax),
     ...(wire.automatic_changes.length > 0 && {
       automaticChanges: checkedTexts(wire.automatic_changes, "automatic_changes"),
     }),
   };
 }
 
-function encodeMember(member: MemberView): WireMember {
-  const wire: WireMember = {
+function encodeMember(member: MemberView): Sent<"MemberDescription"> {
+  const { lastContactMs, diskLow, diskCritical } = member;
+  return {
     member_id: member.memberId,
     node_id: member.nodeId,
     peer_address: member.peerAddress,
@@ -362,17 +338,13 @@ function encodeMember(member: MemberView): WireMember {
     commit_log_index: member.commitLogIndex,
     applied_log_index: member.appliedLogIndex,
     lag_entries_count: member.lagEntriesCount,
-  };
-  const { lastContactMs, diskLow, diskCritical } = member;
-  return {
-    ...wire,
     ...(lastContactMs === undefined ? {} : { last_contact_ms: Math.round(lastContactMs) }),
     ...(diskLow === undefined ? {} : { disk_low: diskLow }),
     ...(diskCritical === undefined ? {} : { disk_critical: diskCritical }),
   };
 }
 
-function decodeMember(wire: MemberDescription__Output): MemberView {
+function decodeMember(wire: Received<"MemberDescription">): MemberView {
   const contact = wire.last_contact_ms;
   return {
     memberId: memberId(wire.member_id, "member_id"),
@@ -394,9 +366,4 @@ function decodeMember(wire: MemberDescription__Output): MemberView {
     diskLow: wire.disk_low,
     diskCritical: wire.disk_critical,
   };
-}
-
-function removedIds(values: readonly number[]): MemberId[] {
-  if (values.length > removedCountMax) throw malformed("removed", values.length);
-  return values.map((value) => memberId(value, "removed"));
 }

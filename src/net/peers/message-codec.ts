@@ -6,20 +6,19 @@
 import { assertNever } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
 import type { Entry, MemberId, Membership, Message, SnapshotMeta } from "../../raft/types.js";
-import type { ForwardProposalRequest__Output } from "../../generated/quidditch/raft/ForwardProposalRequest.js";
-import type { RaftEntry } from "../../generated/quidditch/raft/RaftEntry.js";
-import type {
-  RaftMessage,
-  RaftMessage__Output,
-} from "../../generated/quidditch/raft/RaftMessage.js";
-import type {
-  SnapshotDescription,
-  SnapshotDescription__Output,
-} from "../../generated/quidditch/raft/SnapshotDescription.js";
+import type { ProtoGrpcType } from "../../generated/raft.js";
 import { frameMessagesMax, membersCountMax, memberTextCharsMax } from "./limits.js";
 import type { ForwardRequest } from "./types.js";
 
-export function encodeMessage(message: Message): RaftMessage {
+type WireMessages = Omit<ProtoGrpcType["quidditch"]["raft"], "PeerService">;
+/** A message of raft.proto for its sender, which may omit fields. */
+export type Sent<Name extends keyof WireMessages> = Parameters<WireMessages[Name]["serialize"]>[0];
+/** A message of raft.proto for its receiver, which gets omitted fields with their defaults. */
+export type Received<Name extends keyof WireMessages> = ReturnType<
+  WireMessages[Name]["deserialize"]
+>;
+
+export function encodeMessage(message: Message): Sent<"RaftMessage"> {
   const base = { from: message.from, to: message.to, term: message.term };
   switch (message.kind) {
     case "append":
@@ -66,7 +65,7 @@ type OtherMessage = Exclude<
   { kind: "append" | "appendResponse" | "vote" | "preVote" | "voteResponse" | "preVoteResponse" }
 >;
 
-function encodeOther(message: OtherMessage): RaftMessage {
+function encodeOther(message: OtherMessage): Sent<"RaftMessage"> {
   const base = { from: message.from, to: message.to, term: message.term };
   switch (message.kind) {
     case "heartbeat":
@@ -98,7 +97,7 @@ function encodeOther(message: OtherMessage): RaftMessage {
   }
 }
 
-function encodeEntry(entry: Entry): RaftEntry {
+function encodeEntry(entry: Entry): Sent<"RaftEntry"> {
   const { data } = entry;
   return {
     log_index: entry.logIndex,
@@ -108,7 +107,7 @@ function encodeEntry(entry: Entry): RaftEntry {
   };
 }
 
-function encodeSnapshot(snapshot: SnapshotMeta): SnapshotDescription {
+function encodeSnapshot(snapshot: SnapshotMeta): Sent<"SnapshotDescription"> {
   return {
     log_index: snapshot.logIndex,
     term: snapshot.term,
@@ -120,12 +119,12 @@ function encodeSnapshot(snapshot: SnapshotMeta): SnapshotDescription {
   };
 }
 
-export function decodeMessages(frame: readonly RaftMessage__Output[]): Message[] {
+export function decodeMessages(frame: readonly Received<"RaftMessage">[]): Message[] {
   if (frame.length > frameMessagesMax) throw malformed("messages", frame.length);
   return frame.map(decodeMessage);
 }
 
-function decodeMessage(wire: RaftMessage__Output): Message {
+function decodeMessage(wire: Received<"RaftMessage">): Message {
   const base = {
     from: memberId(wire.from, "from"),
     to: memberId(wire.to, "to"),
@@ -170,7 +169,7 @@ function decodeMessage(wire: RaftMessage__Output): Message {
 
 /** A rejection can contain the commit index of the voter, with its term in `hint_term`. */
 function decodeVoteResult(
-  wire: RaftMessage__Output,
+  wire: Received<"RaftMessage">,
 ): { reject: false } | { reject: true; commit?: number; commitTerm?: number } {
   if (!wire.reject) return { reject: false };
   const commit = position(wire.commit, "commit");
@@ -180,7 +179,7 @@ function decodeVoteResult(
 
 type MessageHeader = Pick<Message, "from" | "to" | "term">;
 
-function decodeOther(base: MessageHeader, wire: RaftMessage__Output): Message {
+function decodeOther(base: MessageHeader, wire: Received<"RaftMessage">): Message {
   switch (wire.kind) {
     case "KIND_HEARTBEAT":
       return {
@@ -212,7 +211,7 @@ function decodeOther(base: MessageHeader, wire: RaftMessage__Output): Message {
   }
 }
 
-export function decodeForward(wire: ForwardProposalRequest__Output): ForwardRequest {
+export function decodeForward(wire: Received<"ForwardProposalRequest">): ForwardRequest {
   return {
     from: memberId(wire.from, "from"),
     epoch: position(wire.epoch, "epoch"),
@@ -228,7 +227,7 @@ export function decodeForward(wire: ForwardProposalRequest__Output): ForwardRequ
   };
 }
 
-function decodeEntries(wire: RaftMessage__Output): Entry[] {
+function decodeEntries(wire: Received<"RaftMessage">): Entry[] {
   return wire.entries.map((entry, i) => {
     const logIndex = position(entry.log_index, "entries.log_index");
     if (logIndex !== wire.log_index + 1 + i) throw malformed("entries.log_index", logIndex);
@@ -242,7 +241,7 @@ function decodeEntries(wire: RaftMessage__Output): Entry[] {
   });
 }
 
-function decodeSnapshot(wire: SnapshotDescription__Output): SnapshotMeta {
+function decodeSnapshot(wire: Received<"SnapshotDescription">): SnapshotMeta {
   const membership: Membership = {
     voters: memberIds(wire.voters, "voters"),
     votersOutgoing: memberIds(wire.voters_outgoing, "voters_outgoing"),
@@ -257,8 +256,12 @@ function decodeSnapshot(wire: SnapshotDescription__Output): SnapshotMeta {
   };
 }
 
-function memberIds(values: readonly number[], field: string): MemberId[] {
-  if (values.length > membersCountMax) throw malformed(field, values.length);
+export function memberIds(
+  values: readonly number[],
+  field: string,
+  countMax: number = membersCountMax,
+): MemberId[] {
+  if (values.length > countMax) throw malformed(field, values.length);
   return values.map((value) => memberId(value, field));
 }
 

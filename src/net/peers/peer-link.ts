@@ -9,17 +9,16 @@
  */
 import { type ClientWritableStream, type Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
-import type { Clock, TimerHandle } from "../../base/clock.js";
+import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { hostPortText, splitAddress } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import type { MemberId, Message } from "../../raft/types.js";
-import type { PeerFrame } from "../../generated/quidditch/raft/PeerFrame.js";
 import type { PeerServiceClient } from "../../generated/quidditch/raft/PeerService.js";
-import type { SnapshotChunk__Output } from "../../generated/quidditch/raft/SnapshotChunk.js";
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
-import { credentialsOf, type OutgoingSecurity } from "../protocol/security.js";
+import { credentialsOf } from "../protocol/security.js";
+import { reportRefusal } from "./greeting.js";
 import {
   frameFullBytes,
   frameMessagesMax,
@@ -36,16 +35,16 @@ import {
 import { encodeLineage, encodePosition } from "./lineage-codec.js";
 import { decodeNewerMaster, encodeReport } from "./member-codec.js";
 import { encodeMessage } from "./message-codec.js";
+import type { Received, Sent } from "./message-codec.js";
 import { PeerAddresses } from "./peer-addresses.js";
-import { DirectLink } from "./direct/link.js";
+import { DirectLink, type DirectLinkDeps } from "./direct/link.js";
 import { directTokenKey, directVersion, directVersionKey } from "./direct/records.js";
 import {
-  type DataFacts,
   type ForwardRequest,
   type ForwardResult,
   type PeerAddress,
   type PeerBoot,
-  type Refusal,
+  type PeerHandlers,
   type RefusalCode,
   type SnapshotId,
   type StateReport,
@@ -60,33 +59,23 @@ export interface SelfFacts extends PeerFacts {
   readonly boot: PeerBoot;
   readonly featureVersion: number;
   readonly opensDirect: boolean;
-  readonly describeData: () => DataFacts;
 }
 
-export interface LinkEvents {
-  onLost(): void;
-  onUnreachable(): void;
-  onRefused(refusal: Refusal, address: string): void;
-}
-
-export interface LinkDeps {
-  readonly events: LinkEvents;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly security: OutgoingSecurity | undefined;
+export interface LinkDeps extends DirectLinkDeps {
+  readonly handlers: PeerHandlers;
 }
 
 type LinkState =
   | {
       readonly kind: "opening";
-      readonly stream: ClientWritableStream<PeerFrame>;
+      readonly stream: ClientWritableStream<Sent<"PeerFrame">>;
       readonly sinceMs: number;
       /** Ends the attempt. A process that hangs accepts a connection, but never responds. */
       readonly timer: TimerHandle;
     }
   | {
       readonly kind: "up";
-      readonly stream: ClientWritableStream<PeerFrame>;
+      readonly stream: ClientWritableStream<Sent<"PeerFrame">>;
       /** Undefined if the peer does not support direct connections. */
       readonly direct: DirectLink | undefined;
       /** Size of the data that the stream has not sent yet. */
@@ -99,10 +88,8 @@ export class PeerLink {
   readonly #peerId: MemberId;
   readonly #addresses: PeerAddresses;
   readonly #self: SelfFacts;
-  readonly #events: LinkEvents;
-  readonly #clock: Clock;
+  readonly #deps: LinkDeps;
   readonly #log: Logger;
-  readonly #security: OutgoingSecurity | undefined;
   #client: PeerServiceClient;
   #state: LinkState = { kind: "closed" };
   #backoffMs = reconnectBackoffMinMs;
@@ -117,10 +104,8 @@ export class PeerLink {
     this.#peerId = peer.memberId;
     this.#addresses = new PeerAddresses(peer.address);
     this.#self = self;
-    this.#events = deps.events;
-    this.#clock = deps.clock;
     this.#log = deps.log.child({ peer: peer.nodeId });
-    this.#security = deps.security;
+    this.#deps = { ...deps, log: this.#log };
     this.#client = this.#createClient();
   }
 
@@ -158,7 +143,7 @@ export class PeerLink {
     if (state.kind !== "opening") return;
     // An old connection attempt is aborted, because it may have begun before the peer's machine
     // restarted, and then gets no response.
-    if (this.#clock.monotonicMs() - state.sinceMs <= openingStaleMs) return;
+    if (this.#deps.clock.monotonicMs() - state.sinceMs <= openingStaleMs) return;
     this.#isLostOnFailure = false;
     this.#abortAttempt(state.stream, state.timer);
   }
@@ -192,11 +177,11 @@ export class PeerLink {
     const stream = this.#client.Stream((error) => {
       this.#onStreamEnd(stream, error);
     });
-    const timer = this.#clock.after(this.#openTimeoutMs, () => {
+    const timer = this.#deps.clock.after(this.#openTimeoutMs, () => {
       this.#hasTimedOut = true;
       this.#abortAttempt(stream, timer);
     });
-    this.#state = { kind: "opening", stream, timer, sinceMs: this.#clock.monotonicMs() };
+    this.#state = { kind: "opening", stream, timer, sinceMs: this.#deps.clock.monotonicMs() };
     // `#onStreamEnd` receives the same error. Without a listener, Node would throw it.
     stream.on("error", () => undefined);
     stream.on("metadata", (metadata: Metadata) => {
@@ -213,7 +198,7 @@ export class PeerLink {
       this.#log.info({ event: "peer-connected", ...this.#logFields() }, "connected to a peer");
     });
     const self = this.#self;
-    const { lineage, startPosition } = self.describeData();
+    const { lineage, startPosition } = this.#deps.handlers.describeData();
     stream.write({
       hello: {
         cluster_uuid: self.clusterUuid,
@@ -240,7 +225,7 @@ export class PeerLink {
     if (sent === "taken") return;
     if (sent === "dropped" || state.kind !== "up" || state.outstandingBytes > outboxBytesMax) {
       this.#dropped += messages.length;
-      this.#events.onUnreachable();
+      this.#deps.handlers.onUnreachable(this.#peerId);
       return;
     }
     for (const { part, bytes } of framesOf(messages)) {
@@ -280,7 +265,7 @@ export class PeerLink {
       tag_sequence: tag.sequence,
       origin: request.origin,
     };
-    const deadline = this.#clock.wallMs() + timeoutMs;
+    const deadline = this.#deps.clock.wallMs() + timeoutMs;
     const { ForwardProposal: method } = wire.PeerService.service;
     try {
       const response = await unaryCall(this.#client, method, { request: wireRequest, deadline });
@@ -302,7 +287,7 @@ export class PeerLink {
     // Cancelling the call emits an error, which does not matter if the reader has stopped early.
     call.on("error", () => undefined);
     try {
-      for await (const chunk of call as AsyncIterable<SnapshotChunk__Output>) yield chunk.data;
+      for await (const chunk of call as AsyncIterable<Received<"SnapshotChunk">>) yield chunk.data;
     } catch (thrown) {
       throw new MasterError("internal", "a peer ended a snapshot early", {}, thrown);
     } finally {
@@ -327,14 +312,13 @@ export class PeerLink {
     if (typeof token !== "string" || Number(version) !== directVersion) return undefined;
     if (!/:\d+$/.test(address)) return undefined;
     const ends = { from: this.#self.memberId, to: this.#peerId };
-    const security = isSecured ? this.#security : undefined;
-    const deps = { clock: this.#clock, log: this.#log, security };
-    const direct = new DirectLink({ address, token, ends }, deps);
+    const security = isSecured ? this.#deps.security : undefined;
+    const direct = new DirectLink({ address, token, ends }, { ...this.#deps, security });
     direct.open();
     return direct;
   }
 
-  #onStreamEnd(stream: ClientWritableStream<PeerFrame>, error: ServiceError | null): void {
+  #onStreamEnd(stream: ClientWritableStream<Sent<"PeerFrame">>, error: ServiceError | null): void {
     const state = this.#state;
     if (state.kind === "closed" || state.kind === "waiting" || state.stream !== stream) return;
     if (state.kind === "opening") state.timer.cancel();
@@ -348,10 +332,7 @@ export class PeerLink {
       this.#isLostOnFailure = true;
       this.open();
       return;
-    } else if (this.#isLostOnFailure) {
-      this.#isLostOnFailure = false;
-      this.#events.onLost();
-    }
+    } else this.#reportIfLost();
     if (state.kind === "opening") this.#retryAfterFailedAttempt(state.timer);
     else this.#openLater();
   }
@@ -359,6 +340,12 @@ export class PeerLink {
   #retryAfterFailedAttempt(timer: TimerHandle): void {
     if (this.#addresses.isLast) this.#openLater();
     else this.#openAtNextAddress(timer);
+  }
+
+  #reportIfLost(): void {
+    if (!this.#isLostOnFailure) return;
+    this.#isLostOnFailure = false;
+    this.#deps.handlers.onPeerLost(this.#peerId);
   }
 
   #logDisconnect(code: status): void {
@@ -385,17 +372,15 @@ export class PeerLink {
     if (code === undefined) return;
     const [bytes] = error.metadata.get(newerMasterKey);
     const newer = Buffer.isBuffer(bytes) ? decodeNewerMaster(bytes) : undefined;
-    this.#events.onRefused({ code, text: error.details, newer }, this.#addresses.current);
+    const by = { memberId: this.#peerId, address: this.#addresses.current };
+    reportRefusal(by, { code, newer }, this.#deps.handlers);
   }
 
-  #abortAttempt(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {
+  #abortAttempt(stream: ClientWritableStream<Sent<"PeerFrame">>, timer: TimerHandle): void {
     if (this.#state.kind !== "opening" || this.#state.stream !== stream) return;
     timer.cancel();
     this.#log.warn({ event: "peer-silent", ...this.#logFields() }, "a peer did not answer in time");
-    if (this.#isLostOnFailure) {
-      this.#isLostOnFailure = false;
-      this.#events.onLost();
-    }
+    this.#reportIfLost();
     this.#openLater();
     stream.cancel();
   }
@@ -446,7 +431,7 @@ export class PeerLink {
 
   #createClient(): PeerServiceClient {
     const { current } = this.#addresses;
-    return new wire.PeerService(current, credentialsOf(this.#security), peerClientOptions);
+    return new wire.PeerService(current, credentialsOf(this.#deps.security), peerClientOptions);
   }
 
   #logFields(): { readonly peerAddress: string } {
@@ -454,7 +439,7 @@ export class PeerLink {
   }
 
   #openLater(): void {
-    const timer = this.#clock.after(this.#backoffMs, () => {
+    const timer = this.#deps.clock.after(this.#backoffMs, () => {
       if (this.#state.kind === "waiting") this.#openAtNextAddress(timer);
     });
     this.#state = { kind: "waiting", timer };

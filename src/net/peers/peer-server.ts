@@ -19,18 +19,7 @@ import { hostPortText, splitAddress } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import type { MemberId } from "../../raft/types.js";
 import { BoundedListener } from "../protocol/bounded-listener.js";
-import type { AdministerRequest__Output } from "../../generated/quidditch/raft/AdministerRequest.js";
-import type { AdministerResponse } from "../../generated/quidditch/raft/AdministerResponse.js";
-import type { FetchSnapshotRequest__Output } from "../../generated/quidditch/raft/FetchSnapshotRequest.js";
-import type { ForwardProposalRequest__Output } from "../../generated/quidditch/raft/ForwardProposalRequest.js";
-import type { ForwardProposalResponse } from "../../generated/quidditch/raft/ForwardProposalResponse.js";
-import type { Hello__Output } from "../../generated/quidditch/raft/Hello.js";
-import type { PeerFrame__Output } from "../../generated/quidditch/raft/PeerFrame.js";
 import type { PeerServiceHandlers } from "../../generated/quidditch/raft/PeerService.js";
-import type { ProbeRequest__Output } from "../../generated/quidditch/raft/ProbeRequest.js";
-import type { ProbeResponse } from "../../generated/quidditch/raft/ProbeResponse.js";
-import type { SnapshotChunk } from "../../generated/quidditch/raft/SnapshotChunk.js";
-import type { StreamEnd } from "../../generated/quidditch/raft/StreamEnd.js";
 import { wire } from "../protocol/load.js";
 import type { IncomingSecurity } from "../protocol/security.js";
 import {
@@ -57,6 +46,7 @@ import {
 } from "./member-codec.js";
 import { decodeLineage, decodePosition } from "./lineage-codec.js";
 import { decodeForward, decodeMessages, memberId, position } from "./message-codec.js";
+import type { Received, Sent } from "./message-codec.js";
 import { directTokenKey, directVersion, directVersionKey } from "./direct/records.js";
 import { DirectAcceptor, SharedPortServer } from "./direct/server.js";
 import type { PeerHandlers, PeerHello, Refusal, RefusalCode } from "./types.js";
@@ -70,7 +60,7 @@ export interface PeerServerContext {
   onEnded(member: MemberId, how: "broke" | "ended"): void;
   log: Logger;
   clock: Clock;
-  readonly security: IncomingSecurity | undefined;
+  readonly security?: IncomingSecurity | undefined;
 }
 
 export class PeerServer {
@@ -148,8 +138,8 @@ export class PeerServer {
   }
 
   #onStream(
-    call: ServerReadableStream<PeerFrame__Output, StreamEnd>,
-    callback: sendUnaryData<StreamEnd>,
+    call: ServerReadableStream<Received<"PeerFrame">, Sent<"StreamEnd">>,
+    callback: sendUnaryData<Sent<"StreamEnd">>,
   ): void {
     let sender: MemberId | undefined;
     let token: string | undefined;
@@ -177,7 +167,7 @@ export class PeerServer {
       if (newer !== undefined) metadata.set(newerMasterKey, encodeNewerMaster(newer));
       callback({ code: status.FAILED_PRECONDITION, details: text, metadata }, {});
     };
-    call.on("data", (frame: PeerFrame__Output) => {
+    call.on("data", (frame: Received<"PeerFrame">) => {
       if (ended) return;
       try {
         if (sender === undefined) {
@@ -207,7 +197,7 @@ export class PeerServer {
     call.on("end", end);
   }
 
-  #onFrame(from: MemberId, frame: PeerFrame__Output): void {
+  #onFrame(from: MemberId, frame: Received<"PeerFrame">): void {
     const { handlers } = this.#context;
     if (frame.messages.length > 0) handlers.onMessages(decodeMessages(frame.messages));
     if (frame.report !== null) handlers.onReport(from, decodeReport(frame.report));
@@ -228,14 +218,17 @@ export class PeerServer {
     return true;
   }
 
-  #checkHello(wireHello: Hello__Output | null, sourceAddress: string): PeerHello | Refusal {
+  #checkHello(wireHello: Received<"Hello"> | null, sourceAddress: string): PeerHello | Refusal {
     if (wireHello === null) return { code: "malformed", text: "the first frame must be a hello" };
     const hello = decodeHello(wireHello, sourceAddress);
     return this.#context.onHello(hello) ?? hello;
   }
 
-  #onProbe(request: ProbeRequest__Output, callback: sendUnaryData<ProbeResponse>): void {
-    let response: ProbeResponse;
+  #onProbe(
+    request: Received<"ProbeRequest">,
+    callback: sendUnaryData<Sent<"ProbeResponse">>,
+  ): void {
+    let response: Sent<"ProbeResponse">;
     try {
       response = encodeProbe(respondToProbe(decodeNotice(request), this.#context.receiver()));
     } catch (thrown) {
@@ -245,17 +238,19 @@ export class PeerServer {
     callback(null, response);
   }
 
-  async #onAdminister(request: AdministerRequest__Output): Promise<AdministerResponse> {
+  async #onAdminister(request: Received<"AdministerRequest">): Promise<Sent<"AdministerResponse">> {
     const call = decodeAdminister(request);
     return encodeAdministered(await respondToAdminister(call, this.#context.receiver()));
   }
 
-  async #onForward(request: ForwardProposalRequest__Output): Promise<ForwardProposalResponse> {
+  async #onForward(
+    request: Received<"ForwardProposalRequest">,
+  ): Promise<Sent<"ForwardProposalResponse">> {
     return respondToForward(request.cluster_uuid, decodeForward(request), this.#context.receiver());
   }
 
   async #onFetchSnapshot(
-    call: ServerWritableStream<FetchSnapshotRequest__Output, SnapshotChunk>,
+    call: ServerWritableStream<Received<"FetchSnapshotRequest">, Sent<"SnapshotChunk">>,
   ): Promise<void> {
     const { request } = call;
     const id = { logIndex: request.log_index, term: request.term };
@@ -284,7 +279,7 @@ function directTokenMetadata(token: string | undefined): Metadata {
   return metadata;
 }
 
-function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
+function decodeHello(hello: Received<"Hello">, sourceAddress: string): PeerHello {
   return {
     clusterUuid: hello.cluster_uuid,
     memberId: memberId(hello.from, "from"),
@@ -324,7 +319,7 @@ function cannotListen(address: string, cause: Error): FatalError {
 }
 
 function untilDrainedOrEnded(
-  call: ServerWritableStream<FetchSnapshotRequest__Output, SnapshotChunk>,
+  call: ServerWritableStream<Received<"FetchSnapshotRequest">, Sent<"SnapshotChunk">>,
 ): Promise<void> {
   const events = ["drain", "cancelled", "close"];
   return new Promise((resolve) => {

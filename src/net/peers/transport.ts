@@ -9,19 +9,17 @@
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
-import type { Clock, TimerHandle } from "../../base/clock.js";
+import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import type { Logger } from "../../base/log.js";
 import type { MemberId, Message } from "../../raft/types.js";
-import type { PeerServiceClient } from "../../generated/quidditch/raft/PeerService.js";
-import { unaryCall } from "../protocol/grpc-client.js";
+import { type ClientMethod, unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
 import {
   credentialsOf,
   type ConnectionSecurity,
   type OutgoingSecurity,
 } from "../protocol/security.js";
-import { type Receiver, rejectHello, reportRefusal } from "./greeting.js";
+import { type Receiver, rejectHello } from "./greeting.js";
 import {
   administerGraceMs,
   guestsCountMax,
@@ -29,7 +27,7 @@ import {
   removedGreetingMs,
 } from "./limits.js";
 import { decodeAdministered, decodeProbe, encodeAdminister, encodeNotice } from "./member-codec.js";
-import { PeerLink } from "./peer-link.js";
+import { type LinkDeps, PeerLink } from "./peer-link.js";
 import { PeerServer } from "./peer-server.js";
 import type {
   AdministerCall,
@@ -40,7 +38,6 @@ import type {
   PeerAddress,
   PeerBoot,
   PeerFacts,
-  PeerHandlers,
   PeerHello,
   PeerSet,
   PeerProbeResponse,
@@ -68,19 +65,15 @@ export interface GrpcTransportOptions extends PeerFacts {
   readonly direct?: boolean;
 }
 
-export interface GrpcTransportDeps {
-  readonly handlers: PeerHandlers;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface GrpcTransportDeps extends LinkDeps {
   readonly security?: ConnectionSecurity | undefined;
 }
 
+const { Administer, Probe } = wire.PeerService.service;
+
 export class GrpcTransport implements Transport {
   readonly #options: GrpcTransportOptions;
-  readonly #handlers: PeerHandlers;
-  readonly #clock: Clock;
-  readonly #log: Logger;
-  readonly #security: ConnectionSecurity | undefined;
+  readonly #deps: GrpcTransportDeps;
   readonly #server: PeerServer;
   readonly #links = new Map<MemberId, PeerLink>();
   /** Addresses and versions from the last accepted hello of each member. */
@@ -96,14 +89,11 @@ export class GrpcTransport implements Transport {
 
   constructor(options: GrpcTransportOptions, deps: GrpcTransportDeps) {
     this.#options = options;
-    this.#handlers = deps.handlers;
-    this.#clock = deps.clock;
-    this.#log = deps.log;
-    this.#security = deps.security;
+    this.#deps = deps;
     this.#server = new PeerServer({
+      ...deps,
       receiver: () => this.#receiver(),
       takesDirect: options.direct !== false,
-      handlers: deps.handlers,
       onHello: (hello) => this.#onHello(hello),
       onEnded: (member, how) => {
         const facts = this.#facts.get(member);
@@ -111,9 +101,6 @@ export class GrpcTransport implements Transport {
         if (this.#guests.has(member)) this.#closeLink(member);
         else if (how === "broke") this.#links.get(member)?.onPeerBroke();
       },
-      log: deps.log,
-      clock: deps.clock,
-      security: deps.security,
     });
   }
 
@@ -167,11 +154,10 @@ export class GrpcTransport implements Transport {
   }
 
   async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
-    const deadline = this.#clock.wallMs() + call.budgetMs + administerGraceMs;
+    const { clock, security } = this.#deps;
+    const deadline = clock.wallMs() + call.budgetMs + administerGraceMs;
     const request = encodeAdminister(call);
-    const response = await responseOrError(address, this.#security, (client) =>
-      unaryCall(client, wire.PeerService.service.Administer, { request, deadline }),
-    );
+    const response = await responseOrError(address, security, Administer, { request, deadline });
     if (response instanceof Error) {
       throw new MasterError("leader_lost", `no answer from ${address}: ${textOf(response)}`);
     }
@@ -183,12 +169,14 @@ export class GrpcTransport implements Transport {
     timeoutMs: number,
     notice: ProbeNotice = {},
   ): Promise<PeerProbeResponse> {
-    const deadline = this.#clock.wallMs() + timeoutMs;
+    const { clock, security } = this.#deps;
+    const deadline = clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
-    const quiet = notice.isFormerAddress === true ? this.#security?.quiet : undefined;
-    const response = await responseOrError(address, quiet ?? this.#security, (client) =>
-      unaryCall(client, wire.PeerService.service.Probe, { request, deadline }),
-    );
+    const quiet = notice.isFormerAddress === true ? security?.quiet : undefined;
+    const response = await responseOrError(address, quiet ?? security, Probe, {
+      request,
+      deadline,
+    });
     if (response instanceof Error) {
       const service = guessWrongService(response);
       const text = `no answer from ${address}: ${textOf(response)}`;
@@ -227,9 +215,9 @@ export class GrpcTransport implements Transport {
    * its own, and exits when that is rejected.
    */
   #greetRemoved(peer: PeerAddress): void {
-    if ((this.#handlers.describeData().lineage?.incarnationId ?? 0) === 0) return;
+    if ((this.#deps.handlers.describeData().lineage?.incarnationId ?? 0) === 0) return;
     this.#openLink(peer);
-    const timer = this.#clock.after(removedGreetingMs, () => {
+    const timer = this.#deps.clock.after(removedGreetingMs, () => {
       this.#greetingTimers.delete(timer);
       this.#closeLink(peer.memberId);
     });
@@ -253,7 +241,7 @@ export class GrpcTransport implements Transport {
 
   #receiver(): Receiver {
     const { memberId: selfId } = this.#options;
-    return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.#handlers };
+    return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.#deps.handlers };
   }
 
   #onHello(hello: PeerHello): Refusal | undefined {
@@ -286,21 +274,8 @@ export class GrpcTransport implements Transport {
       ...this.#options,
       clusterUuid: this.#cluster?.clusterUuid ?? "",
       opensDirect: this.#options.direct !== false,
-      describeData: () => this.#handlers.describeData(),
     };
-    const events = {
-      onLost: () => {
-        this.#handlers.onPeerLost(peer.memberId);
-      },
-      onUnreachable: () => {
-        this.#handlers.onUnreachable(peer.memberId);
-      },
-      onRefused: (refusal: Refusal, address: string) => {
-        reportRefusal({ memberId: peer.memberId, address }, refusal, this.#handlers);
-      },
-    };
-    const deps = { events, clock: this.#clock, log: this.#log, security: this.#security };
-    const link = new PeerLink(peer, self, deps);
+    const link = new PeerLink(peer, self, this.#deps);
     this.#links.set(peer.memberId, link);
     link.open();
   }
@@ -312,14 +287,15 @@ export class GrpcTransport implements Transport {
   }
 }
 
-async function responseOrError<T>(
+async function responseOrError<Request, Response>(
   address: string,
   security: OutgoingSecurity | undefined,
-  call: (client: PeerServiceClient) => Promise<T>,
-): Promise<T | Error> {
+  method: ClientMethod<Request, Response>,
+  call: { readonly request: Request; readonly deadline: number },
+): Promise<Response | Error> {
   const client = new wire.PeerService(address, credentialsOf(security), peerClientOptions);
   try {
-    return await call(client);
+    return await unaryCall(client, method, call);
   } catch (thrown) {
     return thrown as ServiceError;
   } finally {

@@ -55,9 +55,7 @@ export interface DirectLinkDeps {
 
 export class DirectLink {
   readonly #invitation: DirectInvitation;
-  readonly #clock: Clock;
-  readonly #log: Logger;
-  readonly #security: OutgoingSecurity | undefined;
+  readonly #deps: DirectLinkDeps;
   #state: LinkState = { kind: "down" };
   /** Timeout of a connection attempt or of a silent connection, or delay until the next attempt. */
   #timer: TimerHandle | undefined;
@@ -67,9 +65,7 @@ export class DirectLink {
 
   constructor(invitation: DirectInvitation, deps: DirectLinkDeps) {
     this.#invitation = invitation;
-    this.#clock = deps.clock;
-    this.#log = deps.log;
-    this.#security = deps.security;
+    this.#deps = deps;
   }
 
   get isUp(): boolean {
@@ -79,7 +75,7 @@ export class DirectLink {
   open(): void {
     const { address, token, ends } = this.#invitation;
     const target = splitAddress(address);
-    const socket = this.#security?.connect(target) ?? connect({ ...target, noDelay: true });
+    const socket = this.#deps.security?.connect(target) ?? connect({ ...target, noDelay: true });
     socket.write(encodeOpening(token));
     const connection = new DirectConnection(
       socket,
@@ -130,7 +126,7 @@ export class DirectLink {
       checkNumbers(request);
       this.#lastForwardId += 1;
       const id = this.#lastForwardId;
-      const timer = this.#clock.after(timeoutMs, () => {
+      const timer = this.#deps.clock.after(timeoutMs, () => {
         this.#forwards.delete(id);
         reject(noResponseError("the request timed out"));
       });
@@ -147,8 +143,9 @@ export class DirectLink {
 
   #onKeepalive(connection: DirectConnection): void {
     if (this.#state.kind === "opening") {
-      this.#state = { kind: "up", connection, sinceMs: this.#clock.monotonicMs() };
-      this.#log.debug({ event: "peer-plain-connected" }, "opened a plain connection to a peer");
+      this.#state = { kind: "up", connection, sinceMs: this.#deps.clock.monotonicMs() };
+      const fields = { event: "peer-plain-connected" };
+      this.#deps.log.debug(fields, "opened a plain connection to a peer");
     }
     this.#setTimer(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs, () => {
       connection.abort("no data was received");
@@ -166,13 +163,13 @@ export class DirectLink {
 
   #onEnd(reason: string, isFault: boolean): void {
     const state = this.#state;
-    const upMs = state.kind === "up" ? this.#clock.monotonicMs() - state.sinceMs : 0;
+    const upMs = state.kind === "up" ? this.#deps.clock.monotonicMs() - state.sinceMs : 0;
     this.#failuresCount = upMs >= directPauseMs ? 1 : this.#failuresCount + 1;
     this.#markDown(reason);
     const fields = { event: "peer-plain-lost", reason, failuresCount: this.#failuresCount };
     if (isFault || this.#failuresCount === directFailuresMax) {
-      this.#log.warn(fields, "lost the plain connection to a peer; messages go over gRPC");
-    } else this.#log.debug(fields, "lost the plain connection to a peer");
+      this.#deps.log.warn(fields, "lost the plain connection to a peer; messages go over gRPC");
+    } else this.#deps.log.debug(fields, "lost the plain connection to a peer");
     const isPaused = this.#failuresCount >= directFailuresMax;
     const delayMs = isPaused ? directPauseMs : reconnectBackoffMinMs * 2 ** this.#failuresCount;
     this.#setTimer(delayMs, () => {
@@ -193,7 +190,7 @@ export class DirectLink {
 
   #setTimer(delayMs: number, callback: () => void): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(delayMs, callback);
+    this.#timer = this.#deps.clock.after(delayMs, callback);
   }
 }
 
