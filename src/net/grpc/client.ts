@@ -56,7 +56,7 @@ interface DialledConnection {
   readonly dialledAtMs: number;
 }
 
-export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
+export class UnaryClient<Failure> implements ClientConnectionOwner {
   readonly #options: UnaryClientOptions<Failure>;
   readonly #heads: CallHeads;
   readonly #waiting = new Set<ClientCall>();
@@ -230,11 +230,6 @@ function encoded<Request>(
 
 type CallResult = Buffer | CallStatus;
 
-interface CallOwner {
-  onUnserved(call: ClientCall, failure: RequestFailure): void;
-  onOver(call: ClientCall): void;
-}
-
 interface CallParts {
   readonly path: string;
   readonly message: Buffer;
@@ -245,9 +240,9 @@ interface CallParts {
 }
 
 /** A call ends once: with the response, at the deadline, on abort, or when its connection fails. */
-class ClientCall implements ResponseListener {
+class ClientCall implements ResponseListener, BagMember {
   readonly parts: CallParts;
-  readonly #owner: CallOwner;
+  readonly #owner: UnaryClient<unknown>;
   /** {@link UnaryClient} sets `timer`, `connection`, `stream` and `wasRetried`. */
   timer: TimerHandle | undefined;
   connection: ClientConnection | undefined;
@@ -259,14 +254,10 @@ class ClientCall implements ResponseListener {
   #reader: MessageReader | undefined;
   #response: Buffer | undefined;
 
-  constructor(parts: CallParts, owner: CallOwner) {
+  constructor(parts: CallParts, owner: UnaryClient<unknown>) {
     this.parts = parts;
     this.#owner = owner;
     parts.group.add(this);
-  }
-
-  cancel(): void {
-    this.end(cancelled);
   }
 
   end(end: CallResult): void {
@@ -405,20 +396,16 @@ export class CallHeads {
   }
 }
 
-interface Cancellable extends BagMember {
-  cancel(): void;
-}
-
 /**
  * Cancels the calls that share one signal, of which there can be thousands. A separate listener for
  * each call would take more time than the rest of a short call.
  */
 class CancelGroup {
   readonly #signal: AbortSignal;
-  readonly #calls = new Bag<Cancellable>();
+  readonly #calls = new Bag<ClientCall>();
   readonly #cancelAll = (): void => {
     groups.delete(this.#signal);
-    for (const call of this.#calls.all()) call.cancel();
+    for (const call of this.#calls.all()) call.end(cancelled);
   };
 
   constructor(signal: AbortSignal) {
@@ -430,11 +417,11 @@ class CancelGroup {
     return this.#calls.size === 0;
   }
 
-  add(call: Cancellable): void {
+  add(call: ClientCall): void {
     this.#calls.add(call);
   }
 
-  delete(call: Cancellable): void {
+  delete(call: ClientCall): void {
     this.#calls.delete(call);
   }
 

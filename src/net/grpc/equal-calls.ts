@@ -13,13 +13,6 @@ import { sharedDeadlineMs, sharedRequestBytesMax } from "./limits.js";
 import { isSameButTimeout } from "./request-fields.js";
 import type { Outcome } from "./status.js";
 
-export interface HandlerResult {
-  /** Null or undefined after success. */
-  readonly error: unknown;
-  readonly message: unknown;
-  readonly trailer: Metadata | undefined;
-}
-
 /** One call or several coalesced calls, as the handler sees them. */
 export interface ServedCall {
   readonly request: unknown;
@@ -31,6 +24,7 @@ export interface ServedCall {
   getPeer(): string;
   getDeadline(): number;
   on(event: string, listener: () => void): unknown;
+  /** `error` is null or undefined after success. */
   readonly respond: (error: unknown, message?: unknown, trailer?: Metadata) => void;
   /** Returns a separate call for each caller that is still waiting. */
   apart(): readonly ServedCall[];
@@ -39,7 +33,7 @@ export interface ServedCall {
 interface JoinableCall extends ServedCall {
   readonly head: RequestHead;
   readonly cancelled: boolean;
-  outcomeOf(result: HandlerResult): Outcome;
+  outcomeOf(error: unknown, message: unknown, trailer: Metadata | undefined): Outcome;
   end(outcome: Outcome): void;
 }
 
@@ -146,7 +140,7 @@ export class EqualCalls implements ServedCall {
   }
 
   readonly respond = (error: unknown, message?: unknown, trailer?: Metadata): void => {
-    const outcome = this.#first.outcomeOf({ error, message, trailer });
+    const outcome = this.#first.outcomeOf(error, message, trailer);
     for (const call of this.#calls) call.end(outcome);
   };
 

@@ -6,6 +6,7 @@ import { gunzipSync, inflateSync } from "node:zlib";
 
 import { Metadata, status as grpcCodes } from "@grpc/grpc-js";
 
+import { emptyBuffer } from "../http2/frames.js";
 import type { CallStatus } from "./status.js";
 
 export const prefixBytes = 5;
@@ -105,8 +106,6 @@ function tooLarge(
   const text = `the ${name} message is larger than max (${sizeText} vs ${String(bytesMax)})`;
   return new MessageError(grpcCodes.RESOURCE_EXHAUSTED, text);
 }
-
-const emptyBuffer = Buffer.alloc(0);
 
 /** @throws MessageError */
 export function inflate(message: Buffer, encoding: string, bytesMax: number): Buffer {

@@ -10,7 +10,7 @@ import { type Metadata, status as grpcCodes } from "@grpc/grpc-js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { RequestHead } from "../http2/headers.js";
 import type { Http2Stream, StreamListener } from "../http2/server-connection.js";
-import type { EqualCalls, EqualCallFinder, HandlerResult, ServedCall } from "./equal-calls.js";
+import type { EqualCalls, EqualCallFinder, ServedCall } from "./equal-calls.js";
 import { inflate, MessageError, MessageReader, prefixOf } from "./messages.js";
 import { fieldOf, metadataBytesOf, metadataOf, timeoutMsOf } from "./request-fields.js";
 import {
@@ -171,7 +171,7 @@ export class Call implements StreamListener, ServedCall {
   /** A getter, so that the closure is only created for calls that reach a handler. */
   get respond(): ServedCall["respond"] {
     return (error, message, trailer) => {
-      if (!this.#isDoneSending) this.end(this.outcomeOf({ error, message, trailer }));
+      if (!this.#isDoneSending) this.end(this.outcomeOf(error, message, trailer));
     };
   }
 
@@ -179,7 +179,7 @@ export class Call implements StreamListener, ServedCall {
     return [this];
   }
 
-  outcomeOf({ error, message, trailer }: HandlerResult): Outcome {
+  outcomeOf(error: unknown, message: unknown, trailer: Metadata | undefined): Outcome {
     if (error !== null && error !== undefined) return statusOf(error, trailer);
     const bytes = this.#encode(message);
     if (!Buffer.isBuffer(bytes)) return bytes;
@@ -310,6 +310,7 @@ export class Call implements StreamListener, ServedCall {
     }
     throw new MessageError(grpcCodes.INVALID_ARGUMENT, problem);
   }
+
   #encode(message: unknown): Buffer | CallStatus {
     let bytes: Buffer;
     try {

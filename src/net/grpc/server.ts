@@ -75,17 +75,10 @@ export class GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     this.#admit = options.admit;
-    const { clock, requestBytesMax, responseBytesMax, onThrown, onMisbehaviour } = options;
+    const { clock, requestBytesMax, onThrown, onMisbehaviour } = options;
     // Almost all calls end before their deadline, so they share a timer.
     const timer = new SharedTimer(clock);
-    const equalCallFinder = new EqualCallFinder();
-    this.#callServer = {
-      clock: timer,
-      requestBytesMax,
-      responseBytesMax,
-      equalCallFinder,
-      onThrown,
-    };
+    this.#callServer = { ...options, clock: timer, equalCallFinder: new EqualCallFinder() };
     // A complete request must fit into the window of a stream.
     const streamWindowBytes = requestBytesMax + prefixBytes;
     const limits = { ...options.connection, streamWindowBytes };

@@ -86,11 +86,11 @@ export class ClientStream implements SendingStream {
    */
   readonly roundsCount: number;
 
-  constructor(id: number, listener: ResponseListener, { sendWindow, roundsCount }: StreamInit) {
+  constructor(id: number, listener: ResponseListener, { sender, output }: Endpoint<ClientStream>) {
     this.id = id;
     this.listener = listener;
-    this.sendWindow = sendWindow;
-    this.roundsCount = roundsCount;
+    this.sendWindow = sender.streamWindow;
+    this.roundsCount = output.roundsCount;
   }
 
   onSent(): void {
@@ -103,11 +103,6 @@ export class ClientStream implements SendingStream {
  * that it needs after the read.
  */
 const readBuffer = Buffer.allocUnsafeSlow(readBytesMax);
-
-interface StreamInit {
-  readonly sendWindow: number;
-  readonly roundsCount: number;
-}
 
 export class ClientConnection implements EndpointOwner<ClientStream> {
   readonly streams: OpenStreams<ClientStream> = new OpenStreams<ClientStream>();
@@ -179,8 +174,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     // The client has no timer that refills the rate limits for received frames, so each request
     // refills them.
     counts.forgive();
-    const init = { sendWindow: sender.streamWindow, roundsCount: output.roundsCount };
-    const stream = new ClientStream(this.#nextStreamId, listener, init);
+    const stream = new ClientStream(this.#nextStreamId, listener, this.#endpoint);
     this.#nextStreamId += 2;
     this.streams.add(stream);
     // The only open stream has no other data to share a socket write with, so its frames are
@@ -302,7 +296,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     // The preface must come before any other frame.
     this.#onOpen();
     try {
-      this.#endpoint.read(chunk, 0);
+      this.#endpoint.reader.read(chunk, 0);
     } catch (thrown) {
       if (!(thrown instanceof ConnectionError)) throw thrown;
       this.#fail(thrown);
@@ -371,7 +365,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   #closeIfDone(): void {
     if (this.streams.size > 0 || this.#isClosed) return;
     this.#isClosed = true;
-    this.#endpoint.stop();
+    this.#endpoint.reader.stop();
     this.#endpoint.output.flush();
     this.#socket.destroy();
   }
@@ -387,7 +381,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   #close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#endpoint.stop();
+    this.#endpoint.reader.stop();
     this.#socket.destroy();
     if (!this.#isGone) {
       this.#isGone = true;

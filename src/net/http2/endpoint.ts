@@ -46,11 +46,12 @@ export interface EndpointOwner<Stream extends SendingStream> {
 }
 
 export class Endpoint<Stream extends SendingStream> {
+  /** Its `read` throws a ConnectionError if the connection must be closed. */
+  readonly reader: FrameReader;
   readonly output: Output;
   readonly sender: Sender;
   readonly counts: FrameCounts = new FrameCounts();
   readonly #owner: EndpointOwner<Stream>;
-  readonly #reader: FrameReader;
   #block: OpenHeaderBlock | undefined;
   #hasSettings = false;
   #onRoundTrip: (() => void) | undefined;
@@ -73,18 +74,9 @@ export class Endpoint<Stream extends SendingStream> {
         );
       },
     });
-    this.#reader = new FrameReader((frame) => {
+    this.reader = new FrameReader((frame) => {
       this.#onFrame(frame);
     });
-  }
-
-  /** @throws ConnectionError if the connection must be closed. */
-  read(chunk: Buffer, start: number): void {
-    this.#reader.read(chunk, start);
-  }
-
-  stop(): void {
-    this.#reader.stop();
   }
 
   /**

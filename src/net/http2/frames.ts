@@ -170,7 +170,7 @@ export function uint31(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) & 0x7fff_ffff;
 }
 
-const emptyBuffer = Buffer.alloc(0);
+export const emptyBuffer: Buffer = Buffer.alloc(0);
 
 /** Splits received bytes into frames. Copies only the frames that span several reads. */
 export class FrameReader {

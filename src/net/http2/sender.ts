@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream";
 
 import {
   ConnectionError,
+  emptyBuffer,
   errorCode,
   frameFlag,
   frameHeadBytes,
@@ -309,8 +310,6 @@ export class Sender {
     return dynamicTableSizeZero;
   }
 }
-
-const emptyBuffer = Buffer.alloc(0);
 
 function overflow(): ConnectionError {
   return new ConnectionError(errorCode.flowControl, "a window exceeds the maximum");

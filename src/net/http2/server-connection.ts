@@ -9,6 +9,7 @@ import { peerNameOf } from "../../base/host-port.js";
 import { Endpoint, type EndpointOwner, OpenStreams } from "./endpoint.js";
 import {
   ConnectionError,
+  emptyBuffer,
   errorCode,
   type ErrorCode,
   type Frame,
@@ -93,7 +94,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     // Errors need no handling, because the event `close` follows each of them.
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#endpoint.stop();
+      this.#endpoint.reader.stop();
       this.#endStreams();
       owner.onClosed(this);
     });
@@ -214,7 +215,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     this.#age.heard();
     try {
       const start = this.#prefaceBytes < preface.length ? this.#readPreface(chunk) : 0;
-      this.#endpoint.read(chunk, start);
+      this.#endpoint.reader.read(chunk, start);
     } catch (thrown) {
       if (thrown instanceof AssertionError) throw thrown;
       this.#fail(thrown);
@@ -259,7 +260,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
   #close(): void {
     if (this.#closingMs !== undefined) return;
     this.#closingMs = 0;
-    this.#endpoint.stop();
+    this.#endpoint.reader.stop();
     this.#output.end();
     this.#endStreams();
   }
@@ -375,9 +376,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
       this.#endpoint.control(resetFrame(id, code));
       return;
     }
-    const { streamWindowBytes: receiveWindow } = this.#limits;
-    const { contentLength } = head;
-    const stream = new Http2Stream(this, { id, contentLength, receiveWindow });
+    const stream = new Http2Stream(this, id, head, this.#limits.streamWindowBytes);
     this.streams.add(stream);
     if (isLast && checkLength(stream, 0, true) !== undefined) {
       this.reset(stream, errorCode.protocol);
@@ -408,8 +407,6 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 }
 
-const emptyBuffer = Buffer.alloc(0);
-
 /** Counts `bytes` of the body, and returns an error code if they contradict `content-length`. */
 function checkLength(stream: Http2Stream, bytes: number, isLast: boolean): ErrorCode | undefined {
   if (stream.missingBytes === undefined) return undefined;
@@ -427,25 +424,10 @@ export interface StreamListener {
   onClosed(): void;
 }
 
-interface StreamOwner {
-  readonly peer: string;
-  readonly socket: Duplex;
-  readonly sender: Sender;
-  reset(stream: Http2Stream, code: ErrorCode): void;
-  responded(stream: Http2Stream): void;
-  consumed(stream: Http2Stream, bytes: number): void;
-}
-
-interface StreamInit {
-  readonly id: number;
-  readonly contentLength: number | undefined;
-  readonly receiveWindow: number;
-}
-
 /** After the stream is closed, methods that send have no effect. */
 export class Http2Stream implements SendingStream {
   readonly id: number;
-  readonly #owner: StreamOwner;
+  readonly #owner: Connection;
   /** Only the connection and its sender change the fields from here to `incompleteMs`. */
   listener: StreamListener | undefined;
   isClosed = false;
@@ -461,10 +443,10 @@ export class Http2Stream implements SendingStream {
   /** Set by `onRequest` for a streaming request, whose body has no time limit. */
   isOpenEnded = false;
 
-  constructor(owner: StreamOwner, { id, contentLength, receiveWindow }: StreamInit) {
+  constructor(owner: Connection, id: number, head: RequestHead, receiveWindow: number) {
     this.#owner = owner;
     this.id = id;
-    this.missingBytes = contentLength;
+    this.missingBytes = head.contentLength;
     this.receiveWindow = receiveWindow;
     this.sendWindow = owner.sender.streamWindow;
   }
@@ -495,10 +477,6 @@ export class Http2Stream implements SendingStream {
    */
   consumed(bytes: number): void {
     if (!this.isClosed) this.#owner.consumed(this, bytes);
-  }
-
-  cancel(): void {
-    if (!this.isClosed) this.#owner.reset(this, errorCode.cancel);
   }
 
   onSent(): void {

@@ -13,7 +13,7 @@ export type Http2Handler = Pick<ConnectionOwner, "onRequest" | "onFailure">;
 export class Http2Server {
   readonly #clock: Clock;
   readonly #limits: ConnectionLimits;
-  readonly #handler: Http2Handler;
+  readonly #owner: ConnectionOwner;
   /** Each connection with the monotonic time at which it was accepted. */
   readonly #connections = new Map<Connection, number>();
   #timeoutChecksTimer: TimerHandle | undefined;
@@ -26,22 +26,13 @@ export class Http2Server {
   constructor(clock: Clock, limits: ConnectionLimits, handler: Http2Handler) {
     this.#clock = clock;
     this.#limits = limits;
-    this.#handler = handler;
+    this.#owner = { ...handler, onClosed: this.#forget.bind(this) };
   }
 
   accept(socket: Duplex): void {
-    const owner: ConnectionOwner = {
-      onRequest: (stream, head) => this.#handler.onRequest(stream, head),
-      onFailure: (peer, thrown) => {
-        this.#handler.onFailure(peer, thrown);
-      },
-      onClosed: (connection) => {
-        this.#forget(connection);
-      },
-    };
     this.#acceptedCount += 1;
     const ageMsMax = withJitter(this.#limits.ageMsMax, this.#acceptedCount);
-    const connection = new Connection(socket, { ...this.#limits, ageMsMax }, owner);
+    const connection = new Connection(socket, { ...this.#limits, ageMsMax }, this.#owner);
     this.#connections.set(connection, this.#clock.monotonicMs());
     this.#scheduleTimeoutChecks();
     if (this.#graceMs !== undefined) connection.drain(this.#graceMs);
