@@ -13,7 +13,7 @@ import { customPath, type CustomResource } from "../client/paths.js";
 import { asNodeRecord, expectedBack } from "../../state/model/absence.js";
 import { type Change, isBookkeeping, type StateDelta } from "../../state/changes.js";
 import type { ShardRecord } from "../../state/model/model.js";
-import { clusterStatusOf, nodeSpecOf, nodeStatusOf, ViewReconciler } from "./views.js";
+import { clusterStatusOf, nodeSpecOf, nodeStatusOf, reconcileView } from "./views.js";
 import { IndexClaims, type IndexObject, isView } from "./index-object.js";
 import { type Admit, IndexReconciler } from "./index-reconciler.js";
 import { lastResultOf } from "./index-spec.js";
@@ -45,6 +45,8 @@ export function startCustomResources(given: CustomResourcesDeps): { readonly clo
 }
 
 type Subject = "cluster" | `${"index" | "node"}/${string}`;
+/** A set contains names of indices. */
+type TimerKey = Subject | ReadonlySet<string> | "report";
 
 /**
  * Reconciles the custom resources while this member leads. It watches the cluster state, and
@@ -59,12 +61,10 @@ class ResourceController {
   readonly #objectsByIndex: IndexClaims;
   readonly #mirrors: Readonly<Record<"index" | "node" | "cluster", ObjectMirror>>;
   readonly #indices: IndexReconciler;
-  readonly #nodes: ViewReconciler;
-  readonly #cluster: ViewReconciler;
+  readonly #nodeWriter: KindWriter;
   readonly #clusterWriter: KindWriter;
   readonly #events: ClusterEvents;
-  #reportTimer: TimerHandle | undefined;
-  readonly #timers = new Map<Subject, TimerHandle>();
+  readonly #timers = new Map<TimerKey, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
   #currentSubject: Subject = "cluster";
   /**
@@ -72,15 +72,13 @@ class ResourceController {
    * subject that changes often does not delay the others.
    */
   readonly #throttledUntilMs = new Map<Subject, number>();
-  /** Timers of `#addLater`, by the set of index names. */
-  readonly #setTimers = new Map<ReadonlySet<string>, TimerHandle>();
   #watch: Subscription | undefined;
   #areViewsShown: boolean;
   #isWorking = false;
 
   constructor(epoch: number, deps: CustomResourcesDeps) {
     this.#deps = deps;
-    const { controlPlane, clock, clusterName, log } = deps;
+    const { controlPlane, clock, clusterName } = deps;
     const { signal } = this.#abort;
     const writer = new PacedWriter({ ...deps, signal });
     this.#objectsByIndex = new IndexClaims(clusterName);
@@ -108,15 +106,10 @@ class ResourceController {
       });
     const { index, node, cluster } = this.#mirrors;
     this.#indices = new IndexReconciler({
-      controlPlane,
+      ...deps,
       epoch,
       signal,
-      clock,
-      log,
-      clusterName,
       mirror: index,
-      audit: deps.audit,
-      admit: deps.admit,
       writer: writerOf("QuidditchIndex", "quidditchindices", index),
       claims: this.#objectsByIndex,
       areViewsShown: () => this.#areViewsShown,
@@ -124,11 +117,10 @@ class ResourceController {
         this.#add(`index/${indexName}`);
       },
     });
-    this.#nodes = new ViewReconciler(node, writerOf("QuidditchNode", "quidditchnodes", node));
+    this.#nodeWriter = writerOf("QuidditchNode", "quidditchnodes", node);
     this.#clusterWriter = writerOf("QuidditchCluster", "quidditchclusters", cluster);
-    this.#cluster = new ViewReconciler(cluster, this.#clusterWriter);
     this.#events = new ClusterEvents(deps.nodeId, epoch);
-    this.#areViewsShown = this.#indicesCount() <= limits.shownIndicesCountMax;
+    this.#areViewsShown = controlPlane.local().state.indices.size <= limits.shownIndicesCountMax;
   }
 
   /** @throws MasterError if the control plane accepts no watchers now. */
@@ -150,8 +142,8 @@ class ResourceController {
   }
 
   #reportLater(): void {
-    const { clock, findings, onBug } = this.#deps;
-    this.#reportTimer = clock.after(limits.reportMs, () => {
+    const { findings, onBug } = this.#deps;
+    this.#later("report", limits.reportMs, () => {
       this.#reportLater();
       this.#add("cluster");
       findings?.()
@@ -168,8 +160,6 @@ class ResourceController {
     this.#abort.abort();
     this.#watch?.close();
     for (const mirror of Object.values(this.#mirrors)) mirror.close();
-    for (const timer of this.#setTimers.values()) timer.cancel();
-    this.#reportTimer?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
 
@@ -177,21 +167,14 @@ class ResourceController {
     plural: CustomResource,
     onChange: (before: KubeObject | undefined, after: KubeObject | undefined) => void,
   ): ObjectMirror {
-    const { kube, clock, log, namespace } = this.#deps;
-    return new ObjectMirror(customPath(namespace, plural), {
-      kube,
-      clock,
-      log,
+    return new ObjectMirror(customPath(this.#deps.namespace, plural), {
+      ...this.#deps,
       signal: this.#abort.signal,
       onChange,
       onReady: () => {
         this.#addAll();
       },
     });
-  }
-
-  #indicesCount(): number {
-    return this.#deps.controlPlane.local().state.indices.size;
   }
 
   #addAll(): void {
@@ -222,14 +205,12 @@ class ResourceController {
     if (wasShown !== this.#areViewsShown) this.#addAll();
   }
 
-  /** Queues the indices that are in the set after the delay, with at most one timer per set. */
+  /** Queues the indices that are in the set after the delay. */
   #addLater(names: ReadonlySet<string>, delayMs: number): void {
-    if (names.size === 0 || this.#setTimers.has(names)) return;
-    const timer = this.#deps.clock.after(delayMs, () => {
-      this.#setTimers.delete(names);
+    if (names.size === 0) return;
+    this.#later(names, delayMs, () => {
       for (const name of [...names]) this.#add(`index/${name}`);
     });
-    this.#setTimers.set(names, timer);
   }
 
   #noteChange(change: Change): void {
@@ -278,33 +259,31 @@ class ResourceController {
     this.#process();
   }
 
-  /**
-   * Queues a subject after the delay, with at most one timer per subject. If the subject changes in
-   * the meantime, it is queued at once.
-   */
+  /** Queues a subject after the delay. If it changes in the meantime, it is queued at once. */
   #retryLater(subject: Subject, delayMs: number): void {
-    if (delayMs === 0) this.#add(subject);
-    if (delayMs === 0 || this.#timers.has(subject)) return;
-    const timer = this.#deps.clock.after(delayMs, () => {
-      this.#timers.delete(subject);
+    this.#later(subject, delayMs, () => {
       this.#add(subject);
     });
-    this.#timers.set(subject, timer);
+  }
+
+  /** Does nothing if the key already has a timer. */
+  #later(key: TimerKey, delayMs: number, callback: () => void): void {
+    if (this.#timers.has(key)) return;
+    const timer = this.#deps.clock.after(delayMs, () => {
+      this.#timers.delete(key);
+      callback();
+    });
+    this.#timers.set(key, timer);
   }
 
   #process(): void {
     if (this.#isWorking || this.#abort.signal.aborted) return;
     this.#isWorking = true;
     this.#deps.defer(() => {
-      this.#processSome().then(
-        (isDone) => {
-          this.#isWorking = false;
-          if (!isDone) this.#process();
-        },
-        (bug: unknown) => {
-          this.#deps.onBug(bug);
-        },
-      );
+      this.#processSome().then((isDone) => {
+        this.#isWorking = false;
+        if (!isDone) this.#process();
+      }, this.#deps.onBug);
     });
   }
 
@@ -376,7 +355,7 @@ class ResourceController {
       statusOf: (object: KubeObject) =>
         nodeStatusOf(object, node, { state, copies: copiesOn(nodeId), wallMs: clock.wallMs() }),
     };
-    await this.#nodes.reconcile(name, content);
+    await reconcileView(mirror, this.#nodeWriter, name, content);
   }
 
   async #reconcileCluster(): Promise<void> {
@@ -384,7 +363,7 @@ class ResourceController {
     const { controlPlane, clock, clusterName } = this.#deps;
     const { state, leader } = controlPlane.local();
     const areIndicesShown = this.#areViewsShown;
-    await this.#cluster.reconcile(clusterName, {
+    await reconcileView(this.#mirrors.cluster, this.#clusterWriter, clusterName, {
       spec: {},
       version: state.version,
       statusOf: (object: KubeObject) =>

@@ -147,9 +147,8 @@ export class ObjectMirror {
         // Any HTTP error except 429 can mean that the server no longer has this version.
         const hasVersion = typeof why === "string" || why === 429;
         this.#retryLater(() => {
-          if (!hasVersion) return this.#list();
-          this.#watch(version);
-          return undefined;
+          if (hasVersion) this.#watch(version);
+          else this.start();
         }, retryAfterMs);
       },
     });
@@ -172,17 +171,14 @@ export class ObjectMirror {
     const fields = { event: "custom-resources-unreadable", path: this.#path, code, message };
     if (this.#failures === 0)
       this.#deps.log.warn(fields, "cannot read custom resources, so kubectl shows an old state");
-    this.#retryLater(() => this.#list(), retryAfterMsOf(thrown));
+    this.#retryLater(this.start.bind(this), retryAfterMsOf(thrown));
   }
 
-  #retryLater(work: () => Promise<void> | undefined, retryAfterMs = 0): void {
+  #retryLater(work: () => void, retryAfterMs = 0): void {
     const delayMs = Math.max(retryDelayMs(this.#failures), retryAfterMs);
     this.#failures += 1;
     this.#deps.clock.after(delayMs, () => {
-      if (this.#deps.signal.aborted) return;
-      Promise.resolve(work()).catch((thrown: unknown) => {
-        this.#onFailure(thrown);
-      });
+      if (!this.#deps.signal.aborted) work();
     });
   }
 }

@@ -29,39 +29,34 @@ export interface ViewContent {
   readonly statusOf: (object: KubeObject) => Fields;
 }
 
-/** Keeps views up to date, and reverts changes by users. */
-export class ViewReconciler {
-  readonly #mirror: ObjectMirror;
-  readonly #writer: KindWriter;
-
-  constructor(mirror: ObjectMirror, writer: KindWriter) {
-    this.#mirror = mirror;
-    this.#writer = writer;
+/** Keeps a view up to date, and reverts changes by users. */
+export async function reconcileView(
+  mirror: ObjectMirror,
+  writer: KindWriter,
+  name: string,
+  content: ViewContent | undefined,
+): Promise<void> {
+  if (!mirror.isCurrent(name)) return;
+  const object = mirror.get(name);
+  if (object?.metadata.deletionTimestamp !== undefined) return;
+  if (content === undefined) {
+    if (object?.metadata.labels?.[viewLabel] === "true") await writer.delete(object);
+    return;
   }
-
-  async reconcile(name: string, content: ViewContent | undefined): Promise<void> {
-    if (!this.#mirror.isCurrent(name)) return;
-    const object = this.#mirror.get(name);
-    if (object?.metadata.deletionTimestamp !== undefined) return;
-    if (content === undefined) {
-      if (object?.metadata.labels?.[viewLabel] === "true") await this.#writer.delete(object);
-      return;
-    }
-    if (object === undefined) {
-      await this.#writer.create(name, content.spec);
-      return;
-    }
-    const spec = mergePatchOf((object.spec ?? {}) as Fields, content.spec);
-    if (spec !== undefined) {
-      await this.#writer.patch(object, { spec });
-      return;
-    }
-    const shown = (object.status ?? {}) as Fields;
-    const { version } = shown;
-    const status = mergePatchOf(shown, { ...content.statusOf(object), version });
-    if (status === undefined) return;
-    await this.#writer.patchStatus(object, { ...status, version: content.version });
+  if (object === undefined) {
+    await writer.create(name, content.spec);
+    return;
   }
+  const spec = mergePatchOf((object.spec ?? {}) as Fields, content.spec);
+  if (spec !== undefined) {
+    await writer.patch(object, { spec });
+    return;
+  }
+  const shown = (object.status ?? {}) as Fields;
+  const { version } = shown;
+  const status = mergePatchOf(shown, { ...content.statusOf(object), version });
+  if (status === undefined) return;
+  await writer.patchStatus(object, { ...status, version: content.version });
 }
 
 export function clusterStatusOf(
