@@ -5,8 +5,8 @@
  */
 import { exitCode, FatalError } from "../../base/errors.js";
 import { customGroup, customPath, leaseGroup, type ObjectPlace } from "../client/paths.js";
+import { failure } from "../client/requests.js";
 import type { KubeApi } from "../client/types.js";
-import { failure } from "./log-ring.js";
 
 export interface Right {
   readonly group: string;

@@ -288,7 +288,7 @@ export class KubernetesControlPlane implements ControlPlane {
 
   #unconfirmedError(): MasterError {
     const { damage, trouble } = this.follower;
-    const why = damage?.text ?? trouble ?? "it did not respond in time";
+    const why = damage?.text ?? trouble.text ?? "it did not respond in time";
     return new MasterError("no_leader", `cannot confirm that this state is the newest: ${why}`);
   }
 

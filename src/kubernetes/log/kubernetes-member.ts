@@ -4,15 +4,7 @@
  * log and joins the election. When it stops, it hands over the Lease, which selects the leader, and
  * removes its entry from the list of masters.
  */
-import type {
-  BackupAdmin,
-  ClusterMember,
-  LogAdmin,
-  MemberAdmin,
-  MoveAdmin,
-  UpgradeAdmin,
-  WriteStats,
-} from "../../cluster/member.js";
+import type { BackupAdmin, ClusterMember, LogAdmin, WriteStats } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { StateBackups } from "../../cluster/backup/state-backups.js";
@@ -50,10 +42,11 @@ export class KubernetesMember implements ClusterMember {
   readonly #plane: KubernetesControlPlane;
   readonly #masters: MasterList;
   readonly #reports = new MasterReports();
-  readonly #admin: KubernetesAdmin;
+  readonly admin: KubernetesAdmin;
+  readonly upgrade: KubernetesAdmin;
   readonly log: LogAdmin;
   readonly backups: BackupAdmin;
-  readonly #move: MoveToRaft;
+  readonly move: MoveToRaft;
   /**
    * UUID for a new cluster, used if this member becomes its first leader and none is configured.
    */
@@ -100,7 +93,7 @@ export class KubernetesMember implements ClusterMember {
       { ...self, httpAddress, release, featureVersionMax: this.#featureVersion },
       place,
     );
-    this.#admin = new KubernetesAdmin({
+    this.admin = new KubernetesAdmin({
       masters: this.#masters,
       controlPlane: plane,
       lease: plane.lease,
@@ -108,15 +101,16 @@ export class KubernetesMember implements ClusterMember {
       clock,
       hasJoined: () => this.#hasJoined,
     });
+    this.upgrade = this.admin;
     const { machine } = plane;
     this.backups = new StateBackups({
       controlPlane: plane,
-      admin: this.#admin,
+      admin: this.admin,
       state: () => (this.#hasJoined ? machine.state : undefined),
     });
     this.log = this.#createRewriter(() => readLeaseRecords(kube, place));
     const notice = new TakeoverNotice(kube, place, () => plane.serverTime.wallMs());
-    this.#move = new MoveToRaft({ controlPlane: plane, machine, notice, clock, logger });
+    this.move = new MoveToRaft({ controlPlane: plane, notice, clock, logger });
   }
 
   #createRewriter(leaseRecords: () => Promise<LeaseRecords>): LogRewriter {
@@ -151,20 +145,8 @@ export class KubernetesMember implements ClusterMember {
     });
   }
 
-  get move(): MoveAdmin {
-    return this.#move;
-  }
-
   get controlPlane(): ControlPlane {
     return this.#plane;
-  }
-
-  get admin(): MemberAdmin {
-    return this.#admin;
-  }
-
-  get upgrade(): UpgradeAdmin {
-    return this.#admin;
   }
 
   /**
@@ -184,8 +166,8 @@ export class KubernetesMember implements ClusterMember {
   }
 
   get waitsBecause(): string | undefined {
-    const { damage, lastingTrouble } = this.#plane.follower;
-    return damage?.text ?? this.#waitReason ?? lastingTrouble;
+    const { damage, trouble } = this.#plane.follower;
+    return damage?.text ?? this.#waitReason ?? trouble.lastingText;
   }
 
   status(): KubernetesStatus | undefined {
@@ -221,7 +203,7 @@ export class KubernetesMember implements ClusterMember {
     refuseOtherCluster(this.#options, clusterUuid);
     this.#hasJoined = true;
     this.#publishPosition();
-    this.#move.start();
+    this.move.start();
     const { position } = this.#plane.follower;
     const fields = { event: "joined", clusterUuid, memberId: this.#memberId, position, version };
     this.#deps.logger.info(fields, "joined the cluster");
@@ -229,7 +211,7 @@ export class KubernetesMember implements ClusterMember {
 
   /** A move and a rewrite depend on it. After a failure, the next renewal publishes it. */
   #publishPosition(): void {
-    this.#masters.renew().catch(ignore);
+    this.#masters.renew().catch(() => undefined);
   }
 
   async #tryUntilDone(step: () => Promise<void>): Promise<void> {
@@ -269,13 +251,13 @@ export class KubernetesMember implements ClusterMember {
         if (!isSelf && nodeId !== "") done();
       });
     });
-    const resigned = this.#plane.lease.resign().catch(ignore);
+    const resigned = this.#plane.lease.resign().catch(() => undefined);
     await Promise.race([isAlone ? resigned : hasNewLeader, pause(this.#deps.clock, waitMs)]);
   }
 
   endCalls(): void {
     this.#isStopped = true;
-    this.#move.close();
+    this.move.close();
     this.#plane.endCalls();
   }
 
@@ -283,7 +265,7 @@ export class KubernetesMember implements ClusterMember {
     this.endCalls();
     this.#plane.stop();
     await Promise.race([
-      this.#masters.stop().catch(ignore),
+      this.#masters.stop().catch(() => undefined),
       pause(this.#deps.clock, stopRequestsMs),
     ]);
     this.#deps.kube.close();
@@ -292,10 +274,6 @@ export class KubernetesMember implements ClusterMember {
   get #featureVersion(): number {
     return this.#options.featureVersion ?? featureVersionMax;
   }
-}
-
-function ignore(): void {
-  return undefined;
 }
 
 function refuseOtherCluster(options: KubernetesMemberOptions, actual: string): void {

@@ -12,15 +12,15 @@ import {
   unknownLeader,
 } from "../../cluster/control-plane.js";
 import { leaseGroup, leasePath } from "../client/paths.js";
+import { failure, findObject, saveObject } from "../client/requests.js";
 import { retryAfterMsOf } from "../client/retry-after.js";
-import type { KubeApi, KubeResponse } from "../client/types.js";
+import type { KubeApi, KubeBody, KubeCallOptions } from "../client/types.js";
 import {
   annotationsOf,
   type LeaseRecords,
   type RecordedBatch,
   recordsOf,
 } from "./lease-records.js";
-import { failure } from "./log-ring.js";
 
 export interface LeaderElectionDeps {
   readonly machine: Machine;
@@ -212,11 +212,7 @@ export class Lease {
   /** @throws MasterError `no_leader`. */
   async read(): Promise<void> {
     const path = `${this.#path}/${this.#options.name}`;
-    const options = { timeoutMs: this.#timeoutMs, isUrgent: true } as const;
-    const response = await this.#deps.kube.call("GET", path, options);
-    if (response.status === 404) this.#record({ ...response, body: {} });
-    else if (response.status === 200) this.#record(response);
-    else throw failure(response);
+    this.#record((await findObject(this.#deps.kube, path, this.#callOptions)) ?? {});
   }
 
   /**
@@ -284,9 +280,9 @@ export class Lease {
     this.#timer?.cancel();
   }
 
-  /** Timeout of one request, short enough for two more attempts before the Lease is lost. */
-  get #timeoutMs(): number {
-    return Math.floor(this.#options.times.renewMs / 4);
+  /** The timeout is short enough for two more attempts before the Lease is lost. */
+  get #callOptions(): KubeCallOptions {
+    return { timeoutMs: Math.floor(this.#options.times.renewMs / 4), isUrgent: true };
   }
 
   get #isAhead(): boolean {
@@ -341,13 +337,10 @@ export class Lease {
       },
       spec: { ...spec, renewTime: microTime(clock.wallMs()) },
     };
-    const options = { body, timeoutMs: this.#timeoutMs, isUrgent: true } as const;
-    const response = isNew
-      ? await kube.call("POST", this.#path, options)
-      : await kube.call("PUT", `${this.#path}/${name}`, options);
+    const response = await saveObject(kube, this.#path, body, this.#callOptions);
     if (response.status === 409 || (response.status === 404 && !isNew)) return false;
     if (response.status !== 200 && response.status !== 201) throw failure(response);
-    this.#record(response);
+    this.#record(response.body);
     // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
     if (spec.holderIdentity === identity) this.#renewedMs = sentMs;
     return true;
@@ -364,8 +357,8 @@ export class Lease {
     };
   }
 
-  #record(response: KubeResponse): void {
-    const { metadata, spec } = response.body;
+  #record(lease: KubeBody): void {
+    const { metadata, spec } = lease;
     const next: LeaseSpec = spec ?? {};
     // The mark of Raft masters changes only an annotation, and is no sign of a living holder.
     const isRenewed =
@@ -373,7 +366,7 @@ export class Lease {
     if (isRenewed) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#version = metadata?.resourceVersion ?? "";
     this.#spec = next;
-    this.#records = recordsOf(response);
+    this.#records = recordsOf(lease);
     if (this.#spec.holderIdentity !== this.#options.identity) {
       this.#renewedMs = Number.NEGATIVE_INFINITY;
     }

@@ -1,8 +1,8 @@
 /** Reads and writes the annotations of a cluster's Lease: the log position and the Raft marks. */
 import { type ClusterPlace, leaseGroup, leasePath } from "../client/paths.js";
-import type { KubeApi, KubeResponse } from "../client/types.js";
+import { failure, findObject, saveObject } from "../client/requests.js";
+import type { KubeApi, KubeBody } from "../client/types.js";
 import { leaseTimeoutMs } from "../limits.js";
-import { failure } from "./log-ring.js";
 import {
   decodeMarks,
   encodeMarks,
@@ -31,8 +31,8 @@ const positionAnnotation = "quidditch.io/position";
 const batchAnnotation = "quidditch.io/batch";
 const markAnnotation = "quidditch.io/on-raft";
 
-export function recordsOf({ body }: KubeResponse): LeaseRecords {
-  const annotations = body.metadata?.annotations;
+export function recordsOf(lease: KubeBody | undefined): LeaseRecords {
+  const annotations = lease?.metadata?.annotations;
   const marks = annotations?.[markAnnotation];
   return {
     position: Number(annotations?.[positionAnnotation] ?? 0) || 0,
@@ -60,22 +60,20 @@ export function annotationsOf({
   };
 }
 
+function findLease(kube: KubeApi, place: ClusterPlace): Promise<KubeBody | undefined> {
+  const path = `${leasePath(place.namespace)}/${place.cluster}`;
+  return findObject(kube, path, { timeoutMs: place.requestTimeoutMs });
+}
+
 /** @throws MasterError `no_leader`. */
 export async function readLeaseRecords(kube: KubeApi, place: ClusterPlace): Promise<LeaseRecords> {
-  const path = `${leasePath(place.namespace)}/${place.cluster}`;
-  const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
-  if (response.status === 404) return { position: 0 };
-  if (response.status !== 200) throw failure(response);
-  return recordsOf(response);
+  return recordsOf(await findLease(kube, place));
 }
 
 /** Returns "" if the Lease is free. @throws MasterError `no_leader`. */
 export async function readLeaseHolder(kube: KubeApi, place: ClusterPlace): Promise<string> {
-  const path = `${leasePath(place.namespace)}/${place.cluster}`;
-  const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
-  if (response.status === 404) return "";
-  if (response.status !== 200) throw failure(response);
-  return (response.body.spec as { readonly holderIdentity?: string }).holderIdentity ?? "";
+  const { spec = {} } = (await findLease(kube, place)) ?? {};
+  return (spec as { readonly holderIdentity?: string }).holderIdentity ?? "";
 }
 
 /**
@@ -90,23 +88,18 @@ export async function keepMark(
   mark: RaftMark,
   hasLog: () => Promise<boolean>,
 ): Promise<boolean> {
-  const path = `${leasePath(namespace)}/${name}`;
+  const collection = leasePath(namespace);
   const options = { timeoutMs: leaseTimeoutMs, isUrgent: true } as const;
   for (;;) {
-    const found = await kube.call("GET", path, options);
-    const isNew = found.status === 404;
-    if (!isNew && found.status !== 200) throw failure(found);
+    const found = await findObject(kube, `${collection}/${name}`, options);
     const records = recordsOf(found);
     if (markedVersion(records.raftMarks, mark) >= mark.version) return true;
-    if (isNew && !(await hasLog())) return false;
+    if (found === undefined && !(await hasLog())) return false;
     const raftMarks = { ...records.raftMarks, [mark.clusterUuid]: mark.version };
     const annotations = annotationsOf({ ...records, raftMarks });
-    const stored = isNew ? { spec: {} } : found.body;
-    const metadata = { ...(!isNew && found.body.metadata), name, annotations };
-    const body = { ...stored, apiVersion: leaseGroup, kind: "Lease", metadata };
-    const response = isNew
-      ? await kube.call("POST", leasePath(namespace), { ...options, body })
-      : await kube.call("PUT", path, { ...options, body });
+    const metadata = { ...found?.metadata, name, annotations };
+    const body = { ...(found ?? { spec: {} }), apiVersion: leaseGroup, kind: "Lease", metadata };
+    const response = await saveObject(kube, collection, body, options);
     if (response.status === 200 || response.status === 201) return true;
     if (response.status !== 409) throw failure(response);
   }

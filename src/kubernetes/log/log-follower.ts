@@ -183,21 +183,8 @@ export class LogFollower {
     return this.#damage;
   }
 
-  /**
-   * Text that describes the last failed request or the wait for a missing snapshot, or undefined if
-   * there is no such problem.
-   */
-  get trouble(): string | undefined {
-    return this.#trouble.text;
-  }
-
-  get isMissingSnapshot(): boolean {
-    return this.#trouble.isMissingSnapshot;
-  }
-
-  /** Like {@link trouble}, but only if it has lasted for 3 s. */
-  get lastingTrouble(): string | undefined {
-    return this.#trouble.lastingText;
+  get trouble(): Pick<FollowerTrouble, "text" | "lastingText" | "isMissingSnapshot"> {
+    return this.#trouble;
   }
 
   /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */

@@ -113,7 +113,8 @@ export class LogRewriter implements LogAdmin {
   async #check(acceptsDataLoss: boolean): Promise<RewriteBasis> {
     const { store, machine, follower } = this.#deps;
     await this.#readWhatRemains();
-    const { position: after, damage, isMissingSnapshot } = follower;
+    const { position: after, damage, trouble } = follower;
+    const isDamaged = damage !== undefined || trouble.isMissingSnapshot;
     const end = { base: follower.base, nextUid: follower.nextUid };
     const { state } = machine;
     // Of two masters that rewrite at the same time, at least one finds the position of the other.
@@ -124,7 +125,6 @@ export class LogRewriter implements LogAdmin {
     const survey = await surveyLog(store);
     const { cluster, leader } = state;
     const checksumAt = (at: number): number | undefined => follower.checksumAt(at);
-    const isDamaged = damage !== undefined || isMissingSnapshot;
     const self = {
       cluster,
       leader,

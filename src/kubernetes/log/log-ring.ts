@@ -16,6 +16,7 @@ import { crc32, gunzipSync, gzipSync } from "node:zlib";
 import { assert } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
 import { type ClusterPlace, customGroup, customPath } from "../client/paths.js";
+import { failure, saveObject } from "../client/requests.js";
 import type { KubeApi, KubeBody, KubeResponse } from "../client/types.js";
 import {
   averageTextLengthMax,
@@ -205,15 +206,9 @@ export class LogRing {
       ...(over !== undefined && { resourceVersion: over }),
       ...(Object.keys(annotations).length > 0 && { annotations }),
     };
-    const object = { apiVersion: customGroup, kind: "QuidditchLog", metadata };
-    const options = {
-      body: { ...object, spec },
-      timeoutMs: this.#timeoutMs,
-    };
-    const response =
-      over === undefined
-        ? await this.#kube.call("POST", this.#path, options)
-        : await this.#kube.call("PUT", `${this.#path}/${name}`, options);
+    const object = { apiVersion: customGroup, kind: "QuidditchLog", metadata, spec };
+    const options = { timeoutMs: this.#timeoutMs };
+    const response = await saveObject(this.#kube, this.#path, object, options);
     const { status, body, retryAfterMs } = response;
     if (status === 200 || status === 201) {
       const { resourceVersion = "", uid = "" } = body.metadata ?? {};
@@ -260,12 +255,6 @@ export class LogRing {
     const name = metadata?.name ?? "";
     return name.startsWith(this.#prefix) && /^\d{4}$/.test(name.slice(this.#prefix.length));
   }
-}
-
-/** Error for an unexpected response, with the code `no_leader`, which callers can retry. */
-export function failure({ status, body, retryAfterMs }: KubeResponse): MasterError {
-  const text = `the Kubernetes API responded with ${String(status)}: ${body.message ?? ""}`;
-  return new MasterError("no_leader", text, { status, retryAfterMs });
 }
 
 export function rejectedError(rejected: {
@@ -387,8 +376,9 @@ export class RingCleaner {
     const textMax = averageTextLengthMax * ring.size;
     if (this.#largeTextLength <= textMax) return;
     const last = this.#deps.namesNext(floor) ? floor - 1 : floor;
-    const covered = [...this.#large].filter(([, { position }]) => position <= last);
-    for (const [place, { position }] of covered.sort(byLength)) {
+    const covered = [...this.#large.values()].filter(({ position }) => position <= last);
+    for (const { position } of covered.sort((a, b) => b.textLength - a.textLength)) {
+      const place = ring.placeOf(position);
       if (this.#largeTextLength <= textMax / 2 || !leads()) return;
       // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
@@ -405,11 +395,4 @@ export class RingCleaner {
     this.#largeTextLength -= this.#large.get(place)?.textLength ?? 0;
     this.#large.delete(place);
   }
-}
-
-function byLength(
-  [, a]: readonly [number, LargeObject],
-  [, b]: readonly [number, LargeObject],
-): number {
-  return b.textLength - a.textLength;
 }

@@ -226,7 +226,7 @@ export class LogWriter {
   onRestored(position: number): void {
     const text = "a snapshot was installed; the outcome is unknown";
     const mayBeIncluded = (one: Waiting): boolean => one.offeredAt > this.#decided;
-    this.#settle(mayBeIncluded, () => new MasterError("leader_lost", text));
+    this.#settle(mayBeIncluded, new MasterError("leader_lost", text));
     // The snapshot of a rewritten log may lack their entries.
     for (const budget of this.#unwitnessed) budget.expire();
     this.#decided = position;
@@ -234,19 +234,13 @@ export class LogWriter {
   }
 
   onDamage(damage: Damage): void {
-    this.#settle(
-      () => true,
-      (one) => this.#endedError(one, new MasterError("no_leader", damage.text)),
-    );
+    this.#endAll(new MasterError("no_leader", damage.text));
   }
 
   stop(): void {
     this.#isStopped = true;
     for (const budget of this.#unwitnessed) budget.expire();
-    this.#settle(
-      () => true,
-      (one) => this.#endedError(one, stoppingError()),
-    );
+    this.#endAll(stoppingError());
   }
 
   #rejectIfImpossible({ kind, epoch }: LogProposal): void {
@@ -441,7 +435,7 @@ export class LogWriter {
       one.kind === "command" &&
       one.epoch === undefined &&
       !this.#mayTakeEffect(one);
-    if (this.#settle(hasLost, leftToLeader) > 0) others.leaveToLeader();
+    if (this.#settle(hasLost, leftToLeader()) > 0) others.leaveToLeader();
   }
 
   #encodeEntry(one: Waiting): Uint8Array {
@@ -469,20 +463,25 @@ export class LogWriter {
   }
 
   /** Fails the selected proposals, and returns their number. */
-  #settle(isSelected: (one: Waiting) => boolean, outcomeOf: (one: Waiting) => MasterError): number {
+  #settle(isSelected: (one: Waiting) => boolean, outcome: MasterError): number {
     const selected = [...this.#waiting.values()].filter(isSelected);
     for (const one of selected) {
-      const outcome = outcomeOf(one);
       this.#waiting.delete(one.sequence);
       one.settle(outcome);
     }
     return selected.length;
   }
 
+  #endAll(ifNotWritten: MasterError): void {
+    for (const one of this.#waiting.values()) one.settle(this.#endedError(one, ifNotWritten));
+    this.#waiting.clear();
+  }
+
   #timeoutError(waiting: Waiting | undefined): MasterError {
     const { follower } = this.#deps;
     const failure = this.#failed.position > follower.position ? this.#failed.why : undefined;
-    const why = follower.trouble ?? failure ?? "there is no leader, or the log did not respond";
+    const why =
+      follower.trouble.text ?? failure ?? "there is no leader, or the log did not respond";
     const notProposed = new MasterError("no_leader", `${why}; nothing was proposed`);
     // `waiting` is undefined if the deadline passed before the call started to wait.
     return waiting === undefined ? notProposed : this.#endedError(waiting, notProposed);

@@ -7,9 +7,9 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { type ClusterPlace, customGroup, customPath, objectName } from "../client/paths.js";
-import type { KubeApi, KubeBody } from "../client/types.js";
+import { failure, findObject, saveObject } from "../client/requests.js";
+import type { KubeApi, KubeBody, KubeCallOptions } from "../client/types.js";
 import { masterForgottenMs, masterRenewMs, masterSilentMs, slowRetryMs } from "../limits.js";
-import { failure } from "./log-ring.js";
 import type { WriterIdentity } from "./log-writer.js";
 
 export interface MasterIdentity extends WriterIdentity {
@@ -54,9 +54,8 @@ export class MasterList {
   readonly #deps: MasterListDeps;
   readonly #self: MasterIdentity;
   readonly #path: string;
-  readonly #prefix: string;
-  readonly #name: string;
-  readonly #timeoutMs: number;
+  readonly #cluster: string;
+  readonly #options: KubeCallOptions;
   #known: readonly ListedMaster[] = [];
   #timer: TimerHandle | undefined;
   #isStopped = false;
@@ -66,9 +65,8 @@ export class MasterList {
     this.#deps = deps;
     this.#self = self;
     this.#path = customPath(options.namespace, "quidditchmasters");
-    this.#prefix = `${options.cluster}-`;
-    this.#name = this.#prefix + objectName(self.nodeId);
-    this.#timeoutMs = options.requestTimeoutMs;
+    this.#cluster = options.cluster;
+    this.#options = { timeoutMs: options.requestTimeoutMs };
   }
 
   get known(): readonly ListedMaster[] {
@@ -93,17 +91,18 @@ export class MasterList {
 
   /** Like {@link refresh}, but also returns masters that have probably ended. */
   async list(): Promise<readonly ListedMaster[]> {
-    const options = { timeoutMs: this.#timeoutMs };
     const requestedMs = this.#deps.clock.monotonicMs();
-    const response = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
+    const response = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, this.#options);
     if (response.status !== 200) throw failure(response);
-    const all = (response.body.items ?? [])
-      .map((object) => ({ name: object.metadata?.name ?? "", master: this.#parse(object) }))
+    const listed = (response.body.items ?? [])
       // Another cluster may have its masters in the same namespace.
-      .filter(({ name, master }) => name === this.#prefix + objectName(master.nodeId));
-    const listed = all.map(({ master }) => master);
+      .filter(({ metadata, spec }) => metadata?.name === this.#nameOf(spec as MasterIdentity))
+      .map((object) => this.#parse(object));
     this.#deps.onListed?.(listed, requestedMs);
-    if (this.#deps.leads()) await this.#deleteExpired(all);
+    if (this.#deps.leads()) {
+      const expired = listed.filter(({ silentMs }) => silentMs >= masterForgottenMs);
+      for (const master of expired) await this.#delete(master);
+    }
     this.#known = listed
       .filter(({ silentMs }) => silentMs < masterSilentMs)
       .sort((a, b) => a.memberId - b.memberId);
@@ -124,8 +123,7 @@ export class MasterList {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
-    const options = { timeoutMs: this.#timeoutMs };
-    await this.#deps.kube.call("DELETE", `${this.#path}/${this.#name}`, options);
+    await this.#delete(this.#self);
   }
 
   /** While the log is damaged, renewals are frequent, because a rewrite waits for one. */
@@ -151,36 +149,30 @@ export class MasterList {
   /** Creates or updates the object of this master, which no other process writes. */
   async #write(): Promise<void> {
     const { kube, nowMs, position, isDamaged } = this.#deps;
-    const timeoutMs = this.#timeoutMs;
-    const path = `${this.#path}/${this.#name}`;
-    const found = await kube.call("GET", path, { timeoutMs, metadataOf: "object" });
-    if (found.status !== 200 && found.status !== 404) throw failure(found);
-    const { resourceVersion = "" } = found.status === 200 ? (found.body.metadata ?? {}) : {};
-    const isNew = resourceVersion === "";
+    const name = this.#nameOf(this.#self);
+    const options = { ...this.#options, metadataOf: "object" } as const;
+    const found = await findObject(kube, `${this.#path}/${name}`, options);
+    const { resourceVersion = "" } = found?.metadata ?? {};
     const metadata = {
-      name: this.#name,
-      ...(!isNew && { resourceVersion }),
+      name,
+      ...(resourceVersion !== "" && { resourceVersion }),
       ...(isDamaged() && { annotations: { [damagedAnnotation]: "true" } }),
     };
     const renewedAt = new Date(nowMs()).toISOString();
     const status: MasterStatus = { position: position(), renewedAt };
     const object = { apiVersion: customGroup, kind: "QuidditchMaster", metadata };
-    const options = { body: { ...object, spec: this.#self, status }, timeoutMs };
+    const body = { ...object, spec: this.#self, status };
     if (this.#isStopped) return;
-    const response = isNew
-      ? await kube.call("POST", this.#path, options)
-      : await kube.call("PUT", path, options);
+    const response = await saveObject(kube, this.#path, body, this.#options);
     if (response.status !== 200 && response.status !== 201) throw failure(response);
   }
 
-  async #deleteExpired(
-    all: readonly { readonly name: string; readonly master: ListedMaster }[],
-  ): Promise<void> {
-    for (const { name, master } of all) {
-      if (master.silentMs < masterForgottenMs) continue;
-      const options = { timeoutMs: this.#timeoutMs };
-      await this.#deps.kube.call("DELETE", `${this.#path}/${name}`, options);
-    }
+  async #delete(master: MasterIdentity): Promise<void> {
+    await this.#deps.kube.call("DELETE", `${this.#path}/${this.#nameOf(master)}`, this.#options);
+  }
+
+  #nameOf({ nodeId }: MasterIdentity): string {
+    return `${this.#cluster}-${objectName(nodeId)}`;
   }
 
   #parse({ metadata, spec, status }: KubeBody): ListedMaster {

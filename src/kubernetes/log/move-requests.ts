@@ -12,22 +12,19 @@ import { moveProposeMs } from "../limits.js";
 export const stateCopiedText =
   "the state is copied; waiting for masters in Kubernetes mode: start them now";
 
-export interface MoveProposer extends Pick<ControlPlane, "propose"> {
-  readonly clock: Pick<Clock, "monotonicMs">;
-}
-
 /**
  * Commits a step of a move.
  *
  * @throws MasterError if the step is rejected, or if its outcome is unknown.
  */
 export async function proposeStep(
-  proposer: MoveProposer,
+  proposer: Pick<ControlPlane, "propose">,
+  clock: Clock,
   command: Extract<Command, { readonly kind: "cluster.move" | "cluster.moveStep" }>,
   options: Partial<ProposeOptions>,
 ): Promise<void> {
   const { origin = "unknown", deadlineMs: callerMs = Infinity } = options;
-  const deadlineMs = Math.min(proposer.clock.monotonicMs() + moveProposeMs, callerMs);
+  const deadlineMs = Math.min(clock.monotonicMs() + moveProposeMs, callerMs);
   const { result } = await proposer.propose(command, { ...options, origin, deadlineMs });
   if (!result.ok) throw rejectionError(result);
 }

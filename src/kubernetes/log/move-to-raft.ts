@@ -21,13 +21,12 @@ import type { AdministerOptions, MoveAdmin, MoveOptions, MoveView } from "../../
 import type { MachineState } from "../../cluster/machine/machine.js";
 import { moveCheckMs, moveProposeMs, takeoverMs } from "../limits.js";
 import type { KubernetesControlPlane } from "./kubernetes-control-plane.js";
-import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "./move-requests.js";
+import { idFieldOf, proposeStep, requireNotCancelled } from "./move-requests.js";
 import { isLedInRaft } from "./rewrite-rules.js";
 import type { TakeoverNotice } from "./takeover-notice.js";
 
 export interface MoveToRaftDeps {
-  readonly controlPlane: Pick<KubernetesControlPlane, "propose" | "catchUp" | "nowMs" | "follower">;
-  readonly machine: { readonly state: MachineState };
+  readonly controlPlane: KubernetesControlPlane;
   readonly notice: Pick<TakeoverNotice, "isCurrent">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -35,16 +34,10 @@ export interface MoveToRaftDeps {
 
 export class MoveToRaft implements MoveAdmin {
   readonly #deps: MoveToRaftDeps;
-  readonly #proposer: MoveProposer;
   #timer: TimerHandle | undefined;
 
   constructor(deps: MoveToRaftDeps) {
-    const { controlPlane, clock } = deps;
     this.#deps = deps;
-    this.#proposer = {
-      clock,
-      propose: (command, options) => controlPlane.propose(command, options),
-    };
   }
 
   start(): void {
@@ -92,7 +85,8 @@ export class MoveToRaft implements MoveAdmin {
       throw new MasterError("wrong_state", isArriving ? cancelOnRaftText : this.#ledInRaftText());
     }
     if (this.#move?.id === unrecordedMoveId) {
-      await proposeStep(this.#proposer, { kind: "cluster.move", to: "kubernetes" }, options);
+      const { controlPlane, clock } = this.#deps;
+      await proposeStep(controlPlane, clock, { kind: "cluster.move", to: "kubernetes" }, options);
     } else if (isEnabled(this.#state.cluster, "moveRecord")) {
       // This is also written without a known move, because it must follow any request that timed
       // out.
@@ -112,7 +106,7 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   get #state(): MachineState {
-    return this.#deps.machine.state;
+    return this.#deps.controlPlane.machine.state;
   }
 
   /** Kubernetes, until this master has read a cluster. */
@@ -164,7 +158,8 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   #propose(event: MoveEvent, options: AdministerOptions): Promise<void> {
-    return proposeStep(this.#proposer, { kind: "cluster.moveStep", event }, options);
+    const { controlPlane, clock } = this.#deps;
+    return proposeStep(controlPlane, clock, { kind: "cluster.moveStep", event }, options);
   }
 }
 

@@ -73,9 +73,7 @@ export class OutageWatch {
           },
         });
       },
-      close: () => {
-        kube.close();
-      },
+      close: kube.close.bind(kube),
     };
   }
 

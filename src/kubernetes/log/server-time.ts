@@ -3,6 +3,7 @@
  * seconds. Masters use it for time stamps, so that a wrong clock on one master has no effect.
  */
 import type { Clock } from "../../base/clock.js";
+import { withCall } from "../client/requests.js";
 import type { KubeApi } from "../client/types.js";
 
 export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
@@ -27,18 +28,12 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
 
   /** Wraps a connection, so that this clock uses the dates of its responses. */
   following(kube: KubeApi): KubeApi {
-    return {
-      call: async (method, path, options) => {
-        const sentMs = this.#clock.monotonicMs();
-        const response = await kube.call(method, path, options);
-        if (response.dateMs !== undefined) this.onResponse(response.dateMs, sentMs);
-        return response;
-      },
-      watch: (path, resourceVersion, sink) => kube.watch(path, resourceVersion, sink),
-      close: () => {
-        kube.close();
-      },
-    };
+    return withCall(kube, async (method, path, options) => {
+      const sentMs = this.#clock.monotonicMs();
+      const response = await kube.call(method, path, options);
+      if (response.dateMs !== undefined) this.onResponse(response.dateMs, sentMs);
+      return response;
+    });
   }
 
   /**

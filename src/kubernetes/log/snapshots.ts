@@ -8,7 +8,8 @@ import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
 import { type ClusterPlace, customGroup, customPath } from "../client/paths.js";
-import type { KubeApi, KubeMetadata, KubeResponse } from "../client/types.js";
+import { failure, findObject, saveObject } from "../client/requests.js";
+import type { KubeApi, KubeBody, KubeCallOptions, KubeResponse } from "../client/types.js";
 import { type Item, itemsOf } from "../../state/encoding/items.js";
 import { hashed, type Machine, type MachineState } from "../../cluster/machine/machine.js";
 import {
@@ -32,7 +33,6 @@ import {
   snapshotRetryMs,
   unpackedBytesMax,
 } from "../limits.js";
-import { failure } from "./log-ring.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { Logger } from "../../base/log.js";
 import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
@@ -90,14 +90,14 @@ export class Snapshots {
   readonly #deps: SnapshotsDeps;
   readonly #path: string;
   readonly #cluster: string;
-  readonly #timeoutMs: number;
+  readonly #options: KubeCallOptions;
 
   constructor(deps: SnapshotsDeps, options: ClusterPlace) {
     this.#deps = deps;
     this.#path = customPath(options.namespace, "quidditchsnapshots");
     this.#cluster = options.cluster;
     // Chunks are large.
-    this.#timeoutMs = 5 * options.requestTimeoutMs;
+    this.#options = { timeoutMs: 5 * options.requestTimeoutMs };
   }
 
   async newest(): Promise<SnapshotPlace | undefined> {
@@ -116,12 +116,9 @@ export class Snapshots {
   }
 
   async #hasAllChunks(named: Pointer): Promise<boolean> {
-    const options = { timeoutMs: this.#timeoutMs, metadataOf: "object" } as const;
     for (let chunk = 0; chunk < named.chunks; chunk += 1) {
-      const path = `${this.#path}/${this.#chunkName(named, chunk)}`;
-      const response = await this.#deps.kube.call("GET", path, options);
-      if (response.status === 404) return false;
-      if (response.status !== 200) throw failure(response);
+      const found = await this.#find(this.#chunkName(named, chunk), { metadataOf: "object" });
+      if (found === undefined) return false;
     }
     return true;
   }
@@ -190,7 +187,7 @@ export class Snapshots {
    */
   async #sendChunk(name: string, spec: Partial<Pointer>): Promise<KubeResponse> {
     for (let triesCount = 1; ; triesCount += 1) {
-      const response = await this.#send("POST", { name }, spec);
+      const response = await this.#send({ name }, spec);
       if (response.status !== 429 || triesCount === chunkTriesMax) return response;
       await pause(this.#deps.clock, response.retryAfterMs);
     }
@@ -210,7 +207,7 @@ export class Snapshots {
         ...(before !== undefined && { resourceVersion: before.resourceVersion }),
       };
       beforePublish?.();
-      const response = await this.#send(before === undefined ? "POST" : "PUT", metadata, named);
+      const response = await this.#send(metadata, named);
       if (response.status === 200 || response.status === 201) return named;
       if (response.status !== 409) throw failure(response);
     }
@@ -218,20 +215,17 @@ export class Snapshots {
 
   /** Deletes the chunks of older snapshots, including incomplete ones. */
   async #deleteOldChunks(newest: Pointer): Promise<void> {
+    const { kube } = this.#deps;
     for (let next = ""; ;) {
       const path = `${this.#path}?limit=500&continue=${encodeURIComponent(next)}`;
-      const response = await this.#deps.kube.call("GET", path, {
-        timeoutMs: this.#timeoutMs,
-        metadataOf: "list",
-      });
+      const response = await kube.call("GET", path, { ...this.#options, metadataOf: "list" });
       // The list expired while it was read. The remaining chunks are deleted after the next
       // snapshot.
       if (response.status === 410) return;
       if (response.status !== 200) throw failure(response);
       const names = (response.body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
       for (const name of names.filter((one) => this.#isOutdated(one, newest))) {
-        const options = { timeoutMs: this.#timeoutMs };
-        await this.#deps.kube.call("DELETE", `${this.#path}/${name}`, options);
+        await kube.call("DELETE", `${this.#path}/${name}`, this.#options);
       }
       next = response.body.metadata?.continue ?? "";
       if (next === "") return;
@@ -267,13 +261,12 @@ export class Snapshots {
     progress: { isWhole: boolean },
   ): AsyncGenerator<readonly Item[], undefined> {
     for (let chunk = 0; chunk < named.chunks; chunk += 1) {
-      const response = await this.#get(this.#chunkName(named, chunk));
-      if (response.status === 404) {
+      const found = await this.#find(this.#chunkName(named, chunk));
+      if (found === undefined) {
         progress.isWhole = false;
         return undefined;
       }
-      if (response.status !== 200) throw failure(response);
-      yield* pagesOf((response.body.spec as Pointer).data);
+      yield* pagesOf((found.spec as Pointer).data);
     }
     return undefined;
   }
@@ -281,25 +274,18 @@ export class Snapshots {
   async #readPointer(): Promise<
     { readonly named: Pointer; readonly resourceVersion: string } | undefined
   > {
-    const response = await this.#get(this.#cluster);
-    if (response.status === 404) return undefined;
-    if (response.status !== 200) throw failure(response);
-    const { spec, metadata } = response.body;
-    return { named: spec as Pointer, resourceVersion: metadata?.resourceVersion ?? "" };
+    const found = await this.#find(this.#cluster);
+    if (found === undefined) return undefined;
+    return { named: found.spec as Pointer, resourceVersion: found.metadata?.resourceVersion ?? "" };
   }
 
-  #get(name: string): Promise<KubeResponse> {
-    return this.#deps.kube.call("GET", `${this.#path}/${name}`, { timeoutMs: this.#timeoutMs });
+  #find(name: string, options?: Partial<KubeCallOptions>): Promise<KubeBody | undefined> {
+    return findObject(this.#deps.kube, `${this.#path}/${name}`, { ...this.#options, ...options });
   }
 
-  #send(
-    method: "POST" | "PUT",
-    metadata: KubeMetadata,
-    spec: Partial<Pointer>,
-  ): Promise<KubeResponse> {
+  #send(metadata: { readonly name: string }, spec: Partial<Pointer>): Promise<KubeResponse> {
     const body = { apiVersion: customGroup, kind: "QuidditchSnapshot", metadata, spec };
-    const path = method === "POST" ? this.#path : `${this.#path}/${metadata.name ?? ""}`;
-    return this.#deps.kube.call(method, path, { body, timeoutMs: this.#timeoutMs });
+    return saveObject(this.#deps.kube, this.#path, body, this.#options);
   }
 
   #chunkName({ position, writer }: Pick<Pointer, "position" | "writer">, chunk: number): string {

@@ -6,10 +6,13 @@
  * The notice is a QuidditchMaster, because each installation has that resource and the rights to
  * it. Its name contains a dot, so no release lists it as a master (master-list.ts).
  */
+import { MasterError } from "../../base/errors.js";
+import type { MemberDeps } from "../../cluster/machine/member-deps.js";
+import { pause } from "../../host/pause.js";
 import { customGroup, customPath, type ObjectPlace } from "../client/paths.js";
+import { failure, findObject, saveObject } from "../client/requests.js";
 import type { KubeApi } from "../client/types.js";
-import { requestTimeoutMs, takeoverNoticeMs } from "../limits.js";
-import { failure } from "./log-ring.js";
+import { requestTimeoutMs, takeoverNoticeMs, takeoverNoticeRenewMs } from "../limits.js";
 import type { MasterIdentity } from "./master-list.js";
 
 const options = { timeoutMs: requestTimeoutMs };
@@ -34,30 +37,46 @@ export class TakeoverNotice {
 
   /** @throws MasterError `no_leader`. */
   async isCurrent(): Promise<boolean> {
-    const found = await this.#kube.call("GET", this.#path, options);
-    if (found.status === 404) return false;
-    if (found.status !== 200) throw failure(found);
-    const { renewedAt = "" } = (found.body.status ?? {}) as { readonly renewedAt?: string };
+    const found = await findObject(this.#kube, this.#path, options);
+    const { renewedAt = "" } = (found?.status ?? {}) as { readonly renewedAt?: string };
     return Math.abs(this.#nowMs() - Date.parse(renewedAt)) < takeoverNoticeMs;
   }
 
-  /** @throws MasterError `no_leader`. */
-  async renew(spec: MasterIdentity): Promise<void> {
-    const found = await this.#kube.call("GET", this.#path, options);
-    const isNew = found.status === 404;
-    if (!isNew && found.status !== 200) throw failure(found);
-    const metadata = { ...(!isNew && found.body.metadata), name: this.#name };
-    const status = { renewedAt: new Date(this.#nowMs()).toISOString() };
-    const body = { apiVersion: customGroup, kind: "QuidditchMaster", metadata, spec, status };
-    const response = isNew
-      ? await this.#kube.call("POST", this.#collection, { ...options, body })
-      : await this.#kube.call("PUT", this.#path, { ...options, body });
-    // After a conflict, another waiting master has renewed the notice.
-    if (![200, 201, 409].includes(response.status)) throw failure(response);
+  /** Renews the notice while `isReady`, until the signal is aborted. Then tries to remove it. */
+  async keep(
+    self: MasterIdentity,
+    isReady: () => boolean,
+    signal: AbortSignal,
+    { clock, logger }: Pick<MemberDeps, "clock" | "logger">,
+  ): Promise<void> {
+    let mayExist = false;
+    let hasWarned = false;
+    while (!signal.aborted) {
+      try {
+        if (isReady()) {
+          mayExist = true;
+          await this.#renew(self);
+          hasWarned = false;
+        }
+      } catch (thrown) {
+        if (!(thrown instanceof MasterError)) throw thrown;
+        const text = `cannot report that this master is ready for the move: ${thrown.message}`;
+        if (!hasWarned) logger.warn({ event: "move-waits", code: thrown.code }, text);
+        hasWarned = true;
+      }
+      await pause(clock, takeoverNoticeRenewMs, signal);
+    }
+    // A notice that remains expires.
+    if (mayExist) await this.#kube.call("DELETE", this.#path, options).catch(() => undefined);
   }
 
-  /** @throws MasterError `no_leader`. */
-  async remove(): Promise<void> {
-    await this.#kube.call("DELETE", this.#path, options);
+  async #renew(spec: MasterIdentity): Promise<void> {
+    const found = await findObject(this.#kube, this.#path, options);
+    const metadata = { ...found?.metadata, name: this.#name };
+    const status = { renewedAt: new Date(this.#nowMs()).toISOString() };
+    const body = { apiVersion: customGroup, kind: "QuidditchMaster", metadata, spec, status };
+    const response = await saveObject(this.#kube, this.#collection, body, options);
+    // After a conflict, another waiting master has renewed the notice.
+    if (![200, 201, 409].includes(response.status)) throw failure(response);
   }
 }

@@ -3,6 +3,7 @@
  * with all of Kubernetes.
  */
 import type { Clock } from "../../base/clock.js";
+import type { BucketSize } from "../../base/token-buckets.js";
 import { pause } from "../../host/pause.js";
 import {
   batchesPerSecond,
@@ -66,10 +67,7 @@ export class RateBudget {
   #left: number;
   #atMs: number;
 
-  constructor(
-    clock: Pick<Clock, "monotonicMs">,
-    { perSecond, burst }: { readonly perSecond: number; readonly burst: number },
-  ) {
+  constructor(clock: Pick<Clock, "monotonicMs">, { perSecond, burst }: BucketSize) {
     this.#clock = clock;
     this.#perSecond = perSecond;
     this.#burst = burst;

@@ -6,6 +6,8 @@
 import type { TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { FatalError, MasterError } from "../../base/errors.js";
+import type { ClusterPlace } from "../client/paths.js";
+import type { KubeApi } from "../client/types.js";
 import { type ControlPlaneDeps, identityOf } from "../log/kubernetes-control-plane.js";
 import type { KubernetesMemberOptions } from "../log/kubernetes-member.js";
 import {
@@ -47,7 +49,6 @@ import type { ClusterState } from "../../state/model/model.js";
 import { featureVersionMax } from "../../state/versions.js";
 import { LogCopy } from "./log-copy.js";
 import { type ApiLogSummary, unreadOf } from "./move-steps.js";
-import { type NoticeRenewalDeps, renewNotice } from "./notice-renewal.js";
 
 export type ApiLogPlace = Pick<KubernetesMemberOptions, "namespace" | "cluster" | "ringSize">;
 
@@ -71,9 +72,10 @@ export class ApiLog {
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
-  readonly #leaseHolder: () => Promise<string>;
-  readonly #renewal: NoticeRenewalDeps;
-  readonly #keepMark: (mark: RaftMark, hasLog: () => Promise<boolean>) => Promise<boolean>;
+  readonly #kube: KubeApi;
+  readonly #place: ClusterPlace;
+  readonly #self: MasterIdentity;
+  readonly #notice: TakeoverNotice;
 
   constructor(place: ApiLogPlace, self: Copier, deps: ApiLogDeps) {
     const { ringSize = ringObjectsCount } = place;
@@ -84,6 +86,9 @@ export class ApiLog {
     const limits = new WriteLimits(clock);
     const options = { ...place, ringSize, requestTimeoutMs };
     this.#deps = deps;
+    this.#kube = kube;
+    this.#place = options;
+    this.#self = { ...self, featureVersionMax };
     this.ring = new LogRing(kube, options);
     this.snapshots = new Snapshots(
       {
@@ -101,15 +106,8 @@ export class ApiLog {
       leads: () => false,
       nowMs: () => time.wallMs(),
     };
-    this.#masters = new MasterList(
-      { kube, clock, logger, ...reads },
-      { ...self, featureVersionMax },
-      options,
-    );
-    const notice = new TakeoverNotice(kube, place, reads.nowMs);
-    this.#renewal = { notice, self: { ...self, featureVersionMax }, clock, logger };
-    this.#keepMark = (mark, hasLog) => keepMark(kube, options, mark, hasLog);
-    this.#leaseHolder = () => readLeaseHolder(kube, options);
+    this.#masters = new MasterList({ kube, clock, logger, ...reads }, this.#self, options);
+    this.#notice = new TakeoverNotice(kube, place, reads.nowMs);
     this.#store = {
       ring: this.ring,
       snapshots: this.snapshots,
@@ -125,12 +123,13 @@ export class ApiLog {
    * @throws MasterError `no_leader`.
    */
   keepMark(mark: RaftMark, { mayHaveLog = true }: { mayHaveLog?: boolean } = {}): Promise<boolean> {
-    return this.#keepMark(mark, async () => mayHaveLog && (await this.#hasLog()));
+    const hasLog = async (): Promise<boolean> => mayHaveLog && (await this.#hasLog());
+    return keepMark(this.#kube, this.#place, mark, hasLog);
   }
 
   /** Until the signal is aborted, reports that this master can take over while `isReady`. */
   offerTakeover(isReady: () => boolean, signal: AbortSignal): void {
-    renewNotice(isReady, signal, this.#renewal).catch(this.#deps.onFatal);
+    this.#notice.keep(this.#self, isReady, signal, this.#deps).catch(this.#deps.onFatal);
   }
 
   async #hasLog(): Promise<boolean> {
@@ -244,9 +243,10 @@ export class ApiLog {
       };
     });
     budget.close();
-    const { position, damage, trouble = "it did not respond in time" } = follower;
+    const { position, damage } = follower;
     if (isRead === true) return { position, isDamaged: damage !== undefined || isUnusable };
-    throw new MasterError("no_leader", `cannot use the log on the Kubernetes API: ${trouble}`);
+    const why = follower.trouble.text ?? "it did not respond in time";
+    throw new MasterError("no_leader", `cannot use the log on the Kubernetes API: ${why}`);
   }
 
   /**
@@ -302,7 +302,7 @@ export class ApiLog {
     const all = await this.#masters.refresh();
     const readers = all.filter((one) => !one.isDamaged && one.position >= position);
     if (readers.length > 0) {
-      const holder = await this.#leaseHolder();
+      const holder = await readLeaseHolder(this.#kube, this.#place);
       return holder === "" || readers.map(identityOf).includes(holder) ? "following" : "none";
     }
     return all.some(({ isDamaged }) => isDamaged) ? "damaged" : "none";

@@ -283,7 +283,7 @@ export class MoveRunner {
     const { side, clock, logger } = this.#deps;
     if (move.id === unrecordedMoveId) {
       const options = { origin: "move", epoch };
-      await proposeStep({ ...side, clock }, { kind: "cluster.move", to: "raft" }, options);
+      await proposeStep(side, clock, { kind: "cluster.move", to: "raft" }, options);
     } else await this.#commit({ step: "reopen", id: move.id }, epoch);
     logger.warn({ event: "move-taken-back" }, "cancelled the move");
   }
@@ -291,7 +291,7 @@ export class MoveRunner {
   #commit(event: MoveEvent, epoch: number): Promise<void> {
     const { side, clock } = this.#deps;
     const options = { origin: "move", epoch };
-    return proposeStep({ ...side, clock }, { kind: "cluster.moveStep", event }, options);
+    return proposeStep(side, clock, { kind: "cluster.moveStep", event }, options);
   }
 
   /** False once the step is useless. Safety depends only on the conditions of its writes. */

@@ -180,7 +180,7 @@ export class MoveToKubernetes implements MoveAdmin {
     options: AdministerOptions & { readonly epoch: number },
   ): Promise<void> {
     const { side, clock } = this.#deps;
-    return proposeStep({ ...side, clock }, { kind: "cluster.moveStep", event }, options);
+    return proposeStep(side, clock, { kind: "cluster.moveStep", event }, options);
   }
 }
 

@@ -199,7 +199,7 @@ class Takeover {
 
   get #isReady(): boolean {
     const { damage, trouble } = this.#follower;
-    return this.#isAtEnd && this.#isCopyOpen && (damage ?? trouble) === undefined;
+    return this.#isAtEnd && this.#isCopyOpen && (damage ?? trouble.text) === undefined;
   }
 
   #openCopy(): void {
@@ -305,7 +305,7 @@ class Takeover {
   #waitText(): string {
     const { clusterUuid } = this.#machine.state.cluster;
     const { position, damage, trouble } = this.#follower;
-    const problem = damage?.text ?? trouble;
+    const problem = damage?.text ?? trouble.text;
     if (problem !== undefined) return `cannot follow the log on the Kubernetes API: ${problem}`;
     if (!this.#isAtEnd) return "reading the log on the Kubernetes API";
     if (clusterUuid === "") return "there is no cluster on the Kubernetes API yet";

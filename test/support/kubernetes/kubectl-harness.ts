@@ -10,6 +10,7 @@ import type { MasterError } from "../../../src/base/errors.js";
 import { startCustomResources } from "../../../src/kubernetes/objects/custom-resources.js";
 import type { IndexObject, IndexStatus } from "../../../src/kubernetes/objects/index-object.js";
 import { toKubeObject, type KubeObject } from "../../../src/kubernetes/objects/kube-object.js";
+import { withCall } from "../../../src/kubernetes/client/requests.js";
 import type { KubeResponse, KubeApi, KubeMethod } from "../../../src/kubernetes/client/types.js";
 import { LeaderFixture } from "../data-nodes/leader-fixture.js";
 import { silentLogger } from "../cluster/silent-logger.js";
@@ -153,18 +154,12 @@ export class KubectlHarness {
   }
 
   #recordingClient(): KubeApi {
-    return {
-      call: async (method, path, options) => {
-        if (method !== "GET") {
-          const what = `${method} ${path.replace(`${basePath}/`, "").replace(/\?.*/, "")}`;
-          this.writes.push({ what, atMs: this.leader.clock.monotonicMs() });
-        }
-        return this.responseFor(method, path) ?? (await this.client.call(method, path, options));
-      },
-      watch: (path, version, sink) => this.client.watch(path, version, sink),
-      close: () => {
-        this.client.close();
-      },
-    };
+    return withCall(this.client, async (method, path, options) => {
+      if (method !== "GET") {
+        const what = `${method} ${path.replace(`${basePath}/`, "").replace(/\?.*/, "")}`;
+        this.writes.push({ what, atMs: this.leader.clock.monotonicMs() });
+      }
+      return this.responseFor(method, path) ?? (await this.client.call(method, path, options));
+    });
   }
 }

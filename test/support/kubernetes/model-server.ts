@@ -305,11 +305,14 @@ export class ModelServer {
   }
 
   #create({ resource, collection, query }: Target, body: RequestBody): StoredObject {
-    const { generateName, name: requestedName } = (body.metadata ?? {}) as Record<string, string>;
-    const { resourceVersion = "" } = body.metadata ?? {};
+    const {
+      name = "",
+      resourceVersion = "",
+      labels,
+      annotations,
+      finalizers,
+    } = body.metadata ?? {};
     this.#uidsCount += 1;
-    const generatedSuffix = this.#uidsCount.toString(36).padStart(5, "0");
-    const name = requestedName ?? `${generateName ?? ""}${generatedSuffix}`;
     this.#checkNamespace(collection.namespace, name);
     if (resourceVersion !== "") {
       throw new StatusError(500, "resourceVersion should not be set on objects to be created");
@@ -317,12 +320,10 @@ export class ModelServer {
     if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name) || name.length > 253) {
       throw invalid(resource, name, `metadata.name: Invalid value: "${name}"`);
     }
-    const namedBody = { ...body, metadata: { ...body.metadata, name } };
-    const fields = validatedFields(resource, namedBody);
+    const fields = validatedFields(resource, body);
     if (collection.objects.has(name)) {
       throw new StatusError(409, `${resource.plural} "${name}" already exists`);
     }
-    const { labels, annotations, finalizers } = body.metadata ?? {};
     const uid = `00000000-0000-4000-8000-${this.#uidsCount.toString(16).padStart(12, "0")}`;
     const metadata = {
       name,

@@ -53,6 +53,5 @@ function builtIn(group: string, plural: string, kind: string): Resource {
 export const resources: readonly Resource[] = [
   ...crdTexts().flatMap(customResources),
   builtIn("apis/coordination.k8s.io/v1", "leases", "Lease"),
-  builtIn("apis/events.k8s.io/v1", "events", "Event"),
-  builtIn("api/v1", "events", "Event"), // Kubernetes serves events in two API groups.
+  builtIn("api/v1", "events", "Event"),
 ];

@@ -3,6 +3,7 @@
  * API. Copies the master's disk at that moment, kills the master, and restarts it from the copy.
  */
 import { cpSync } from "node:fs";
+import { withCall } from "../../../../src/kubernetes/client/requests.js";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
@@ -42,20 +43,15 @@ export class TakeoverCrash {
   }
 
   /** Adds crash points before and after each write to the API server. */
-  readonly wrapApi = (api: KubeApi): KubeApi => ({
-    call: async (method, path, options) => {
+  readonly wrapApi = (api: KubeApi): KubeApi =>
+    withCall(api, async (method, path, options) => {
       const noResponse = new Promise<never>(() => undefined);
       if (method !== "GET") this.#crashIfAt("the log is not taken over");
       if (this.#hasCrashed) return noResponse;
       const response = await api.call(method, path, options);
       if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
       return this.hasCrashed ? noResponse : response; // The getter avoids type narrowing.
-    },
-    watch: (path, from, sink) => api.watch(path, from, sink),
-    close: () => {
-      api.close();
-    },
-  });
+    });
 
   /** A disk that crashes when the snapshot or the bootstrap record (file "formation") is stored. */
   get disk(): Disk {

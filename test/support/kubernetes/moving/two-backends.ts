@@ -10,6 +10,7 @@ import { takeOver } from "../../../../src/kubernetes/moving/takeover.js";
 import { MoveToKubernetes } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { pause } from "../../../../src/host/pause.js";
+import { withCall } from "../../../../src/kubernetes/client/requests.js";
 import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/types.js";
 import type { Command } from "../../../../src/state/commands.js";
 import type { Backend } from "../../../../src/state/model/model.js";
@@ -121,21 +122,15 @@ export class TwoBackends implements KubernetesEnvironment {
   openLog(at: number, wrapApi: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
     const { server, clock } = this;
     const client = wrapApi(new ModelClient({ server, clock, random: this.#random }));
-    const kube: KubeApi = {
-      call: (method, path, options) => {
-        if (method !== "GET" && this.#crashIfRequested(at)) return new Promise(() => undefined);
-        const fault = this.interfere?.(method, path);
-        if (fault === undefined) return client.call(method, path, options);
-        const failure = new MasterError("no_leader", "the API did not respond");
-        if (fault === "fail") return Promise.reject(failure);
-        const timeout = pause(clock, options.timeoutMs).then(() => Promise.reject(failure));
-        return Promise.race([fault.then(() => client.call(method, path, options)), timeout]);
-      },
-      watch: (path, from, sink) => client.watch(path, from, sink),
-      close: () => {
-        client.close();
-      },
-    };
+    const kube = withCall(client, (method, path, options) => {
+      if (method !== "GET" && this.#crashIfRequested(at)) return new Promise(() => undefined);
+      const fault = this.interfere?.(method, path);
+      if (fault === undefined) return client.call(method, path, options);
+      const failure = new MasterError("no_leader", "the API did not respond");
+      if (fault === "fail") return Promise.reject(failure);
+      const timeout = pause(clock, options.timeoutMs).then(() => Promise.reject(failure));
+      return Promise.race([fault.then(() => client.call(method, path, options)), timeout]);
+    });
     const self = {
       memberId: at + 1,
       nodeId: `m${String(at + 1)}`,
