@@ -5,9 +5,7 @@
  */
 import { bestOf } from "../../placement/assignment/placement.js";
 import { decideCopy, decideStay } from "../../placement/rules/decider.js";
-import type { CopyQuestion } from "../../placement/rules/decision.js";
-import { Loads } from "../../placement/view/loads.js";
-import type { ShardCopy } from "../../state/model/model.js";
+import { type CopyQuestion, newScope, questionsOf } from "../../placement/rules/decision.js";
 import { limits } from "../limits.js";
 import type { Session } from "../session.js";
 
@@ -33,8 +31,7 @@ export class StuckCopies {
    */
   *next(nowMs: number): Generator<CopyQuestion, undefined> {
     const { view } = this.#deps;
-    const leaderStats = this.#deps.leaderStats(nowMs);
-    const loads = new Loads(view, leaderStats);
+    const scope = newScope(view, this.#deps.leaderStats(nowMs));
     this.#remainingShardKeys ??= this.#allKeys();
     for (let checksCount = 0; checksCount < limits.stuckChecksCountMax; checksCount += 1) {
       const { value: key } = this.#remainingShardKeys.next();
@@ -42,12 +39,7 @@ export class StuckCopies {
         this.#remainingShardKeys = undefined;
         break;
       }
-      const place = view.place(key);
-      if (place === undefined) continue;
-      const questionOf = (copy: ShardCopy): CopyQuestion => {
-        return { view, loads, leaderStats, key, ...place, copy };
-      };
-      const question = place.shard.copies.map(questionOf).find(needsNode);
+      const question = questionsOf(scope, key).find(needsNode);
       if (question === undefined) continue;
       // `bestOf` searches all data nodes for a target, so each node counts as one check.
       checksCount += view.dataNodes.length;

@@ -15,14 +15,14 @@ import {
   type CopyQuestion,
   type DeciderCode,
   type Decision,
+  newScope,
+  type RuleScope,
   yes,
 } from "../rules/decision.js";
 import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { Loads } from "../view/loads.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import {
-  type IndexRecord,
   isRelocationTarget,
   primaryOf,
   type ShardCopy,
@@ -63,31 +63,24 @@ export interface RequestResult {
   readonly toNode: string;
 }
 
-interface RequestContext {
+interface RequestContext extends Omit<CopyQuestion, "copy"> {
   readonly request: OperatorRequest;
-  readonly index: IndexRecord;
-  readonly shard: ShardRecord;
-  readonly key: string;
 }
 
 /** Checks the requests of one call, counting the copies of its earlier requests as placed. */
 export class OperatorRequestChecker {
-  readonly #view: ClusterView;
-  readonly #leaderStats: LeaderStats;
+  readonly #scope: RuleScope;
   readonly #newId: () => string;
-  readonly #loads: Loads;
   readonly #usedShardKeys = new Set<string>();
 
   constructor(view: ClusterView, leaderStats: LeaderStats, newId: () => string) {
-    this.#view = view;
-    this.#leaderStats = leaderStats;
+    this.#scope = newScope(view, leaderStats);
     this.#newId = newId;
-    this.#loads = new Loads(view, leaderStats);
   }
 
   check(request: OperatorRequest): RequestResult {
     const { indexName, shard: number } = request;
-    const index = this.#view.state.indices.get(indexName);
+    const index = this.#scope.view.state.indices.get(indexName);
     if (index === undefined) return refused(request, `index not found: ${indexName}`);
     const shard = index.shards[number];
     if (shard === undefined) {
@@ -102,7 +95,7 @@ export class OperatorRequestChecker {
       );
     }
     this.#usedShardKeys.add(key);
-    return this.#check({ request, index, shard, key });
+    return this.#check({ ...this.#scope, request, index, shard, key });
   }
 
   #check(context: RequestContext): RequestResult {
@@ -118,7 +111,7 @@ export class OperatorRequestChecker {
       case "emptyPrimary":
         return this.#allocatePrimary(context, request);
       case "swapPrimary":
-        return swapPrimary(context, request.nodeId, this.#leaderStats);
+        return swapPrimary(context, request.nodeId);
     }
   }
 
@@ -126,7 +119,7 @@ export class OperatorRequestChecker {
     context: RequestContext,
     request: Extract<OperatorRequest, { kind: "move" }>,
   ): RequestResult {
-    const { shard, index, key } = context;
+    const { view, loads, shard, index, key } = context;
     const { fromNode, toNode } = request;
     const copy = shard.copies.find((one) => isOn(one, fromNode));
     if (copy === undefined) return refused(request, `no copy of the shard is on node ${fromNode}`);
@@ -134,14 +127,14 @@ export class OperatorRequestChecker {
       const text = `the copy on node ${fromNode} is ${copy.state}; only a started one can be moved`;
       return refused(request, text);
     }
-    const node = this.#view.state.nodes.get(toNode);
+    const node = view.state.nodes.get(toNode);
     if (node === undefined) return refused(request, unknownNode(toNode));
-    const question = { ...this.#question(context, copy), node };
+    const question = { ...context, copy, node };
     const answers = allAnswers(question);
     const decision = decideNode(question);
     if (decision.verdict === "no") return refused(request, decision.text, answers);
     const primary = copy.role === "primary";
-    this.#loads.move({ nodeId: fromNode, indexName: index.name, key, primary }, toNode);
+    loads.move({ nodeId: fromNode, indexName: index.name, key, primary }, toNode);
     const allocationId = this.#newId();
     const move = { slot: copy.slot, nodeId: toNode, allocationId };
     return {
@@ -156,13 +149,13 @@ export class OperatorRequestChecker {
     context: RequestContext,
     request: Extract<OperatorRequest, { kind: "allocateReplica" }>,
   ): RequestResult {
-    const { shard, index, key } = context;
+    const { view, loads, shard, index, key } = context;
     const { nodeId } = request;
     const copy = shard.copies.find((one) => one.role === "replica" && one.state === "UNASSIGNED");
     if (copy === undefined) return refused(request, "no replica of the shard is unassigned");
-    const node = this.#view.state.nodes.get(nodeId);
+    const node = view.state.nodes.get(nodeId);
     if (node === undefined) return refused(request, unknownNode(nodeId));
-    const question = this.#question(context, copy);
+    const question = { ...context, copy };
     const copyDecision = decideCopy(question);
     const onNode = { ...question, node };
     const answers = allAnswers(onNode);
@@ -171,7 +164,7 @@ export class OperatorRequestChecker {
     }
     const decision = decideNode(onNode);
     if (decision.verdict === "no") return refused(request, decision.text, answers);
-    this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: false });
+    loads.place({ nodeId, indexName: index.name, key, primary: false, empty: false });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId() };
     const assignment = { ...versionedRefOf(context), action: "assign" as const, ...target };
     const result = accepted(request, { ...assignment, source: "peer" }, decision);
@@ -182,7 +175,7 @@ export class OperatorRequestChecker {
     context: RequestContext,
     request: Extract<OperatorRequest, { kind: "stalePrimary" | "emptyPrimary" }>,
   ): RequestResult {
-    const { shard, index, key } = context;
+    const { view, loads, shard, index, key } = context;
     const { nodeId, kind, acceptDataLoss, replacesActive } = request;
     const copy = primaryOf(shard);
     const isDangling = this.#isDangling(context, nodeId);
@@ -204,12 +197,12 @@ export class OperatorRequestChecker {
         "if none of these copies can return, set accept_data_loss";
       return refused(request, text);
     }
-    const node = this.#view.state.nodes.get(nodeId);
+    const node = view.state.nodes.get(nodeId);
     if (node === undefined) return refused(request, unknownNode(nodeId));
-    const answers = allAnswers({ ...this.#question(context, copy), node });
+    const answers = allAnswers({ ...context, copy, node });
     const rejection = mandatoryRejection(answers, kind);
     if (rejection !== undefined) return refused(request, rejection.text, answers);
-    this.#loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
+    loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
     const assignment = { ...versionedRefOf(context), ...target };
     const result = accepted(
@@ -221,14 +214,9 @@ export class OperatorRequestChecker {
     return { ...result, answers, text: overrideWarning(answers), toNode: nodeId };
   }
 
-  #isDangling({ index, shard }: RequestContext, nodeId: string): boolean {
-    const dangling = this.#view.state.nodes.get(nodeId)?.dangling ?? [];
+  #isDangling({ view, index, shard }: RequestContext, nodeId: string): boolean {
+    const dangling = view.state.nodes.get(nodeId)?.dangling ?? [];
     return dangling.some((one) => one.indexUuid === index.uuid && one.shard === shard.number);
-  }
-
-  #question({ index, shard, key }: RequestContext, copy: ShardCopy): CopyQuestion {
-    const view = this.#view;
-    return { view, loads: this.#loads, leaderStats: this.#leaderStats, key, index, shard, copy };
   }
 }
 
@@ -267,12 +255,8 @@ function cancel(context: RequestContext, nodeId: string): RequestResult {
   return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
 
-function swapPrimary(
-  context: RequestContext,
-  nodeId: string,
-  leaderStats: LeaderStats,
-): RequestResult {
-  const { request, shard } = context;
+function swapPrimary(context: RequestContext, nodeId: string): RequestResult {
+  const { request, shard, leaderStats } = context;
   const primary = activePrimary(shard);
   if (primary === undefined) return refused(request, "the shard has no active primary");
   const candidates = shard.copies.filter(
@@ -352,8 +336,7 @@ export function planPlacement(
     return { kind: "assigned", copy };
   }
   const key = shardKey(index.name, shard.number);
-  const loads = new Loads(view, leaderStats);
-  const question = { view, loads, leaderStats, key, index, shard, copy };
+  const question = { ...newScope(view, leaderStats), key, index, shard, copy };
   return placeOrMove(question, request.preferredNodeId, newId);
 }
 

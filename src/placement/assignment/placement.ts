@@ -15,7 +15,7 @@ import { reasonOf } from "../rules/rule-table.js";
 import { type Overload, overloadFor } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
-import type { IndexAndShard } from "../view/cluster-view.js";
+import { shardNumberOf } from "../view/pending-shards.js";
 
 export type PlaceFound = NodeFound | NoNodeFound;
 
@@ -232,11 +232,7 @@ const noNodes: Decision = {
  * may move from the chosen node to the cheaper one (see {@link exchangePlaces}). Otherwise, the
  * last copies of an index would end up on nodes that already have many copies.
  */
-export function reservePlace(
-  question: CopyQuestion,
-  effort: Effort,
-  placeOf: (key: string) => IndexAndShard | undefined,
-): void {
+export function reservePlace(question: CopyQuestion, effort: Effort): void {
   const { view, loads, key, copy } = question;
   const current = view.reserved.of(key, copy.slot);
   if (current !== undefined) {
@@ -252,7 +248,7 @@ export function reservePlace(
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, false);
   const nodeId = found.node?.nodeId;
   if (nodeId === undefined || reservedIds.includes(nodeId)) return;
-  exchangePlaces(question, nodeId, effort, placeOf);
+  exchangePlaces(question, nodeId, effort);
   loads.reserve({ key, slot: copy.slot, nodeId });
 }
 
@@ -280,12 +276,7 @@ function isForbidden(question: CopyQuestion, nodeId: string, effort: Effort): bo
  * shard already uses it, this function moves the reservation of another shard from `nodeId` to the
  * cheaper node.
  */
-function exchangePlaces(
-  question: CopyQuestion,
-  nodeId: string,
-  effort: Effort,
-  placeOf: (key: string) => IndexAndShard | undefined,
-): void {
+function exchangePlaces(question: CopyQuestion, nodeId: string, effort: Effort): void {
   const { view, loads, index } = question;
   const better = cheaperNodeOfShard(question, nodeId);
   const node = view.state.nodes.get(better ?? "");
@@ -295,12 +286,13 @@ function exchangePlaces(
   for (const [key, slot] of view.reserved.ofIndexOn(nodeId, index.name)) {
     if (left === 0) return;
     left -= 1;
-    const place = placeOf(key);
-    const copy = place && copyInSlot(place.shard, slot);
-    if (place === undefined || copy === undefined) continue;
+    // The index may not be in the state yet.
+    const shard = index.shards[shardNumberOf(key)];
+    const copy = shard && copyInSlot(shard, slot);
+    if (shard === undefined || copy === undefined) continue;
     if (view.reserved.isReservedFor(key, better)) continue;
     effort.units += 1;
-    const { verdict } = decideNode({ ...question, ...place, key, copy, node });
+    const { verdict } = decideNode({ ...question, shard, key, copy, node });
     if (verdict !== "yes" && verdict !== "throttle") continue;
     loads.unreserve({ key, slot });
     loads.reserve({ key, slot, nodeId: better });

@@ -12,7 +12,7 @@ import type { ClusterView } from "../view/cluster-view.js";
 import { addToList } from "../view/intent-index.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
-import { Loads } from "../view/loads.js";
+import { newScope } from "../rules/decision.js";
 import type { DesiredMoves } from "./moves.js";
 import { placeUnassigned, type PlannedAssignment } from "./unassigned.js";
 
@@ -51,8 +51,7 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   view.pending.releaseDue(leaderStats.nowMs);
   const effort = { units: 0 };
   const noPlace: NoPlaceItem[] = [];
-  const loads = new Loads(view, leaderStats);
-  const scope = { view, loads, leaderStats, newId, effort, noPlace };
+  const scope = { ...newScope(view, leaderStats), newId, effort, noPlace };
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
   // Starts no moves if this run has assigned copies and more unassigned shards await a check.

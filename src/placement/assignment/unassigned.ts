@@ -33,16 +33,13 @@ import {
 } from "./placement.js";
 import { decideNode } from "../rules/decider.js";
 import { rules } from "../rules/rule-table.js";
-import type { CopyQuestion, Decision } from "../rules/decision.js";
+import type { CopyQuestion, Decision, RuleScope } from "../rules/decision.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
 import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
 
-export interface PlanScope {
-  readonly view: ClusterView;
-  readonly loads: Loads;
-  readonly leaderStats: LeaderStats;
+export interface PlanScope extends RuleScope {
   readonly newId: () => string;
   readonly effort: Effort;
   /**
@@ -83,7 +80,7 @@ export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
     view.pending.park(key, untilChanged);
     const primary = placePrimary(task);
     if (primary !== undefined) decided.push(primary);
-    reserveReplicas(task, (other) => view.place(other));
+    reserveReplicas(task);
   }
   const primaryByKey = new Map(decided.map((primary) => [primary.key, primary]));
   for (const task of tasks) {
@@ -111,20 +108,18 @@ export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
 
 /** Returns assignments for an index that is not in the state yet. */
 function placeNewShards(scope: PlanScope, index: IndexRecord): PlannedAssignment[] {
-  const tasks = new Map<string, ShardTask>();
-  for (const shard of index.shards) {
-    const key = shardKey(index.name, shard.number);
-    tasks.set(key, { scope, place: { index, shard }, key });
-  }
+  const tasks = index.shards.map((shard) => {
+    return { scope, place: { index, shard }, key: shardKey(index.name, shard.number) };
+  });
   const primaries: (readonly [ShardTask, PlannedAssignment])[] = [];
-  for (const task of tasks.values()) {
+  for (const task of tasks) {
     const primary = placePrimary(task);
     if (primary !== undefined) primaries.push([task, primary]);
-    reserveReplicas(task, (key) => tasks.get(key)?.place);
+    reserveReplicas(task);
   }
   const replicas = primaries.flatMap(([task, primary]) => placeEmptyReplicas(task, primary));
   // Removes the reservations, because the creation of the index can still fail.
-  for (const key of tasks.keys()) scope.view.reserved.forget(key);
+  for (const { key } of tasks) scope.view.reserved.forget(key);
   return [...primaries.map(([, primary]) => primary), ...replicas];
 }
 
@@ -153,12 +148,9 @@ function placePrimary(task: ShardTask): PlannedAssignment | undefined {
   return found.kind === "none" ? undefined : assignTo(task, question, found);
 }
 
-function reserveReplicas(
-  task: ShardTask,
-  placeOf: (key: string) => IndexAndShard | undefined,
-): void {
+function reserveReplicas(task: ShardTask): void {
   for (const copy of unassignedOf(task.place.shard.copies)) {
-    reservePlace(questionOf(task, copy), task.scope.effort, placeOf);
+    reservePlace(questionOf(task, copy), task.scope.effort);
   }
 }
 

@@ -8,10 +8,10 @@
  * - `any` allows any move that lowers the imbalance (see objective.ts); the decrease is its gain.
  *
  * Copies that the plan already places or moves are balanced first, because choosing another target
- * for them adds no move. Nodes are given by their numbers, and a shard copy by `at`, the position
- * of its cell (four integers, see cells.ts) in the array `index.cells`.
+ * for them adds no move.
  */
 import type { Steps } from "../../base/steps.js";
+import { copiesCountOf } from "../../state/model/model.js";
 import {
   bits,
   cellBits,
@@ -31,7 +31,6 @@ import type { PlacementDraft } from "./placement-draft.js";
 
 type Stage = "to_average" | "fill" | "any";
 
-/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planBalancing(draft: PlacementDraft): Steps<void> {
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
@@ -293,12 +292,13 @@ class Balancer {
   }
 }
 
-/**
- * Returns true if balancing is allowed, all copies of the shard are started, and the plan has no
- * step for the shard yet.
- */
 export function mayMoveShard(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
-  if (!draft.mayBalance || draft.isSettled(index, shard)) return false;
+  return draft.mayBalance && isIdle(draft, index, shard);
+}
+
+/** True if all copies of the shard are started, and the plan has no step for the shard yet. */
+export function isIdle(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
+  if (draft.isSettled(index, shard)) return false;
   if (index.extrasOf(shard).length > 0) return false;
   const { cells, stride } = index;
   const begin = index.begin(shard);
@@ -322,8 +322,7 @@ function isPlacedByPlan(cells: Int32Array, at: number): boolean {
 }
 
 function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {
-  const copies = settings.numberOfShards * (1 + settings.numberOfReplicas);
-  return copies / Math.max(1, draft.indexRules.eligible.length);
+  return copiesCountOf(settings) / Math.max(1, draft.indexRules.eligible.length);
 }
 
 const tieBreakPenalty = 1e-6;

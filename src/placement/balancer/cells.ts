@@ -68,46 +68,10 @@ export interface Extra {
   readonly node: number;
 }
 
-export type NumberOf = (nodeId: string) => number;
-
 function cellsCount(shard: ShardRecord): number {
   let count = 0;
   for (const copy of shard.copies) if (copy.state !== "RELOCATING") count += 1;
   return count;
-}
-
-function writeShard(
-  shard: ShardRecord,
-  into: { readonly cells: Int32Array; readonly at: number; readonly width: number },
-  numberOf: NumberOf,
-  onExtra: (extra: Extra) => void,
-): void {
-  const { cells, width } = into;
-  const end = into.at + width * cellWidth;
-  let at = into.at;
-  for (const copy of shard.copies) {
-    if (copy.state === "RELOCATING") {
-      const kind = copy.role === "primary" ? "leaving_primary" : "leaving";
-      onExtra({ kind, shard: shard.number, node: numberOf(copy.nodeId) });
-      continue;
-    }
-    assert(at < end, "the shard has no more copies than there are cells");
-    const home = currentNodeOf(copy, numberOf);
-    if (copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId !== "") {
-      onExtra({ kind: "failed", shard: shard.number, node: numberOf(copy.nodeId) });
-    }
-    cells[at + currentNodeAt] = home;
-    cells[at + plannedNodeAt] = home;
-    cells[at + slotAt] = copy.slot;
-    cells[at + flagsAt] = flagsOf(shard, copy);
-    at += cellWidth;
-  }
-  cells.fill(0, at, end);
-}
-
-function currentNodeOf(copy: ShardCopy, numberOf: NumberOf): number {
-  if (copy.state === "UNASSIGNED" && !isUnassignedByNodeLoss(copy)) return -1;
-  return numberOf(copy.nodeId);
 }
 
 function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
@@ -243,13 +207,28 @@ export class Packer {
     return { kind: "packedShard", indexName, shard: shard.number, cells, extras };
   }
 
-  #write(shard: ShardRecord, cells: Int32Array, at: number, width: number): void {
-    writeShard(
-      shard,
-      { cells, at, width },
-      (nodeId) => this.#numberOf(nodeId),
-      (extra) => this.#extras.push(extra),
-    );
+  #write(shard: ShardRecord, cells: Int32Array, begin: number, width: number): void {
+    const end = begin + width * cellWidth;
+    let at = begin;
+    for (const copy of shard.copies) {
+      if (copy.state === "RELOCATING") {
+        const kind = copy.role === "primary" ? "leaving_primary" : "leaving";
+        this.#extras.push({ kind, shard: shard.number, node: this.#numberOf(copy.nodeId) });
+        continue;
+      }
+      assert(at < end, "the shard has no more copies than there are cells");
+      const hasHome = copy.state !== "UNASSIGNED" || isUnassignedByNodeLoss(copy);
+      const home = hasHome ? this.#numberOf(copy.nodeId) : -1;
+      if (copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId !== "") {
+        const node = this.#numberOf(copy.nodeId);
+        this.#extras.push({ kind: "failed", shard: shard.number, node });
+      }
+      cells[at + currentNodeAt] = home;
+      cells[at + plannedNodeAt] = home;
+      cells[at + slotAt] = copy.slot;
+      cells[at + flagsAt] = flagsOf(shard, copy);
+      at += cellWidth;
+    }
   }
 
   #takeExtras(): readonly Extra[] {

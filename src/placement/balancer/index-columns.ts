@@ -1,8 +1,4 @@
-/**
- * The planner's data about one index, and checks of where the copies of a shard are. Each copy is a
- * cell of four integers at position `at` of the array `cells`, and nodes are given by their numbers
- * (see cells.ts).
- */
+/** The planner's data about one index (see cells.ts), and checks of where a shard's copies are. */
 import { assert } from "../../base/assert.js";
 import type { IndexSettings, MoveRecord } from "../../state/model/model.js";
 import { limits } from "../limits.js";
@@ -33,7 +29,7 @@ export class IndexColumns {
   readonly settings: IndexSettings;
   readonly shardsCount: number;
   #width: number;
-  #cells: Int32Array;
+  cells: Int32Array;
   #sizes: Float64Array | undefined;
   /**
    * Two values per shard: the workload (search and write time) of a replica, then that of the
@@ -79,14 +75,10 @@ export class IndexColumns {
     this.shardsCount = shardsCount;
     this.#hasUnassigned = new Uint8Array(shardsCount);
     this.#width = width;
-    this.#cells = cells;
+    this.cells = cells;
     for (const extra of extras) {
       this.#extras.set(extra.shard, [...(this.#extras.get(extra.shard) ?? []), extra]);
     }
-  }
-
-  get cells(): Int32Array {
-    return this.#cells;
   }
 
   /** Returns the position of the shard's first cell in `cells`. */
@@ -178,8 +170,8 @@ export class IndexColumns {
     this.mostPrimariesHere = Infinity;
     if (cells.length > this.stride) this.#widen(cells.length / cellWidth);
     const at = this.begin(shard);
-    this.#cells.fill(0, at, at + this.stride);
-    this.#cells.set(cells, at);
+    this.cells.fill(0, at, at + this.stride);
+    this.cells.set(cells, at);
     if (extras.length === 0) this.#extras.delete(shard);
     else this.#extras.set(shard, extras);
   }
@@ -193,7 +185,7 @@ export class IndexColumns {
   }
 
   resetPlanned(at: number): void {
-    const cells = this.#cells;
+    const { cells } = this;
     const current = int(cells, at + currentNodeAt);
     const planned = int(cells, at + plannedNodeAt);
     if (planned === current) return;
@@ -225,9 +217,9 @@ export class IndexColumns {
     const cells = new Int32Array(this.shardsCount * width * cellWidth);
     for (let shard = 0; shard < this.shardsCount; shard += 1) {
       const from = this.begin(shard);
-      cells.set(this.#cells.subarray(from, from + this.stride), shard * width * cellWidth);
+      cells.set(this.cells.subarray(from, from + this.stride), shard * width * cellWidth);
     }
-    this.#cells = cells;
+    this.cells = cells;
     this.#width = width;
   }
 }
@@ -242,14 +234,10 @@ class NodeCounts {
   readonly of: Int32Array;
   /** Element n is the number of nodes whose count is n. Element 0 has no meaning. */
   readonly #nodesWith: number[] = [0];
-  #most = 0;
+  most = 0;
 
   constructor(nodesCount: number) {
     this.of = new Int32Array(nodesCount);
-  }
-
-  get most(): number {
-    return this.#most;
   }
 
   add(node: number, sign: 1 | -1): void {
@@ -259,15 +247,15 @@ class NodeCounts {
     const nodesWith = this.#nodesWith;
     nodesWith[before] = (nodesWith[before] ?? 0) - 1;
     nodesWith[after] = (nodesWith[after] ?? 0) + 1;
-    if (after > this.#most) this.#most = after;
-    else if (before === this.#most && nodesWith[before] === 0) this.#most = after;
+    if (after > this.most) this.most = after;
+    else if (before === this.most && nodesWith[before] === 0) this.most = after;
   }
 
   /** Resets all counts, given `nodes` that include every node whose count is not 0. */
   clear(nodes: Iterable<number>): void {
     for (const node of nodes) this.of[node] = 0;
     this.#nodesWith.length = 1;
-    this.#most = 0;
+    this.most = 0;
   }
 }
 

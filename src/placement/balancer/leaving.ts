@@ -3,9 +3,6 @@
  * drain, a filter, a limit, a zone with too many copies, or a full disk. If moving either a replica
  * or the primary satisfies a rule, the replica moves. The largest copies leave a full disk first,
  * so that few moves are needed. A copy stays if no other node may have it.
- *
- * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (four
- * integers, see cells.ts) in the array `index.cells`.
  */
 import { assert } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
@@ -24,7 +21,6 @@ import {
 import type { CellRef, IndexColumns } from "./index-columns.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
-/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planLeaving(draft: PlacementDraft): Steps<void> {
   const { indices } = draft.model;
   for (const index of indices) {

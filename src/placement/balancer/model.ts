@@ -45,7 +45,7 @@ export class Model {
    * Increases with each change of a node, its readiness, the settings, an intent (a request of an
    * operator, such as a drain) or a tombstone (a deleted index).
    */
-  #topologyEra = 0;
+  topologyEra = 0;
   /** Numbers of copies, and of primaries, that are neither started nor moving. */
   inactiveCount = 0;
   inactivePrimariesCount = 0;
@@ -53,10 +53,6 @@ export class Model {
   bytes = 0;
   /** Upper bound of the size of any copy. */
   largestBytes = 0;
-
-  get topologyEra(): number {
-    return this.#topologyEra;
-  }
 
   get indices(): readonly IndexColumns[] {
     this.#sorted ??= [...this.#indices.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -128,7 +124,7 @@ export class Model {
   #applyTopology(
     item: Extract<PackedItem, { kind: "settings" | "node" | "intent" | "tombstone" | "ready" }>,
   ): void {
-    this.#topologyEra += 1;
+    this.topologyEra += 1;
     switch (item.kind) {
       case "settings":
         this.settings = item.settings;

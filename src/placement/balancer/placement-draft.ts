@@ -72,10 +72,7 @@ export interface Swap {
   readonly to: number;
 }
 
-/**
- * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (four
- * integers, see cells.ts) in the current index, which {@link enter} selects.
- */
+/** A copy is given by `at`, its position in the current index, which {@link enter} selects. */
 export class PlacementDraft {
   readonly model: Model;
   readonly rules: CompiledRules;
@@ -120,7 +117,7 @@ export class PlacementDraft {
   #index: IndexColumns | undefined;
   #indexRules: IndexRules | undefined;
   /** Copies of the current index per node if they are spread evenly, rounded up. */
-  #share = Infinity;
+  share: number = Infinity;
   #isMeanCpuLow = false;
   readonly #isMeanCpuLowByRules = new Map<IndexRules, boolean>();
   /** Nodes with files of another index that has the name of the current one. */
@@ -180,10 +177,6 @@ export class PlacementDraft {
     return evenShare(index.settings, this.rules.of(index).eligible.length);
   }
 
-  get share(): number {
-    return this.#share;
-  }
-
   get mostPrimariesHere(): number {
     return this.#spread.primaries.most;
   }
@@ -203,7 +196,7 @@ export class PlacementDraft {
     const rules = this.rules.of(index);
     this.#indexRules = rules;
     this.#useSpread(index);
-    this.#share = this.shareOf(index);
+    this.share = this.shareOf(index);
     this.#isMeanCpuLow = this.#isMeanCpuLowFor(rules);
     this.#nodesWithStaleFiles = this.#staleNodes(index);
   }
@@ -249,11 +242,11 @@ export class PlacementDraft {
   }
 
   cost(node: number, size: number): number {
-    return this.nodeCost(node, size) + crowding(int(this.here, node), this.#share);
+    return this.nodeCost(node, size) + crowding(int(this.here, node), this.share);
   }
 
   gain(node: number, size: number): number {
-    return this.nodeGain(node, size) + crowding(int(this.here, node) - 1, this.#share);
+    return this.nodeGain(node, size) + crowding(int(this.here, node) - 1, this.share);
   }
 
   isSettled(index: IndexColumns, shard: number): boolean {
@@ -275,7 +268,7 @@ export class PlacementDraft {
     const size = this.sizeOf(index, shard);
     if (size !== this.#costBoundsCopySize) this.#costBounds.clear();
     this.#costBoundsCopySize = size;
-    const uncrowded = crowding(0, this.#share);
+    const uncrowded = crowding(0, this.share);
     const costBound = (this.#costBounds.get(targets) ?? -Infinity) + uncrowded;
     let best = Infinity;
     let found = -1;
@@ -289,7 +282,7 @@ export class PlacementDraft {
       const target = int(targets, position);
       const nodeCost = this.nodeCost(target, size);
       if (nodeCost < lowestNodeCost) lowestNodeCost = nodeCost;
-      let cost = nodeCost + crowding(int(this.here, target), this.#share);
+      let cost = nodeCost + crowding(int(this.here, target), this.share);
       if (cost >= best) continue;
       cost += this.workloads?.arrivalCost(index, at, target) ?? 0;
       if (this.#isNotPreferred(shard, target)) cost += notPreferredCost;
@@ -304,7 +297,7 @@ export class PlacementDraft {
 
   /** Like {@link canPlace}, but also rejects nodes that the rules allow only as a last resort. */
   isGoodTarget(at: number, node: number): boolean {
-    if (int(this.#countHeld(), node) >= this.#share) return false;
+    if (int(this.#countHeld(), node) >= this.share) return false;
     return !this.#isNotPreferred(this.index.shardOf(at), node) && this.canPlace(at, node);
   }
 
@@ -455,7 +448,7 @@ export class PlacementDraft {
   }
 
   #isNotPreferred(shard: number, node: number): boolean {
-    if (int(this.here, node) >= this.#share) return true;
+    if (int(this.here, node) >= this.share) return true;
     for (const extra of this.index.extrasOf(shard)) {
       if (extra.kind === "failed" && extra.node === node) return true;
     }

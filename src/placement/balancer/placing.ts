@@ -3,9 +3,7 @@
  * over moves if capacity is scarce. A copy whose node left waits for this node for the
  * `delayed_timeout` of its index, and returns to it if possible. Until then, it counts as a copy on
  * this node, so that no other copy takes its place. A primary that was started before is not placed
- * here: it can only return to a node with its documents. Nodes are given by their numbers, and a
- * shard copy by `at`, the position of its cell (four integers, see cells.ts) in the array
- * `index.cells`.
+ * here: it can only return to a node with its documents.
  */
 import type { Steps } from "../../base/steps.js";
 import {
@@ -25,7 +23,6 @@ import { limits } from "../limits.js";
 import type { PlacementDraft } from "./placement-draft.js";
 import { intentKey } from "../../state/model/model.js";
 
-/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planPlacing(draft: PlacementDraft): Steps<void> {
   for (const index of draft.model.indices) {
     draft.spent += 1;

@@ -155,6 +155,7 @@ function resetUnassigned(index: IndexColumns): void {
   }
 }
 
+/** Each phase adds its work to `draft.spent` and yields often, so that the planner can pause it. */
 function* allPhases(draft: PlacementDraft): Steps<void> {
   yield* planPlacing(draft);
   yield* planLeaving(draft);

@@ -3,8 +3,7 @@
  * searches and writes). After a move, a shard "rests" (cannot move again) for a long time, so
  * moving one of its copies off a busy node can prevent moving another of its copies off a second
  * busy node. Therefore, simulated annealing chooses all moves together. The next phase evens out
- * the numbers of copies again. Nodes are given by their numbers, and a shard copy by `at`, the
- * position of its cell (four integers, see cells.ts) in the array `index.cells`.
+ * the numbers of copies again.
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
@@ -19,7 +18,6 @@ import type { PlacementDraft } from "./placement-draft.js";
 import type { WorkloadDraft } from "./workload-draft.js";
 import { shardKey } from "../view/cluster-view.js";
 
-/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planRelieving(draft: PlacementDraft): Steps<void> {
   const { workloads } = draft;
   if (workloads === undefined) return;

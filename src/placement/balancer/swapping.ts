@@ -2,11 +2,10 @@
  * The third phase of a plan changes primary roles, which copies no data. It spreads the primaries
  * of each index evenly, and breaks ties by the total primaries of the nodes. If node A has too many
  * primaries and shares no shard with node C, which has too few, a chain of role changes can help: A
- * hands a role to B, and B hands another to C. Only in-sync replicas become primaries. Nodes are
- * given by their numbers, and a shard copy by `at`, the position of its cell (four integers, see
- * cells.ts) in the array `index.cells`.
+ * hands a role to B, and B hands another to C. Only in-sync replicas become primaries.
  */
 import type { Steps } from "../../base/steps.js";
+import { isIdle } from "./balancing.js";
 import {
   bits,
   cellBits,
@@ -16,13 +15,11 @@ import {
   currentNodeAt,
   int,
   stateOf,
-  plannedNodeAt,
 } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
-/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planSwapping(draft: PlacementDraft): Steps<void> {
   if (!draft.mayBalance) return;
   const graph = new RoleGraph(draft);
@@ -164,7 +161,7 @@ function handOverDirectly(
     const giver = primaryNodeOf(cells, begin, begin + stride);
     if (giver < 0 || int(draft.rules.tierOf, giver) < 0) continue;
     if (int(primariesHere, giver) < crowded && int(primaries, giver) < many) continue;
-    if (!mayChangeRoles(draft, index, index.shardOf(begin))) continue;
+    if (!isIdle(draft, index, index.shardOf(begin))) continue;
     const replicaAt = replicaToPromote(draft, { begin, giver, gapMin });
     if (replicaAt >= 0) draft.handOver(replicaAt, giver);
   }
@@ -201,20 +198,6 @@ function primaryNodeOf(cells: Int32Array, begin: number, end: number): number {
     return int(cells, at + currentNodeAt);
   }
   return -1;
-}
-
-function mayChangeRoles(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
-  if (draft.isSettled(index, shard)) return false;
-  if (index.extrasOf(shard).length > 0) return false;
-  const { cells, stride } = index;
-  const begin = index.begin(shard);
-  for (let at = begin; at < begin + stride; at += cellWidth) {
-    const state = stateOf(int(cells, at + flagsAt));
-    if (state === cellStates.none) continue;
-    if (state !== cellStates.started) return false;
-    if (int(cells, at + plannedNodeAt) !== int(cells, at + currentNodeAt)) return false;
-  }
-  return true;
 }
 
 function isPromotable(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
@@ -297,7 +280,7 @@ class RoleGraph {
       const node = queue[i] ?? from;
       for (let shard = int(this.#first, node); shard >= 0; shard = int(this.#next, shard)) {
         this.#draft.spent += 1;
-        if (!mayChangeRoles(this.#draft, index, shard)) continue;
+        if (!isIdle(this.#draft, index, shard)) continue;
         const reached = queue.length;
         this.#visitReplicas(index, shard, queue);
         for (let j = reached; j < queue.length; j += 1) {

@@ -1,9 +1,8 @@
 /**
  * Tracks the workload (search and write time) of each node while the planner adds steps, such as
  * moves of shard copies, to its plan, and rejects steps that would overload a node. Workloads are
- * in milliseconds per second. Nodes are given by number, and `at` is the position of a copy's
- * record (its cell) in `index.cells`. A copy is busy if its workload is large enough to matter in
- * its storage tier.
+ * in milliseconds per second. A copy is busy if its workload is large enough to matter in its
+ * storage tier.
  */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";

@@ -7,15 +7,20 @@
 import type { Steps } from "../../base/steps.js";
 import { attempt, findFix, isCertain, type Outcome, type Trial } from "./fix-search.js";
 import { describeChange, type Change } from "./changes.js";
-import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
-import { yes, type CopyQuestion, type CopyRef, type Decision } from "../rules/decision.js";
+import { shardKey, type ClusterView } from "../view/cluster-view.js";
+import {
+  newScope,
+  questionsOf,
+  yes,
+  type CopyQuestion,
+  type CopyRef,
+  type Decision,
+} from "../rules/decision.js";
 import { decideStay } from "../rules/decider.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { Loads } from "../view/loads.js";
 import { holdersOfInSync } from "./remedies.js";
 import { primaryOf, type ShardCopy } from "../../state/model/model.js";
-import { copyInSlot } from "../../state/indices/shard-copies.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
@@ -59,33 +64,20 @@ export function* adviseInSteps(
   query: ShardQuery,
 ): Steps<Advice | undefined> {
   const key = shardKey(query.indexName, query.shard);
-  const place = view.place(key);
-  if (place === undefined) return undefined;
-  const loads = new Loads(view, leaderStats);
-  const questionOf = (copy: ShardCopy): CopyQuestion => ({
-    view,
-    loads,
-    leaderStats,
-    key,
-    ...place,
-    copy,
-  });
-  const copy = copyToAdvise(place, query.slot, questionOf);
-  return copy === undefined ? undefined : yield* adviseCopy(questionOf(copy));
+  const question = copyToAdvise(questionsOf(newScope(view, leaderStats), key), query.slot);
+  return question === undefined ? undefined : yield* adviseCopy(question);
 }
 
 function copyToAdvise(
-  { shard }: IndexAndShard,
+  questions: readonly CopyQuestion[],
   slot: number | undefined,
-  questionOf: (copy: ShardCopy) => CopyQuestion,
-): ShardCopy | undefined {
-  if (slot !== undefined) return copyInSlot(shard, slot);
-  const primary = primaryOf(shard);
-  if (primary?.state === "UNASSIGNED") return primary;
-  const mustLeave = (copy: ShardCopy): boolean => decideStay(questionOf(copy))?.verdict === "no";
+): CopyQuestion | undefined {
+  if (slot !== undefined) return questions.find(({ copy }) => copy.slot === slot);
+  const primary = questions.find(({ shard, copy }) => copy === primaryOf(shard));
+  if (primary?.copy.state === "UNASSIGNED") return primary;
   return (
-    shard.copies.find((copy) => copy.state === "UNASSIGNED") ??
-    shard.copies.find((copy) => copy.state === "STARTED" && mustLeave(copy)) ??
+    questions.find(({ copy }) => copy.state === "UNASSIGNED") ??
+    questions.find((one) => one.copy.state === "STARTED" && decideStay(one)?.verdict === "no") ??
     primary
   );
 }

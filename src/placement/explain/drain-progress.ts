@@ -8,12 +8,14 @@ import type { Steps } from "../../base/steps.js";
 import { isRunning } from "../../state/model/absence.js";
 import { primaryOf, type CopyRole, type NodeIntent } from "../../state/model/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
-import type {
-  CopyQuestion,
-  DeciderCode,
-  Decision,
-  NodeQuestion,
-  CopyRef,
+import {
+  type CopyQuestion,
+  type DeciderCode,
+  type Decision,
+  type NodeQuestion,
+  type CopyRef,
+  newScope,
+  questionsOf,
 } from "../rules/decision.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { isEmptying } from "../rules/node-selection.js";
@@ -22,7 +24,7 @@ import { decideNode, isOn } from "../rules/decider.js";
 import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
-import { addTo, Loads } from "../view/loads.js";
+import { addTo } from "../view/loads.js";
 import { clearer } from "../assignment/placement.js";
 
 export interface DrainRate {
@@ -52,7 +54,6 @@ export interface DrainProgress {
   readonly bytesLeft: number;
   /** Number of copies on the node when the drain started, or -1 if it was not recorded. */
   readonly copiesAtStart: number;
-  readonly bytesAtStart: number;
   /** Fraction (0 to 1) of the bytes that have left or, if sizes are unknown, of the copies. */
   readonly fractionDone: number;
   readonly movingNow: number;
@@ -62,8 +63,6 @@ export interface DrainProgress {
   /** The first few stuck copies, those with the fewest other copies first. */
   readonly stuck: readonly StuckCopy[];
   readonly stuckCount: number;
-  /** Copies that were not checked, because there are too many copies and nodes. */
-  readonly unjudgedCount: number;
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
   /**
@@ -88,9 +87,10 @@ export function* checkDrainInSteps(
   intent: NodeIntent,
   rate?: DrainRate,
 ): Steps<DrainProgress> {
-  const { nodeId, copiesAtStart, bytesAtStart } = intent;
-  const check = new DrainCheck(view, leaderStats, nodeId);
-  const { left, bytesLeft } = check;
+  const { nodeId, copiesAtStart } = intent;
+  const left = copiesOn(view, leaderStats, nodeId);
+  const bytesLeft = left.reduce((sum, { leaving }) => sum + leaving.bytes, 0);
+  const check = new DrainCheck();
   const lastCopies = immovableCopies({ view, leaderStats }, nodeId);
   for (const held of left) {
     yield* check.checkCopy(held);
@@ -101,14 +101,12 @@ export function* checkDrainInSteps(
     nodeId,
     ...sizes,
     copiesAtStart,
-    bytesAtStart,
     fractionDone: fractionDone(intent, sizes),
     movingNow: check.movingNow,
     waiting: Object.fromEntries(check.waiting),
     waitingCount: check.waitingCount,
     stuck: check.stuck,
     stuckCount: check.stuckCount,
-    unjudgedCount: check.unjudgedCount,
     etaSeconds: check.stuckCount + lastCopies.length > 0 ? undefined : etaSeconds(sizes, rate),
     lastCopies,
     // The first report of a node can show files that the state does not know.
@@ -142,48 +140,31 @@ interface CopyOnNode {
   readonly leaving: LeavingCopy;
 }
 
+function copiesOn(view: ClusterView, leaderStats: LeaderStats, nodeId: string): CopyOnNode[] {
+  const scope = newScope(view, leaderStats);
+  const held: CopyOnNode[] = [];
+  for (const key of view.load(nodeId).held) {
+    const question = questionsOf(scope, key).find(({ copy }) => isOn(copy, nodeId));
+    if (question !== undefined) held.push({ question, leaving: leavingOf(question) });
+  }
+  return held.sort((a, b) => compareRisk(a.leaving, b.leaving));
+}
+
 class DrainCheck {
-  readonly left: readonly CopyOnNode[];
-  readonly bytesLeft: number;
   readonly waiting: Map<DeciderCode, number> = new Map<DeciderCode, number>();
   readonly stuck: StuckCopy[] = [];
   movingNow = 0;
   waitingCount = 0;
   stuckCount = 0;
-  unjudgedCount = 0;
-  readonly #view: ClusterView;
-  readonly #leaderStats: LeaderStats;
   #checksCount = 0;
 
-  constructor(view: ClusterView, leaderStats: LeaderStats, nodeId: string) {
-    this.#view = view;
-    this.#leaderStats = leaderStats;
-    const loads = new Loads(view, leaderStats);
-    const held: CopyOnNode[] = [];
-    let bytesLeft = 0;
-    for (const key of view.load(nodeId).held) {
-      const place = view.place(key);
-      const copy = place?.shard.copies.find((one) => isOn(one, nodeId));
-      if (place === undefined || copy === undefined) continue;
-      const question: CopyQuestion = { view, loads, leaderStats, key, ...place, copy };
-      const leaving = leavingOf(question);
-      bytesLeft += leaving.bytes;
-      held.push({ question, leaving });
-    }
-    this.left = held.sort((a, b) => compareRisk(a.leaving, b.leaving));
-    this.bytesLeft = bytesLeft;
-  }
-
   *checkCopy({ question, leaving }: CopyOnNode): Steps<void> {
-    const { copy, shard } = question;
+    const { view, leaderStats, copy, shard } = question;
     if (copy.state === "RELOCATING") {
       this.movingNow += 1;
       return;
     }
-    if (this.#checksCount >= limits.drainJudgementsCountMax) {
-      this.unjudgedCount += 1;
-      return;
-    }
+    if (this.#checksCount >= limits.drainJudgementsCountMax) return;
     if (copy.state === "INITIALIZING" || primaryOf(shard)?.state === "INITIALIZING") {
       this.#wait("shard_not_active");
       return;
@@ -195,7 +176,7 @@ class DrainCheck {
     }
     this.stuckCount += 1;
     if (this.stuck.length >= limits.listedShardsCountMax) return;
-    const advice = yield* adviseInSteps(this.#view, this.#leaderStats, leaving);
+    const advice = yield* adviseInSteps(view, leaderStats, leaving);
     // The copy may have left since the first step.
     if (advice !== undefined) this.stuck.push({ ...leaving, decision: best, advice });
   }
@@ -211,10 +192,10 @@ class DrainCheck {
    */
   #bestDecision(question: CopyQuestion): Decision {
     const { nodeId } = question.copy;
-    const replacement = this.#view.intentsOf(nodeId).find(({ kind }) => kind === "replace");
+    const replacement = question.view.intentsOf(nodeId).find(({ kind }) => kind === "replace");
     let best: Decision = replacement === undefined ? noOtherNode : noReplacement(replacement);
     const initial = best;
-    for (const node of this.#view.dataNodes) {
+    for (const node of question.view.dataNodes) {
       if (node.nodeId === nodeId) continue;
       if (replacement !== undefined && node.nodeId !== replacement.replacementId) continue;
       this.#checksCount += 1;

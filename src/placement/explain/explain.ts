@@ -23,6 +23,7 @@ import {
   isOn,
 } from "../rules/decider.js";
 import {
+  newScope,
   questionAt,
   yes,
   type Answer,
@@ -33,7 +34,7 @@ import {
 } from "../rules/decision.js";
 import { decideMoveCooldown } from "../rules/workload.js";
 import type { LeaderStats, NodeCpuLoad } from "../view/leader-stats.js";
-import { copyCost, copyGain, Loads } from "../view/loads.js";
+import { copyCost, copyGain } from "../view/loads.js";
 import { decideMoveDelay } from "../assignment/moves.js";
 import { bestOf, findPlace } from "../assignment/placement.js";
 import type { DesiredMove } from "../balancer/planner-port.js";
@@ -148,11 +149,7 @@ export function* explainShardInSteps(
   const copies: CopyExplanation[] = [];
   let last: IndexAndShard | undefined;
   for (const slot of slots) {
-    const question = questionAt(
-      { view, loads: new Loads(view, leaderStats), leaderStats },
-      key,
-      slot,
-    );
+    const question = questionAt(newScope(view, leaderStats), key, slot);
     if (question === undefined || slot !== (query.slot ?? slot)) continue;
     copies.push(explainCopy(question, options));
     last = question;
@@ -200,9 +197,7 @@ function explainCopy(question: CopyQuestion, { plan, nodesMax }: ExplainOptions)
     anywhere: waiting === undefined ? decideRebalance(question) : decideCopy(question),
     remain: decideStay(question),
     next,
-    nodes: explainNodes(question, next)
-      .slice(0, nodesMax)
-      .map((explain) => explain()),
+    nodes: explainNodes(question, next, nodesMax),
     nodesCount: question.view.dataNodes.length,
   };
 }
@@ -244,8 +239,7 @@ function plannedStep(question: CopyQuestion, plan: UpcomingMoves): NextStep | un
   return { kind: "move", cause: move.cause, nodeId: move.toNode, why: yes };
 }
 
-/** Returns a function per node, so that the rules run only for the nodes that are listed. */
-function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplanation)[] {
+function explainNodes(question: CopyQuestion, next: NextStep, countMax: number): NodeExplanation[] {
   const { view, loads, index, copy } = question;
   const target = "nodeId" in next ? next.nodeId : "";
   const costs = view.dataNodes
@@ -259,15 +253,15 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
     const { nodeId } = node;
     // Negative positions sort the node of the copy first, and its target second.
     const place = nodeId === copy.nodeId ? -2 : nodeId === target ? -1 : position;
-    const explain = (): NodeExplanation => {
-      const nodeQuestion: NodeQuestion = { ...question, node };
-      const answers = allAnswers(nodeQuestion);
-      const weights = weightsOf(nodeQuestion, cost, position + 1);
-      return { nodeId, decision: decisionOf(answers), answers, weights };
-    };
-    return { place, explain };
+    return { node, cost, place, rank: position + 1 };
   });
-  return ranked.sort((a, b) => a.place - b.place).map(({ explain }) => explain);
+  const listed = ranked.sort((a, b) => a.place - b.place).slice(0, countMax);
+  return listed.map(({ node, cost, rank }) => {
+    const nodeQuestion: NodeQuestion = { ...question, node };
+    const answers = allAnswers(nodeQuestion);
+    const weights = weightsOf(nodeQuestion, cost, rank);
+    return { nodeId: node.nodeId, decision: decisionOf(answers), answers, weights };
+  });
 }
 
 function weightsOf(question: NodeQuestion, cost: number, rank: number): NodeWeights {

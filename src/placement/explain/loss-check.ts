@@ -12,6 +12,7 @@ import { isActive, type NodeRecord, type ShardRecord } from "../../state/model/m
 import { engineText } from "../../state/nodes/engine-kind.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
 import { activePrimary, copyInSlot, loseCopy } from "../../state/indices/shard-copies.js";
+import { numberIn } from "../balancer/compiled-rules.js";
 import { checkedDisk, diskRoom } from "../rules/capacity.js";
 import { allAnswers, decideNode } from "../rules/decider.js";
 import { type CopyQuestion, yes } from "../rules/decision.js";
@@ -177,8 +178,7 @@ class RiskSearch {
     const numbers = new Map<string, number>();
     for (const node of view.dataNodes) {
       const values = JSON.stringify(awarenessAttributes.map((name) => labelOf(node, name)));
-      if (!numbers.has(values)) numbers.set(values, numbers.size);
-      this.#groups.set(node.nodeId, numbers.get(values) ?? 0);
+      this.#groups.set(node.nodeId, numberIn(numbers, values));
     }
   }
 

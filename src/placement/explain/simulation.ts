@@ -8,9 +8,8 @@ import type { Assignment } from "../../state/commands/shard-assign.js";
 import type { InitializingCopy, NodeRecord } from "../../state/model/model.js";
 import { copyInSlot, shardRefOf } from "../../state/indices/shard-copies.js";
 import { type IndexAndShard, shardKey, type ClusterView } from "../view/cluster-view.js";
-import { type CopyQuestion, type CopyRef, questionAt } from "../rules/decision.js";
+import { type CopyQuestion, type CopyRef, newScope, questionAt } from "../rules/decision.js";
 import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
-import { Loads } from "../view/loads.js";
 
 /**
  * A monotonic time in milliseconds that is after the end of any wait. It is small enough for exact
@@ -18,26 +17,22 @@ import { Loads } from "../view/loads.js";
  */
 const whenAllWaitsAreOver = 2 ** 50;
 
-interface Overrides {
-  readonly disks: Map<string, DiskStats>;
-  /** Nodes that the simulation has restarted, so that their earlier rejections of shards end. */
-  readonly restarted: Set<string>;
-}
-
 /** All delays count as expired in a simulation, and the actual cluster never changes. */
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
-  readonly #overrides: Overrides = { disks: new Map(), restarted: new Set() };
+  readonly #disks = new Map<string, DiskStats>();
+  /** Nodes that the simulation has restarted, so that their earlier rejections of shards end. */
+  readonly #restarted = new Set<string>();
   #ids = 0;
 
   constructor(view: ClusterView, leaderStats: LeaderStats) {
     this.view = view.fork();
-    this.leaderStats = simulatedLeaderStats(this.view, leaderStats, this.#overrides);
+    this.leaderStats = this.#simulatedStats(leaderStats);
   }
 
   setDisk(nodeId: string, disk: DiskStats): void {
-    this.#overrides.disks.set(nodeId, disk);
+    this.#disks.set(nodeId, disk);
   }
 
   register(node: NodeRecord): boolean {
@@ -53,7 +48,7 @@ export class Simulation {
       processUuid,
       ...engineKindField(node),
     });
-    this.#overrides.restarted.add(nodeId);
+    this.#restarted.add(nodeId);
     return registered;
   }
 
@@ -90,9 +85,7 @@ export class Simulation {
 
   /** Returns the input of the rules for a copy, or undefined if it no longer exists. */
   question({ indexName, shard, slot }: CopyRef): CopyQuestion | undefined {
-    const { view, leaderStats } = this;
-    const loads = new Loads(view, leaderStats);
-    return questionAt({ view, loads, leaderStats }, shardKey(indexName, shard), slot);
+    return questionAt(newScope(this.view, this.leaderStats), shardKey(indexName, shard), slot);
   }
 
   /** Completes the recoveries of a shard, up to the first one that the state machine rejects. */
@@ -127,37 +120,32 @@ export class Simulation {
     if (disk === undefined) return;
     this.setDisk(nodeId, { ...disk, usedBytes: Math.max(0, disk.usedBytes + bytes) });
   }
-}
 
-/**
- * Returns the statistics for a simulation, in which all nodes count as ready: reachable, and with
- * their shards reported. A node counts as having the files of its copies, except for copies that
- * were reported missing.
- */
-function simulatedLeaderStats(
-  view: ClusterView,
-  actual: LeaderStats,
-  overrides: Overrides,
-): LeaderStats {
-  return {
-    nowMs: whenAllWaitsAreOver,
-    isReady: () => true,
-    holds: (nodeId, { indexName, shard, allocationId }) => {
-      const copies = view.place(shardKey(indexName, shard))?.shard.copies ?? [];
-      return copies.some(
-        (copy) =>
-          copy.nodeId === nodeId &&
-          copy.allocationId === allocationId &&
-          !(copy.state === "UNASSIGNED" && copy.reason === "copy_missing"),
-      );
-    },
-    isRefused: (nodeId, shard) =>
-      !overrides.restarted.has(nodeId) && actual.isRefused(nodeId, shard),
-    refusedBy: (nodeId) => (overrides.restarted.has(nodeId) ? [] : actual.refusedBy(nodeId)),
-    unfencedUntilMs: () => 0,
-    disk: (nodeId) => overrides.disks.get(nodeId) ?? actual.disk(nodeId),
-    shardBytes: (key) => actual.shardBytes(key),
-    cpuLoad: (nodeId) => actual.cpuLoad(nodeId),
-    workloads: actual.workloads,
-  };
+  /**
+   * Returns the statistics for a simulation, in which all nodes count as ready: reachable, and with
+   * their shards reported. A node counts as having the files of its copies, except for copies that
+   * were reported missing.
+   */
+  #simulatedStats(actual: LeaderStats): LeaderStats {
+    return {
+      nowMs: whenAllWaitsAreOver,
+      isReady: () => true,
+      holds: (nodeId, { indexName, shard, allocationId }) => {
+        const copies = this.view.place(shardKey(indexName, shard))?.shard.copies ?? [];
+        return copies.some(
+          (copy) =>
+            copy.nodeId === nodeId &&
+            copy.allocationId === allocationId &&
+            !(copy.state === "UNASSIGNED" && copy.reason === "copy_missing"),
+        );
+      },
+      isRefused: (nodeId, shard) => !this.#restarted.has(nodeId) && actual.isRefused(nodeId, shard),
+      refusedBy: (nodeId) => (this.#restarted.has(nodeId) ? [] : actual.refusedBy(nodeId)),
+      unfencedUntilMs: () => 0,
+      disk: (nodeId) => this.#disks.get(nodeId) ?? actual.disk(nodeId),
+      shardBytes: (key) => actual.shardBytes(key),
+      cpuLoad: (nodeId) => actual.cpuLoad(nodeId),
+      workloads: actual.workloads,
+    };
+  }
 }

@@ -18,8 +18,8 @@ import { DesiredMoves } from "../assignment/moves.js";
 import { nextDecisions } from "../assignment/plan.js";
 import { feedOfState, type FeedItem, type PlanResult } from "../balancer/planner-port.js";
 import { Simulation } from "./simulation.js";
+import type { Planner } from "../balancer/planner.js";
 import type {
-  MovePlanner,
   WhatIfNode,
   WhatIfPlan,
   WhatIfRound,
@@ -49,7 +49,7 @@ export class Rehearsal {
     for (const key of view.unassigned) this.simulation.view.include(key);
   }
 
-  run(createPlanner: () => MovePlanner): Rehearsed {
+  run(createPlanner: () => Planner): Rehearsed {
     const { view } = this.simulation;
     for (const index of view.state.indices.values()) {
       for (const shard of index.shards) {
@@ -84,7 +84,7 @@ export class Rehearsal {
     };
   }
 
-  #search(planner: MovePlanner): PlanResult {
+  #search(planner: Planner): PlanResult {
     const { view, leaderStats } = this.simulation;
     planner.feed([...feedOfState(view.state, 0), ...this.#statisticsItems()]);
     planner.begin({ nowMs: leaderStats.nowMs, workload: this.#workload() });

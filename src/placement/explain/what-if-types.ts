@@ -4,7 +4,6 @@
  */
 import type { CopyRole } from "../../state/model/model.js";
 import type { CopyRef, Decision } from "../rules/decision.js";
-import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 
 /** Empty lists and objects mean no change. */
 export interface Hypothetical {
@@ -99,14 +98,3 @@ export interface WhatIfPlan {
 export type WhatIfResponse =
   | { readonly ok: true; readonly plan: WhatIfPlan }
   | { readonly ok: false; readonly problem: string };
-
-/**
- * The planner, which searches for the best placement of all copies, as a simulation calls it: first
- * `feed` with all data, then `begin`, then `step` until it returns `done`, then `result`.
- */
-export interface MovePlanner {
-  feed(items: readonly FeedItem[]): void;
-  begin(request: PlanRequest): void;
-  step(unitsMax: number): "more" | "done";
-  result(): PlanResult;
-}

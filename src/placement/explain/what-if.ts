@@ -15,13 +15,7 @@ import { freeNodeId, hypotheticalNode } from "./changes.js";
 import { lostWithout } from "./last-copies.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import { isOlder } from "../rules/node-state.js";
-import type {
-  Hypothetical,
-  MovePlanner,
-  WhatIfResponse,
-  WhatIfPlan,
-  WhatIfStep,
-} from "./what-if-types.js";
+import type { Hypothetical, WhatIfResponse, WhatIfPlan, WhatIfStep } from "./what-if-types.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
 import { versionedRefOf } from "../../state/indices/shard-copies.js";
 import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
@@ -29,8 +23,8 @@ import { limits } from "../limits.js";
 import { Rehearsal } from "./step-simulation.js";
 import type { Simulation } from "./simulation.js";
 import { decideNode } from "../rules/decider.js";
-import { questionAt } from "../rules/decision.js";
-import { addTo, Loads } from "../view/loads.js";
+import { newScope, questionAt } from "../rules/decision.js";
+import { addTo } from "../view/loads.js";
 import { type DesiredMove, feedOfState } from "../balancer/planner-port.js";
 import { Planner } from "../balancer/planner.js";
 
@@ -56,7 +50,7 @@ export function planWhatIf(
   view: ClusterView,
   leaderStats: LeaderStats,
   hypothetical: Hypothetical,
-  createPlanner: () => MovePlanner,
+  createPlanner: () => Planner,
 ): WhatIfResponse {
   const rehearsal = new Rehearsal(view, leaderStats);
   const problem = applyHypothetical(rehearsal.simulation, hypothetical);
@@ -280,7 +274,7 @@ export function planRebalance(
   indexNames: readonly string[],
 ): PlannedRelocation[] {
   const view = new ClusterView(state, 0);
-  const loads = new Loads(view, noLeaderStats);
+  const scope = newScope(view, noLeaderStats);
   const requested = new Set(indexNames);
   const seen = new Set<string>();
   const relocations: PlannedRelocation[] = [];
@@ -290,14 +284,14 @@ export function planRebalance(
     const key = shardKey(indexName, move.shard);
     if (move.kind !== "relocate" || seen.has(key)) continue;
     if (requested.size > 0 && !requested.has(indexName)) continue;
-    const question = questionAt({ view, loads, leaderStats: noLeaderStats }, key, slot);
+    const question = questionAt(scope, key, slot);
     const node = state.nodes.get(toNode);
     if (question?.copy.state !== "STARTED" || node === undefined) continue;
     const { verdict } = decideNode({ ...question, node });
     if (verdict === "no" || verdict === "throttle") continue;
     seen.add(key);
     const primary = question.copy.role === "primary";
-    loads.move({ nodeId: fromNode, indexName, key, primary }, toNode);
+    scope.loads.move({ nodeId: fromNode, indexName, key, primary }, toNode);
     const ref = versionedRefOf(question);
     relocations.push({ fromNode, order: { action: "relocate", ...ref, slot, nodeId: toNode } });
   }

@@ -6,7 +6,7 @@ import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../stat
 import { copyInSlot } from "../../state/indices/shard-copies.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import type { Loads } from "../view/loads.js";
+import { Loads } from "../view/loads.js";
 
 /**
  * The codes of each rule (rule-table.ts), by the name that `shard explain` shows. Metrics, health
@@ -84,13 +84,21 @@ export interface CopyRef {
 }
 
 /**
- * Input of a rule: a copy, the cluster state with lookup tables (`view`), the number of copies on
- * each node (`loads`), and the statistics that data nodes report (`leaderStats`).
+ * The cluster state with lookup tables (`view`), the number of copies on each node (`loads`), and
+ * the statistics that data nodes report (`leaderStats`).
  */
-export interface CopyQuestion {
+export interface RuleScope {
   readonly view: ClusterView;
   readonly loads: Loads;
   readonly leaderStats: LeaderStats;
+}
+
+export function newScope(view: ClusterView, leaderStats: LeaderStats): RuleScope {
+  return { view, loads: new Loads(view, leaderStats), leaderStats };
+}
+
+/** Input of a rule about a copy. */
+export interface CopyQuestion extends RuleScope {
   /** Index name and shard number, as `shardKey` (view/cluster-view.ts) joins them. */
   readonly key: string;
   readonly index: IndexRecord;
@@ -100,7 +108,7 @@ export interface CopyQuestion {
 
 /** Returns the question about the copy in a slot, or undefined if there is no such copy. */
 export function questionAt(
-  { view, loads, leaderStats }: Pick<CopyQuestion, "view" | "loads" | "leaderStats">,
+  { view, loads, leaderStats }: RuleScope,
   key: string,
   slot: number,
 ): CopyQuestion | undefined {
@@ -108,6 +116,12 @@ export function questionAt(
   const copy = place && copyInSlot(place.shard, slot);
   if (place === undefined || copy === undefined) return undefined;
   return { view, loads, leaderStats, key, ...place, copy };
+}
+
+/** Returns a question for each copy of the shard, or none if there is no such shard. */
+export function questionsOf(scope: RuleScope, key: string): CopyQuestion[] {
+  const place = scope.view.place(key);
+  return place?.shard.copies.map((copy) => ({ ...scope, key, ...place, copy })) ?? [];
 }
 
 /** `node` is the current node of the copy, or a possible target. */

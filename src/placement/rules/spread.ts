@@ -4,7 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
-import type { IndexSettings } from "../../state/model/model.js";
+import { copiesCountOf, type IndexSettings } from "../../state/model/model.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
 import { clusterSettings, forcePrefix } from "../../state/settings/settings-table.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
@@ -143,6 +143,5 @@ export function decideIndexSpread(question: NodeQuestion): Decision {
 }
 
 export function evenShare(settings: IndexSettings, nodesCount: number): number {
-  const copiesCount = settings.numberOfShards * (1 + settings.numberOfReplicas);
-  return nodesCount === 0 ? Infinity : Math.ceil(copiesCount / nodesCount);
+  return nodesCount === 0 ? Infinity : Math.ceil(copiesCountOf(settings) / nodesCount);
 }

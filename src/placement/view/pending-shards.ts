@@ -357,3 +357,7 @@ export class NodeReservations {
 export function indexNameOf(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }
+
+export function shardNumberOf(key: string): number {
+  return Number(key.slice(key.lastIndexOf("/") + 1));
+}

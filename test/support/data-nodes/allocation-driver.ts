@@ -17,6 +17,7 @@ import type { Applied } from "../../../src/state/draft.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model/model.js";
+import { planToEnd } from "../placement/random-clusters.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 export interface AllocationStep {
@@ -44,13 +45,12 @@ export class AllocationDriver {
   readonly moves: DesiredMoves = new DesiredMoves();
   readonly steps: AllocationStep[] = [];
   nowMs = 1_000;
-  #statsOverrides: Partial<LeaderStats>;
+  #statsOverrides: Partial<LeaderStats> = {};
   #planNo = 0;
 
-  constructor(cluster: StateFixture, stats: Partial<LeaderStats> = {}) {
+  constructor(cluster: StateFixture) {
     this.cluster = cluster;
     this.view = new ClusterView(cluster.state, this.nowMs);
-    this.#statsOverrides = stats;
   }
 
   get leaderStats(): LeaderStats {
@@ -70,14 +70,14 @@ export class AllocationDriver {
     return applied;
   }
 
-  /** Sets the moves that `plan` works towards. `isFinal` is false for an interim result. */
-  setDesiredMoves(moves: readonly DesiredMove[], isFinal = true): void {
+  /** Sets the moves that `plan` works towards. */
+  setDesiredMoves(moves: readonly DesiredMove[]): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
     const result = {
       planNo: this.#planNo,
       version: state.version,
-      isFinal,
+      isFinal: true,
       moves,
       strandedCount: 0,
       imbalanceBefore: 0,
@@ -98,10 +98,7 @@ export class AllocationDriver {
       isReady: leaderStats.isReady(nodeId),
     }));
     planner.feed(readiness);
-    planner.begin({ nowMs: this.nowMs });
-    const workUnitsPerStep = 1_000_000;
-    while (planner.step(workUnitsPerStep) === "more");
-    const result = planner.result();
+    const result = planToEnd(planner, this.nowMs);
     this.setDesiredMoves(result.moves);
     return result;
   }

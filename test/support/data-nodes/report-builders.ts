@@ -42,36 +42,6 @@ export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats
   });
 }
 
-/** Applies the allocator's decisions and starts the assigned copies, until it has no more. */
-export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): void {
-  for (let round = 1; ; round += 1) {
-    const plan = planOnce(cluster, { nowMs: 1_000, ...leaderStats });
-    if (plan.batches.length === 0) return;
-    if (round > 200) throw new Error("the allocator has not finished after 200 rounds");
-    for (const { reason, assignments } of plan.batches) {
-      cluster.ok({
-        kind: "shard.assign",
-        epoch: cluster.epoch,
-        reason,
-        plan: "",
-        origin: "planner",
-        assignments,
-      });
-    }
-    startAll(cluster);
-  }
-}
-
-function startAll(cluster: StateFixture): void {
-  for (const index of cluster.state.indices.sortedValues()) {
-    for (const shard of index.shards) {
-      for (const copy of shard.copies) {
-        if (copy.state === "INITIALIZING") cluster.start(index.name, copy.slot, shard.number);
-      }
-    }
-  }
-}
-
 /** Counts the started copies and primaries of an index by node ID. */
 export function countsPerNode(
   cluster: StateFixture,

@@ -128,7 +128,7 @@ export class PlacementCluster {
         const disk = this.disks.get(change.nodeId);
         if (disk === undefined) throw new Error("the node has no disk statistics");
         this.disks.set(change.nodeId, { ...disk, usedBytes: disk.usedBytes - change.bytes });
-        this.view.touchAllUnassigned(); // Makes the allocator retry the unassigned copies.
+        this.view.pending.touchAll(); // Makes the allocator retry the unassigned copies.
         return;
       }
       default: {

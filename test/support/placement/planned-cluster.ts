@@ -17,6 +17,8 @@ import {
   type DesiredMove,
   type FeedItem,
 } from "../../../src/placement/balancer/planner-port.js";
+import { indexNameOf, shardNumberOf } from "../../../src/placement/view/pending-shards.js";
+import { newReplica, newShard } from "../../../src/state/indices/shard-copies.js";
 import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import {
   type ClusterState,
@@ -30,7 +32,6 @@ import {
   type NodeRecord,
   type ShardCopy,
   type ShardRecord,
-  type UnassignedCopy,
 } from "../../../src/state/model/model.js";
 import type { RegistrationOptions } from "./rule-inputs.js";
 
@@ -118,7 +119,9 @@ export class PlannedCluster {
       state: "open",
       createdAtMs: 0,
       ...engineKindField(traits),
-      shards: Array.from({ length: shards }, (_, number) => newShard(number, replicas)),
+      shards: Array.from({ length: shards }, (_, number) => {
+        return { ...newShard(number, replicas, 0), version: 1, primaryTerm: 1 };
+      }),
     };
     this.indices.set(name, index);
     return [...this.#nextVersion(), { kind: "index", index }];
@@ -381,38 +384,11 @@ export class PlannedCluster {
 const nodesDrawnPerCopy = 8;
 
 function bytesItem(key: string, bytes: number): FeedItem {
-  const slash = key.lastIndexOf("/");
-  const indexName = key.slice(0, slash);
-  return { kind: "bytes", indexName, shard: Number(key.slice(slash + 1)), bytes };
+  return { kind: "bytes", indexName: indexNameOf(key), shard: shardNumberOf(key), bytes };
 }
 
 function startedIdsOf(copies: readonly ShardCopy[]): string[] {
   return copies.filter((copy) => copy.state === "STARTED").map((copy) => copy.allocationId);
-}
-
-function newShard(number: number, replicas: number): ShardRecord {
-  const copies = Array.from({ length: 1 + replicas }, (_, slot) =>
-    unassignedCopy(slot, slot === 0 ? "primary" : "replica", "index_created"),
-  );
-  return {
-    number,
-    version: 1,
-    primaryTerm: 1,
-    inSync: [],
-    everStarted: false,
-    copies,
-    superseded: [],
-    lastMoveSeq: 0,
-  };
-}
-
-function unassignedCopy(
-  slot: number,
-  role: ShardCopy["role"],
-  reason: UnassignedCopy["reason"],
-): UnassignedCopy {
-  const defaults = { nodeId: "", allocationId: "", sinceMs: 0, failedAttempts: 0, detail: "" };
-  return { slot, role, reason, state: "UNASSIGNED", ...defaults };
 }
 
 /** Unassigns the node's copy. If that copy was the primary, promotes a started replica. */
@@ -421,7 +397,7 @@ function withoutNode(shard: ShardRecord, nodeId: string): ShardRecord {
   const copies = shard.copies.map((copy): ShardCopy => {
     if (copy.nodeId !== nodeId || copy.state === "UNASSIGNED") return copy;
     const { slot, role, allocationId } = copy;
-    return { ...unassignedCopy(slot, role, "node_left"), nodeId, allocationId };
+    return { ...newReplica(slot, 0), role, reason: "node_left", nodeId, allocationId };
   });
   const successor = copies.find((copy) => copy.state === "STARTED" && copy.role === "replica");
   if (primary?.nodeId !== nodeId || successor === undefined) return { ...shard, copies };

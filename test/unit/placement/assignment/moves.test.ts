@@ -134,7 +134,7 @@ describe("planned rebalancing moves", () => {
     made.setDesiredMoves([other]);
     expect(made.planAndApplyAll()).toEqual([]);
     made.setLeaderStats({ isReady: () => true });
-    made.view.touchAllUnassigned();
+    made.view.pending.touchAll();
     const back = made.planAndApply();
     expect(back).toHaveLength(2);
     made.settle();
@@ -218,7 +218,7 @@ describe("shard copies that are planned to move", () => {
       }
       made.setDesiredMoves([move(0, { cause })]);
       for (let plans = 0; plans < 20; plans += 1) {
-        made.view.touchAllUnassigned();
+        made.view.pending.touchAll();
         made.planAndApply();
       }
       expect(shardsOf(made.steps)).toEqual([0]);

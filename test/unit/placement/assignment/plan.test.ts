@@ -12,7 +12,6 @@ import {
   createIndex,
   goCluster,
   planOnce,
-  runPlans,
   countsPerNode,
   createIndexOn,
 } from "../../../support/data-nodes/report-builders.js";
@@ -21,7 +20,7 @@ describe("placing a new index", () => {
   it("spreads 10 primaries and 10 replicas evenly over 4 nodes", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
-    runPlans(cluster);
+    new AllocationDriver(cluster).settle();
     for (const [copies, primaries] of Object.values(countsPerNode(cluster, "logs"))) {
       expect(copies).toBe(5);
       expect([2, 3]).toContain(primaries);
@@ -68,13 +67,13 @@ describe("placing a new index", () => {
     const place = (): unknown => {
       const cluster = StateFixture.withNodes(3);
       for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
-      runPlans(cluster);
+      new AllocationDriver(cluster).settle();
       return ["a", "b", "c"].map((name) => countsPerNode(cluster, name));
     };
     expect(place()).toEqual(place());
     const cluster = StateFixture.withNodes(3);
     for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
-    runPlans(cluster);
+    new AllocationDriver(cluster).settle();
     const totals = ["n1", "n2", "n3"].map((id) =>
       ["a", "b", "c"].reduce((sum, name) => sum + (countsPerNode(cluster, name)[id]?.[0] ?? 0), 0),
     );
@@ -170,11 +169,11 @@ describe("balancing", () => {
   it("moves nothing in a balanced cluster, or between nodes without peer recovery", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 6, numberOfReplicas: 1 });
-    runPlans(cluster);
+    new AllocationDriver(cluster).settle();
     expect(planOnce(cluster, { nowMs: 1_000 }).batches).toEqual([]);
     const go = goCluster(1);
     createIndex(go, "logs", { numberOfShards: 6 });
-    runPlans(go);
+    new AllocationDriver(go).settle();
     go.ok(nodeRegister("g2", { capabilities: [] }));
     expect(planOnce(go, { nowMs: 1_000 }).batches).toEqual([]);
   });

@@ -46,7 +46,7 @@ function outcomeOf(
 ): "placed" | "waits" | "gone" {
   const ref = { indexName: stuckIndex, shard: stuck.shard };
   for (const nodeId of [...world.unreportedNodes]) world.unreportedNodes.delete(nodeId);
-  world.view.touchAllUnassigned();
+  world.view.pending.touchAll();
   if (advice.kind === "fix") for (const change of advice.changes) world.applyAdvice(change, ref);
   world.settle();
   if (isWaiting(world, stuck)) return "waits";

@@ -17,7 +17,6 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
   createIndex,
   goCluster,
-  runPlans,
   createIndexOn,
 } from "../../../support/data-nodes/report-builders.js";
 
@@ -87,7 +86,7 @@ describe("the allocation explanation of a shard", () => {
       const explained = explainIndex(world);
       const newId = (): string => world.fixture.freshId();
       const { leaderStats, view } = world;
-      view.touchAllUnassigned();
+      view.pending.touchAll();
       const plan = nextDecisions(view, { leaderStats, newId });
       const [first] = plan.batches.flatMap((batch) => batch.assignments);
       for (const { step } of explained) seen.set(step.kind, (seen.get(step.kind) ?? 0) + 1);
@@ -229,7 +228,7 @@ describe("a dry run of rebalancing", () => {
   it("lists the moves that would spread the requested indices onto a new node", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
-    runPlans(cluster);
+    new AllocationDriver(cluster).settle();
     expect(planRebalance(cluster.state, [])).toEqual([]);
     cluster.ok(nodeRegister("n3"));
     const moves = planRebalance(cluster.state, ["logs", "none"]);
