@@ -17,7 +17,9 @@ import type {
 import type { UpcomingMoves } from "../placement/explain/explain.js";
 import type { NodeResponse } from "./requests/data-node.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
-import { LeaderSession, type SessionStats } from "./leader-session.js";
+import { LeaderSession } from "./leader-session.js";
+import { countVersions } from "./health/node-checks.js";
+import type { NodeTracker } from "./health/node-tracker.js";
 import { limits } from "./limits.js";
 import type { PendingMoves } from "./allocation/pending-moves.js";
 import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
@@ -33,7 +35,7 @@ export interface NodeAddress {
 export interface ControllerStats {
   /** Number of the current leadership, or 0 if this member does not lead. */
   readonly epoch: number;
-  readonly session: SessionStats | undefined;
+  readonly session: { readonly relocationsCount: number } | undefined;
 }
 
 /** In-memory data of the leader, for the API. Other members return undefined or an empty map. */
@@ -88,23 +90,34 @@ export function createController(options: ControllerOptions, deps: ControllerDep
     (epoch) => new LeaderTerm(epoch, options, deps),
   );
   const current = (): LeaderSession | undefined => terms.session?.session;
+  const trackerOf = (id: string): NodeTracker | undefined => current()?.shared.trackers.get(id);
   return {
     heartbeat: (nodeId, stats) => current()?.heartbeat(nodeId, stats),
-    lastSeenMs: (nodeId) => current()?.lastSeenMs(nodeId),
+    lastSeenMs: (nodeId) => trackerOf(nodeId)?.lastSeenWallMs,
     shardStats: (names) => current()?.shardStats(names) ?? [],
     mayRegister: (nodeId, address) => mayRegister(deps, nodeId, address),
     responds: (nodeId) => responds(deps, nodeId),
     leader: () => ({
-      leaderStats: () => current()?.leaderStats(),
-      view: () => current()?.view,
+      leaderStats: () => current()?.shared.leaderStats(deps.clock.monotonicMs()),
+      view: () => current()?.shared.view,
       moves: () => current()?.moves,
       pendingMoves: () => current()?.pendingMoves,
       nodeStats: (nodeId) => current()?.nodeStats(nodeId),
-      recoveredBytes: (nodeId, copy) => current()?.recoveredBytes(nodeId, copy),
-      reportedCopies: (nodeId, key) => current()?.reportedCopies(nodeId, key),
-      versionCounts: () => current()?.versionCounts() ?? new Map<string, number>(),
+      recoveredBytes: (nodeId, { key, allocationId }) => {
+        const held = trackerOf(nodeId)?.held?.of(key) ?? [];
+        const copy = held.find((one) => one.allocationId === allocationId);
+        return copy?.phase === "initializing" ? copy.sizeBytes : undefined;
+      },
+      reportedCopies: (nodeId, key) => {
+        const tracker = trackerOf(nodeId);
+        return tracker?.liveness.reachable === true ? tracker.held?.of(key) : undefined;
+      },
+      versionCounts: () => countVersions(current()?.shared.trackers.values() ?? []),
     }),
-    stats: () => ({ epoch: current()?.epoch ?? 0, session: current()?.stats() }),
+    stats: () => {
+      const { epoch = 0, view } = current()?.shared ?? {};
+      return { epoch, session: view && { relocationsCount: view.relocations } };
+    },
     close: () => {
       terms.close();
     },

@@ -6,14 +6,11 @@
  * with lookup tables) and a tracker for each data node, whose `held` lists the shards that the node
  * has reported.
  */
-import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
+import { shardKey } from "../placement/view/cluster-view.js";
 import type {
-  LeaderStats,
   ReportedNodeStats,
-  RecoveringCopy,
   ReportedStats,
   ReportedShardStats,
-  NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { DesiredMoves } from "../placement/assignment/moves.js";
 import type { TimerHandle } from "../base/clock.js";
@@ -21,33 +18,26 @@ import type { Subscription, WatchSink } from "../cluster/control-plane.js";
 import type { StateDelta } from "../state/changes.js";
 import { hasCapability, primaryOf } from "../state/model/model.js";
 import { isReadOnly } from "../state/settings/protections.js";
-import { NodeAgenda, type NodeTracker, Readiness } from "./health/node-tracker.js";
+import type { NodeTracker } from "./health/node-tracker.js";
 import { Allocator, NewIndexPlacer } from "./allocation/allocator.js";
-import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
+import {
+  type ControllerDeps,
+  type ControllerOptions,
+  createSession,
+  type Session,
+} from "./session.js";
 import { ExtraProbes } from "./health/extra-probes.js";
-import { ChangedStats, leaderStatsOf, ShardSizes } from "./health/leader-stats.js";
-import { LeadershipFence, Proposer } from "./leadership.js";
 import type { PendingMoves } from "./allocation/pending-moves.js";
 import { limits } from "./limits.js";
 import { observe, silenceLimits } from "./health/liveness.js";
-import { countVersions, NodeChecks, NodeStatusProposer } from "./health/node-checks.js";
+import { NodeChecks, NodeStatusProposer } from "./health/node-checks.js";
 import { NodeRoster } from "./health/node-roster.js";
 import { ShardRequestDriver } from "./requests/shard-request-driver.js";
 import { Prober } from "./health/prober.js";
 import { ReplicaExpander } from "./allocation/replica-expander.js";
 import { fits } from "./requests/keep-or-delete.js";
 import { ShardEvents } from "./requests/shard-events.js";
-import { WorkloadTracker } from "./health/workload-tracker.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
-
-export interface SessionStats {
-  readonly nodesCount: number;
-  readonly reachableNodesCount: number;
-  readonly requestsRunningCount: number;
-  readonly requestsQueuedCount: number;
-  readonly shardsUnassignedCount: number;
-  readonly relocationsCount: number;
-}
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -55,9 +45,9 @@ export interface SessionStats {
  * last iteration. A closed session sends and proposes nothing.
  */
 export class LeaderSession {
+  readonly shared: Session;
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
-  readonly #session: Session;
   readonly #shardEvents: ShardEvents;
   readonly #shardRequestDriver: ShardRequestDriver;
   readonly #prober: Prober;
@@ -87,37 +77,45 @@ export class LeaderSession {
     const { epoch, scanned } = begin;
     this.#deps = deps;
     this.#onStateReplaced = onStateReplaced;
-    this.#session = this.#makeSession(epoch, scanned, options);
-    this.#shardEvents = new ShardEvents({
-      proposer: this.#session.proposer,
+    const term = {
       epoch,
-      onLost: () => {
-        this.#recheckOpenShardsLater();
+      signal: this.#abort.signal,
+      log: deps.log.child({ epoch }),
+      gapMs: options.electionTimeoutMs,
+      onConfirmed: () => {
+        this.#recheckOpenShards();
       },
+      wake: () => {
+        this.#schedule();
+      },
+    };
+    this.shared = createSession({ ...deps, ...term }, scanned);
+    this.#shardEvents = new ShardEvents(this.shared, () => {
+      this.#recheckOpenShardsLater();
     });
     this.#shardRequestDriver = new ShardRequestDriver(
-      this.#session,
+      this.shared,
       this.#shardEvents,
       scanned.maybeRequested,
       options,
     );
-    this.#newIndexPlacer = new NewIndexPlacer(this.#session);
-    this.#allocator = new Allocator(this.#session, deps.startPlanner());
-    this.#statusProposer = new NodeStatusProposer(this.#session);
+    this.#newIndexPlacer = new NewIndexPlacer(this.shared);
+    this.#allocator = new Allocator(this.shared, deps.startPlanner());
+    this.#statusProposer = new NodeStatusProposer(this.shared);
     const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
-    this.#checks = new NodeChecks({ ...this.#session, hasStuckMoves }, (nowMs) => {
+    this.#checks = new NodeChecks({ ...this.shared, hasStuckMoves }, (nowMs) => {
       this.#allocator.noteChange(nowMs);
     });
-    this.#expander = new ReplicaExpander(this.#session, (causeVersion) => {
+    this.#expander = new ReplicaExpander(this.shared, (causeVersion) => {
       this.#allocator.noteLateEffect(causeVersion, deps.clock.monotonicMs());
     });
-    this.#prober = new Prober(this.#session, this.#checks);
-    this.#extraProbes = new ExtraProbes(this.#session);
-    this.#roster = new NodeRoster({ ...this.#session, dialDataNode: deps.dialDataNode });
+    this.#prober = new Prober(this.shared, this.#checks);
+    this.#extraProbes = new ExtraProbes(this.shared);
+    this.#roster = new NodeRoster(this.shared);
   }
 
   start(missed: MissedChanges): void {
-    const { controlPlane, signal, wake } = this.#session;
+    const { controlPlane, signal, wake } = this.shared;
     const sink: WatchSink = {
       onDelta: (delta) => {
         this.#onDelta(delta);
@@ -141,14 +139,6 @@ export class LeaderSession {
     wake();
   }
 
-  get epoch(): number {
-    return this.#session.epoch;
-  }
-
-  get view(): ClusterView {
-    return this.#session.view;
-  }
-
   get moves(): DesiredMoves {
     return this.#allocator.moves;
   }
@@ -159,14 +149,10 @@ export class LeaderSession {
     return version === Infinity ? pendingMoves : { ...pendingMoves, unplannedVersion: version };
   }
 
-  leaderStats(): LeaderStats {
-    return this.#session.leaderStats(this.#session.clock.monotonicMs());
-  }
-
   nodeStats(nodeId: string): ReportedNodeStats | undefined {
-    const tracker = this.#session.trackers.get(nodeId);
+    const tracker = this.shared.trackers.get(nodeId);
     if (tracker === undefined) return undefined;
-    const nowMs = this.#session.clock.monotonicMs();
+    const nowMs = this.shared.clock.monotonicMs();
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
     const timeouts = silenceLimits(tracker.liveness, { peerRecovery }, nowMs);
     return {
@@ -182,55 +168,23 @@ export class LeaderSession {
       heartbeatAgeMs: peerRecovery ? nowMs - tracker.heartbeatAtMs : undefined,
       hasSentHeartbeat: tracker.hasSentHeartbeat,
       connectionProblems: tracker.connectionProblems,
-      workload: this.#session.workloads.node(nodeId),
+      workload: this.shared.workloads.node(nodeId),
       unopenedCount: tracker.unopenedCount(nowMs),
     };
   }
 
-  recoveredBytes(nodeId: string, { key, allocationId }: RecoveringCopy): number | undefined {
-    const held = this.#session.trackers.get(nodeId)?.held?.of(key) ?? [];
-    const copy = held.find((one) => one.allocationId === allocationId);
-    return copy?.phase === "initializing" ? copy.sizeBytes : undefined;
-  }
-
-  reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
-    const tracker = this.#session.trackers.get(nodeId);
-    return tracker?.liveness.reachable === true ? tracker.held?.of(key) : undefined;
-  }
-
-  versionCounts(): ReadonlyMap<string, number> {
-    return countVersions(this.#session.trackers.values());
-  }
-
-  stats(): SessionStats {
-    const { trackers, view } = this.#session;
-    const reachable = [...trackers.values()].filter((tracker) => tracker.liveness.reachable);
-    return {
-      nodesCount: trackers.size,
-      reachableNodesCount: reachable.length,
-      requestsRunningCount: this.#shardRequestDriver.running,
-      requestsQueuedCount: this.#shardRequestDriver.queued,
-      shardsUnassignedCount: view.unassigned.size,
-      relocationsCount: view.relocations,
-    };
-  }
-
   heartbeat(nodeId: string, stats: ReportedStats): void {
-    const tracker = this.#session.trackers.get(nodeId);
+    const tracker = this.shared.trackers.get(nodeId);
     if (tracker === undefined) return;
-    const { clock } = this.#session;
+    const { clock } = this.shared;
     tracker.liveness = observe(tracker.liveness, { kind: "heartbeat" }, clock.monotonicMs());
     tracker.lastSeenWallMs = clock.wallMs();
     tracker.noteHeartbeat(clock.monotonicMs());
     this.#checks.noteStats(tracker, stats);
   }
 
-  lastSeenMs(nodeId: string): number | undefined {
-    return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
-  }
-
   *shardStats(names?: Iterable<string>): Generator<readonly ReportedShardStats[], undefined> {
-    const { trackers, view } = this.#session;
+    const { trackers, view } = this.shared;
     const { indices } = view.state;
     for (const name of names ?? indices.keys()) {
       const index = indices.get(name);
@@ -258,58 +212,8 @@ export class LeaderSession {
     this.#shardRequestDriver.close();
     this.#prober.close();
     this.#allocator.close();
-    for (const tracker of this.#session.trackers.values()) tracker.client.close();
-    this.#session.trackers.clear();
-  }
-
-  #makeSession(
-    epoch: number,
-    { view, unfencedDelays }: ScannedState,
-    options: ControllerOptions,
-  ): Session {
-    const { controlPlane, clock, random, onShardRequestFinished, newId, mayWait } = this.#deps;
-    const { onLateReplicas = () => undefined } = this.#deps;
-    const log = this.#deps.log.child({ epoch });
-    const { signal } = this.#abort;
-    const fence = new LeadershipFence({
-      controlPlane,
-      clock,
-      epoch,
-      gapMs: options.electionTimeoutMs,
-      signal,
-      onConfirmed: () => {
-        this.#recheckOpenShards();
-      },
-    });
-    const trackers = new Map<string, NodeTracker>();
-    const sizes = new ShardSizes(view, trackers);
-    const workloads = new WorkloadTracker(view, controlPlane);
-    const sources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane };
-    return {
-      epoch,
-      signal,
-      controlPlane,
-      clock,
-      random,
-      log,
-      onShardRequestFinished,
-      onLateReplicas,
-      newId,
-      mayWait,
-      view,
-      trackers,
-      agenda: new NodeAgenda(),
-      readiness: new Readiness(),
-      sizes,
-      workloads,
-      changedStats: new ChangedStats(),
-      leaderStats: (nowMs) => leaderStatsOf(sources, nowMs),
-      fence,
-      proposer: new Proposer({ controlPlane, clock, epoch, signal, log }),
-      wake: () => {
-        this.#schedule();
-      },
-    };
+    for (const tracker of this.shared.trackers.values()) tracker.client.close();
+    this.shared.trackers.clear();
   }
 
   #closeAfterSnapshot(): void {
@@ -332,7 +236,7 @@ export class LeaderSession {
    */
   #iterateSoon(): void {
     if (this.#abort.signal.aborted) return;
-    const { clock, mayWait } = this.#session;
+    const { clock, mayWait } = this.shared;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#iteratedAtMs < limits.iterationDelayMsMax && mayWait?.() === true) {
       clock.after(limits.probesDelayMs, () => {
@@ -350,22 +254,22 @@ export class LeaderSession {
    * milliseconds, unless the allocator was idle and now has copies to place.
    */
   #scheduleForIndices(nowMs: number, wasSettled: boolean): void {
-    const isUrgent = wasSettled && this.#session.view.pending.hasReady;
+    const isUrgent = wasSettled && this.shared.view.pending.hasReady;
     const waitMs = isUrgent ? 0 : this.#indexIterationAtMs + limits.indexIterationGapMs - nowMs;
     if (waitMs <= 0) {
       this.#indexIterationAtMs = nowMs;
       this.#schedule();
       return;
     }
-    this.#indexTimer ??= this.#session.clock.after(waitMs, () => {
+    this.#indexTimer ??= this.shared.clock.after(waitMs, () => {
       this.#indexTimer = undefined;
-      this.#indexIterationAtMs = this.#session.clock.monotonicMs();
+      this.#indexIterationAtMs = this.shared.clock.monotonicMs();
       this.#schedule();
     });
   }
 
   #iterate(): void {
-    const nowMs = this.#session.clock.monotonicMs();
+    const nowMs = this.shared.clock.monotonicMs();
     this.#shardRequestDriver.run();
     this.#shardEvents.flush();
     this.#processChanged(nowMs);
@@ -374,25 +278,25 @@ export class LeaderSession {
   }
 
   #scheduleTick(): void {
-    this.#tick = this.#session.clock.after(limits.tickMs, () => {
+    this.#tick = this.shared.clock.after(limits.tickMs, () => {
       if (this.#abort.signal.aborted) return;
-      this.#session.fence.tick();
-      this.#onTick(this.#session.clock.monotonicMs());
+      this.shared.fence.tick();
+      this.#onTick(this.shared.clock.monotonicMs());
       this.#scheduleTick();
     });
   }
 
   #onTick(nowMs: number): void {
     this.#prober.tick(nowMs, this.#statusProposer.tick(nowMs));
-    for (const tracker of this.#session.trackers.values()) {
+    for (const tracker of this.shared.trackers.values()) {
       if (tracker.refusals.size > 0) this.#expireRefusals(tracker, nowMs);
     }
     this.#extraProbes.tick(nowMs);
     this.#expander.run(nowMs);
     this.#checks.tick(nowMs);
-    if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
+    if (this.shared.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#shardRequestDriver.tick(nowMs);
-    this.#session.wake();
+    this.shared.wake();
   }
 
   #expireRefusals(tracker: NodeTracker, nowMs: number): void {
@@ -403,7 +307,7 @@ export class LeaderSession {
       expired = true;
     }
     if (!expired) return;
-    this.#session.view.touchAllUnassigned();
+    this.shared.view.pending.touchAll();
     this.#allocator.noteChange(nowMs);
   }
 
@@ -412,13 +316,13 @@ export class LeaderSession {
    * nodes need no handling here, because their loss changes the cluster state.
    */
   #processChanged(nowMs: number): void {
-    const { agenda, trackers, readiness, view } = this.#session;
+    const { agenda, trackers, readiness, view } = this.shared;
     for (const tracker of agenda.changed) {
       if (trackers.get(tracker.nodeId) !== tracker) continue;
       this.#prober.note(tracker);
       if (tracker.liveness.isPortClosed) this.#statusProposer.check(tracker, nowMs);
       if (!readiness.note(tracker)) continue;
-      view.touchAllUnassigned();
+      view.pending.touchAll();
       // The node may take copies that any earlier change must move.
       this.#allocator.noteLateEffect(0, nowMs);
     }
@@ -427,19 +331,19 @@ export class LeaderSession {
 
   /** Makes the request driver check the open shards again: those with unfinished work on a node. */
   #recheckOpenShards(): void {
-    for (const tracker of this.#session.trackers.values()) tracker.markOpen();
-    this.#session.wake();
+    for (const tracker of this.shared.trackers.values()) tracker.markOpen();
+    this.shared.wake();
   }
 
   #recheckOpenShardsLater(): void {
-    this.#session.clock.after(limits.proposeRetryMs, () => {
+    this.shared.clock.after(limits.proposeRetryMs, () => {
       if (!this.#abort.signal.aborted) this.#recheckOpenShards();
     });
   }
 
   #onDelta(delta: StateDelta): void {
     if (this.#abort.signal.aborted) return;
-    const { view, clock } = this.#session;
+    const { view, clock } = this.shared;
     // Skips a change that the view already contains, which happens if the session started while
     // watchers were receiving the entry that made this member the leader.
     if (delta.after.version <= view.state.version) return;
@@ -452,14 +356,14 @@ export class LeaderSession {
       this.#roster.note(change, delta.after.version);
       this.#expander.note(change, delta.after.version);
       this.#checks.noteChange(change);
-      this.#session.workloads.noteChange(change);
+      this.shared.workloads.noteChange(change);
     }
     if (isReadOnly(delta.before) !== isReadOnly(delta.after)) {
-      for (const tracker of this.#session.trackers.values()) tracker.markAll();
+      for (const tracker of this.shared.trackers.values()) tracker.markAll();
     }
     this.#allocator.noteDelta(delta, nowMs);
     if (delta.changes.every(({ kind }) => kind === "index"))
       this.#scheduleForIndices(nowMs, wasSettled);
-    else this.#session.wake();
+    else this.shared.wake();
   }
 }

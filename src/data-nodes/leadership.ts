@@ -131,4 +131,11 @@ export class Proposer {
       return undefined;
     }
   }
+
+  /** Like {@link propose}, for callers that do not wait. */
+  submit(command: Command, onSettled: (result: CommandResult | undefined) => void): void {
+    this.propose(command).then(onSettled, () => {
+      onSettled(undefined);
+    });
+  }
 }

@@ -1,7 +1,7 @@
 /**
- * Types for the management of data nodes, which a controller starts as a new `LeaderSession` each
- * time this member becomes the leader. `Session` contains the data and functions that the
- * components of one session share, and the other types configure the controller.
+ * A controller starts a new `LeaderSession` each time this member becomes the leader. `Session`
+ * contains the data and functions that its components share. The other types configure the
+ * controller.
  */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
@@ -9,26 +9,24 @@ import type { Clock } from "../base/clock.js";
 import type { Logger } from "../base/log.js";
 import type { Random } from "../base/random.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
-import type { NodeAgenda, NodeTracker, Readiness } from "./health/node-tracker.js";
-import type { ChangedStats, ShardSizes } from "./health/leader-stats.js";
-import type { LeadershipFence, Proposer } from "./leadership.js";
+import type { ScannedState } from "./allocation/initial-scan.js";
+import { NodeAgenda, type NodeTracker, Readiness } from "./health/node-tracker.js";
+import { ChangedStats, leaderStatsOf, ShardSizes } from "./health/leader-stats.js";
+import { type FenceDeps, LeadershipFence, Proposer } from "./leadership.js";
 import type { DataNodeClient, ShardRequestOutcome } from "./requests/data-node-calls.js";
-import type { WorkloadTracker } from "./health/workload-tracker.js";
+import { WorkloadTracker } from "./health/workload-tracker.js";
 import type { ShardRequest } from "./requests/data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
+
+type SessionDeps = Omit<ControllerDeps, "startPlanner" | "defer">;
 
 /**
  * A session covers one leadership, whose number is `epoch`. It starts after the first log entry of
  * this leadership is applied, and ends when `signal` is aborted.
  */
-export interface Session extends Pick<
-  ControllerDeps,
-  "controlPlane" | "clock" | "random" | "log" | "onShardRequestFinished" | "newId"
-> {
+export interface Session extends SessionDeps {
   readonly epoch: number;
   readonly signal: AbortSignal;
-  readonly onLateReplicas: (count: number) => void;
-  readonly mayWait: ControllerDeps["mayWait"];
   /** The cluster state with lookup tables, such as the copies on each node. */
   readonly view: ClusterView;
   /** The leader's data about each data node (liveness, reported shards), by node ID. */
@@ -51,6 +49,27 @@ export interface Session extends Pick<
    * lead to one iteration.
    */
   readonly wake: () => void;
+}
+
+export function createSession(
+  deps: SessionDeps & FenceDeps & Pick<Session, "wake">,
+  { view, unfencedDelays }: ScannedState,
+): Session {
+  const { controlPlane } = deps;
+  const trackers = new Map<string, NodeTracker>();
+  const sizes = new ShardSizes(view, trackers);
+  const workloads = new WorkloadTracker(view, controlPlane);
+  const sources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane };
+  return {
+    ...deps,
+    ...sources,
+    agenda: new NodeAgenda(),
+    readiness: new Readiness(),
+    changedStats: new ChangedStats(),
+    leaderStats: (nowMs) => leaderStatsOf(sources, nowMs),
+    fence: new LeadershipFence(deps),
+    proposer: new Proposer(deps),
+  };
 }
 
 export interface ControllerOptions {

@@ -41,9 +41,8 @@ export class SettingsExpiry {
     const keys = due.map(([key]) => key).join(" ");
     log.info({ event: "cluster-settings-expired", keys }, "cluster settings have expired");
     this.#isProposalPending = true;
-    const settle = (): void => {
+    proposer.submit({ kind: "cluster.expireSettings", untilMs }, () => {
       this.#isProposalPending = false;
-    };
-    proposer.propose({ kind: "cluster.expireSettings", untilMs }).then(settle, settle);
+    });
   }
 }

@@ -109,9 +109,6 @@ export class IntentKeeper {
   #propose(key: string, command: Command): void {
     if (this.#proposed.has(key) || this.#proposed.size >= limits.intentProposalsCountMax) return;
     this.#proposed.add(key);
-    const settle = (): void => {
-      this.#proposed.delete(key);
-    };
-    this.#deps.proposer.propose(command).then(settle, settle);
+    this.#deps.proposer.submit(command, () => this.#proposed.delete(key));
   }
 }

@@ -136,16 +136,14 @@ export class ReplicaExpander {
     if (numberOfReplicas === settings.numberOfReplicas) return;
     const { proposer, epoch, view } = this.#deps;
     this.#proposed.set(name, cause);
-    const settle = (): void => {
+    const target = { name, expectedUuid: uuid, expectedVersion: version };
+    const patch = { numberOfReplicas };
+    proposer.submit({ kind: "index.settings", ...target, epoch, patch }, () => {
       this.#proposed.delete(name);
       const index = view.state.indices.get(name);
       if (index?.settings.numberOfReplicas === numberOfReplicas) this.#onChanged(cause);
       // A concurrent change of the index has made the proposal fail.
       else if (index?.version !== version) this.#markDue(name, cause);
-    };
-    const target = { name, expectedUuid: uuid, expectedVersion: version };
-    proposer
-      .propose({ kind: "index.settings", ...target, epoch, patch: { numberOfReplicas } })
-      .then(settle, settle);
+    });
   }
 }

@@ -29,12 +29,9 @@ export class CoordinationCalls {
     const callAtMs = controlPlane.nowMs() - ageMs;
     if (!isLaterCall(view.state, callAtMs) && !endsAddressChange(node, callAtMs)) return;
     this.#isProposalPending = true;
-    const settle = (): void => {
-      this.#isProposalPending = false;
-    };
     const { nodeId, incarnation } = node;
-    proposer
-      .propose({ kind: "node.coordinationCall", epoch, nodeId, incarnation, ageMs })
-      .then(settle, settle);
+    proposer.submit({ kind: "node.coordinationCall", epoch, nodeId, incarnation, ageMs }, () => {
+      this.#isProposalPending = false;
+    });
   }
 }

@@ -98,17 +98,10 @@ export class DiskGuard {
       { event: "flood-block", index: name, isBlocked: isBlock, why },
       isBlock ? "index is now read-only" : "index is writable again",
     );
-    const settle = (): void => {
+    const patch = { custom: { [floodBlockSetting]: value } };
+    proposer.submit({ kind: "index.settings", name, expectedUuid: index.uuid, patch }, () => {
       this.#proposed.delete(name);
-    };
-    proposer
-      .propose({
-        kind: "index.settings",
-        name,
-        expectedUuid: index.uuid,
-        patch: { custom: { [floodBlockSetting]: value } },
-      })
-      .then(settle, settle);
+    });
     return true;
   }
 }

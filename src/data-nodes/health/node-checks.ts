@@ -232,12 +232,9 @@ export class NodeStatusProposer {
     const { nodeId, incarnation } = tracker.record;
     const { status, reason } = verdict;
     log.info({ event: "node-verdict", nodeId, status, reason }, "data node status changed");
-    const settle = (): void => {
+    proposer.submit({ kind: "node.verdict", epoch, nodeId, incarnation, status, reason }, () => {
       tracker.verdictProposed = false;
-    };
-    proposer
-      .propose({ kind: "node.verdict", epoch, nodeId, incarnation, status, reason })
-      .then(settle, settle);
+    });
   }
 }
 

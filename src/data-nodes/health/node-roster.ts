@@ -15,24 +15,18 @@ import {
   type ShardRecord,
   type Tombstone,
 } from "../../state/model/model.js";
-import type { ControllerDeps, Session } from "../session.js";
+import type { Session } from "../session.js";
 import { limits } from "../limits.js";
 import { NodeTracker } from "./node-tracker.js";
 import { addressOf, tlsNameOf } from "../../state/nodes/node-attributes.js";
 import { isBlockChange } from "../requests/shard-reconciler.js";
 
-export type NodeRosterDeps = Pick<
-  Session,
-  "agenda" | "clock" | "readiness" | "trackers" | "view" | "wake"
-> &
-  Pick<ControllerDeps, "dialDataNode">;
-
 export class NodeRoster {
-  readonly #deps: NodeRosterDeps;
+  readonly #session: Session;
 
-  constructor(deps: NodeRosterDeps) {
-    this.#deps = deps;
-    for (const node of deps.view.dataNodes) this.#track(node);
+  constructor(session: Session) {
+    this.#session = session;
+    for (const node of session.view.dataNodes) this.#track(node);
   }
 
   /**
@@ -86,7 +80,7 @@ export class NodeRoster {
     for (const [nodeId, numbers] of Object.entries(tombstone.holders)) {
       const isSame = other !== undefined && other.kept === tombstone.kept;
       if (isSame && ownValue(other.holders, nodeId) === numbers) continue;
-      const tracker = this.#deps.trackers.get(nodeId);
+      const tracker = this.#session.trackers.get(nodeId);
       for (const number of numbers) tracker?.mark(shardKey(tombstone.indexName, number));
     }
   }
@@ -94,7 +88,7 @@ export class NodeRoster {
   #markShard(indexName: string, shard: ShardRecord | undefined): void {
     if (shard === undefined) return;
     const key = shardKey(indexName, shard.number);
-    const { trackers } = this.#deps;
+    const { trackers } = this.#session;
     for (const copy of shard.copies) trackers.get(copy.nodeId)?.mark(key);
     for (const old of shard.superseded) trackers.get(old.nodeId)?.mark(key);
     for (const former of formerPrimaries(shard)) trackers.get(former.nodeId)?.mark(key);
@@ -106,12 +100,12 @@ export class NodeRoster {
    */
   #noteFailedMove(change: Extract<Change, { kind: "shard" }>): void {
     const { before, after, indexName, shard } = change;
-    const untilMs = this.#deps.clock.monotonicMs() + limits.refusalMs;
+    const untilMs = this.#session.clock.monotonicMs() + limits.refusalMs;
     for (const copy of before?.copies ?? []) {
       if (!isRelocationTarget(copy)) continue;
       const targetRemains = after?.copies.some((other) => other.allocationId === copy.allocationId);
       if (targetRemains === true) continue;
-      this.#deps.trackers.get(copy.nodeId)?.refuseUntil(shardKey(indexName, shard), untilMs);
+      this.#session.trackers.get(copy.nodeId)?.refuseUntil(shardKey(indexName, shard), untilMs);
     }
   }
 
@@ -120,7 +114,7 @@ export class NodeRoster {
     for (const { nodeId, allocationId } of after?.copies.filter(isFailedByPrimary) ?? []) {
       const was = before?.copies.find((copy) => copy.allocationId === allocationId);
       if (was?.state === "UNASSIGNED") continue;
-      this.#deps.trackers.get(nodeId)?.probeAt(this.#deps.clock.monotonicMs());
+      this.#session.trackers.get(nodeId)?.probeAt(this.#session.clock.monotonicMs());
     }
   }
 
@@ -135,14 +129,14 @@ export class NodeRoster {
           other.allocationId === copy.allocationId,
       );
       if (isBroken !== true) continue;
-      const tracker = this.#deps.trackers.get(copy.nodeId);
-      tracker?.noteBroken(shardKey(indexName, shard), this.#deps.clock.monotonicMs());
+      const tracker = this.#session.trackers.get(copy.nodeId);
+      tracker?.noteBroken(shardKey(indexName, shard), this.#session.clock.monotonicMs());
     }
   }
 
   #noteNode(change: Extract<Change, { kind: "node" }>, version: number): void {
     const { before, after, nodeId } = change;
-    const tracker = this.#deps.trackers.get(nodeId);
+    const tracker = this.#session.trackers.get(nodeId);
     if (after?.nodeType !== "data") {
       this.#untrack(nodeId);
       return;
@@ -157,7 +151,7 @@ export class NodeRoster {
     const cameBack = after.status === "healthy" && tracker.record.status === "offline";
     tracker.applyRecord(after);
     // Reports from before the status change may contain copies that were lost.
-    if (wentOffline || cameBack) tracker.forgetReport(this.#deps.clock.monotonicMs());
+    if (wentOffline || cameBack) tracker.forgetReport(this.#session.clock.monotonicMs());
   }
 
   /**
@@ -165,7 +159,7 @@ export class NodeRoster {
    * address of this node in update requests.
    */
   #notifyPeers(nodeId: string): void {
-    const { view, trackers } = this.#deps;
+    const { view, trackers } = this.#session;
     for (const key of view.load(nodeId).held) {
       for (const copy of view.place(key)?.shard.copies ?? []) {
         const peer = trackers.get(copy.nodeId);
@@ -177,7 +171,7 @@ export class NodeRoster {
 
   #track(node: NodeRecord): NodeTracker {
     this.#untrack(node.nodeId);
-    const { clock, agenda, trackers, dialDataNode, wake } = this.#deps;
+    const { clock, agenda, trackers, dialDataNode, wake } = this.#session;
     const client = dialDataNode(addressOf(node), tlsNameOf(node), () => {
       if (trackers.get(node.nodeId) !== tracker) return;
       tracker.noteDisconnect(clock.monotonicMs());
@@ -189,7 +183,7 @@ export class NodeRoster {
   }
 
   #untrack(nodeId: string): void {
-    const { trackers, readiness } = this.#deps;
+    const { trackers, readiness } = this.#session;
     const tracker = trackers.get(nodeId);
     if (tracker === undefined) return;
     trackers.delete(nodeId);

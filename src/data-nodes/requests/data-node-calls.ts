@@ -78,13 +78,10 @@ export type ShardRequestOutcome =
   /** The call was cancelled. The result is unknown. */
   | { readonly kind: "dropped" };
 
-export interface ShardRequestArguments {
+interface ShardRequestCall {
   readonly shardRequest: ShardRequest;
   readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
-}
-
-interface ShardRequestCall extends ShardRequestArguments {
   readonly client: DataNodeClient;
   /**
    * True if the node has the capability `peer_recovery`: it copies a shard from the primary after
@@ -128,15 +125,9 @@ async function interpret(
 ): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
-  switch (call.shardRequest.kind) {
-    case "create":
-      return await interpretCreate(call, failure);
-    case "delete":
-      if (isNotFound(failure)) return { kind: "done" };
-      return { kind: "retry", detail };
-    case "update":
-      return { kind: "retry", detail };
-  }
+  const { kind } = call.shardRequest;
+  if (kind === "create") return await interpretCreate(call, failure);
+  return kind === "delete" && isNotFound(failure) ? { kind: "done" } : { kind: "retry", detail };
 }
 
 async function interpretCreate(

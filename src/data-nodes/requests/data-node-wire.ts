@@ -37,38 +37,22 @@ import {
   type ReportedWorkload,
   emptyReport,
 } from "./data-node.js";
-import type {
-  CallFailure,
-  CallLimits,
-  CallResult,
-  DataNodeClient,
-  ShardRequestArguments,
-} from "./data-node-calls.js";
+import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 
+interface Exchange<Request, Response> {
+  readonly request: Request;
+  readonly response: Response;
+}
+
 export interface DataNodeExchanges {
-  readonly GetNodeStats: {
-    readonly request: GetNodeStatsRequest;
-    /** Parsed directly from the bytes by {@link NodeResponseReader}, because reports are large. */
-    readonly response: NodeResponse;
-  };
-  readonly GetShardInfo: {
-    readonly request: GetShardInfoRequest;
-    readonly response: ShardInfo__Output;
-  };
-  readonly CreateShard: {
-    readonly request: CreateShardRequest;
-    readonly response: CreateShardResponse__Output;
-  };
-  readonly UpdateShard: {
-    readonly request: UpdateShardRequest;
-    readonly response: UpdateShardResponse__Output;
-  };
-  readonly DeleteShard: {
-    readonly request: DeleteShardRequest;
-    readonly response: DeleteShardResponse__Output;
-  };
+  /** {@link NodeResponseReader} parses the response from the bytes, because reports are large. */
+  readonly GetNodeStats: Exchange<GetNodeStatsRequest, NodeResponse>;
+  readonly GetShardInfo: Exchange<GetShardInfoRequest, ShardInfo__Output>;
+  readonly CreateShard: Exchange<CreateShardRequest, CreateShardResponse__Output>;
+  readonly UpdateShard: Exchange<UpdateShardRequest, UpdateShardResponse__Output>;
+  readonly DeleteShard: Exchange<DeleteShardRequest, DeleteShardResponse__Output>;
 }
 
 /** Calls never throw. */
@@ -96,7 +80,7 @@ export function clientOver(link: DataNodeLink): DataNodeClient {
       return response.ok ? { ok: true, value: phaseOf(response.value.state) } : response;
     },
     send: async (shardRequest, authority, limits) => {
-      const response = await sendShardRequest(link, { shardRequest, authority, limits });
+      const response = await sendShardRequest(link, shardRequest, authority, limits);
       if (!response.ok) return response;
       return response.value.acknowledged ? { ok: true, value: undefined } : unacknowledged;
     },
@@ -132,9 +116,10 @@ const unacknowledged: CallResult<void> = {
 
 function sendShardRequest(
   link: DataNodeLink,
-  call: ShardRequestArguments,
+  shardRequest: ShardRequest,
+  authority: ShardRequestAuthority,
+  limits: CallLimits,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
-  const { shardRequest, authority, limits } = call;
   const shard = { index_name: shardRequest.indexName, shard_id: shardRequest.shard };
   const commonFields = { ...shard, order: wireOrder(shardRequest, authority) };
   switch (shardRequest.kind) {
@@ -210,25 +195,7 @@ function kindOf(code: status): CallFailure["kind"] {
   }
 }
 
-export type StatsMessage = Pick<
-  DataNodeStats__Output,
-  | "node_id"
-  | "total_shards"
-  | "total_docs"
-  | "total_size_bytes"
-  | "cpu_usage_percent"
-  | "memory_usage_percent"
-  | "disk_usage_percent"
-  | "cluster_uuid"
-  | "epoch"
-  | "disk_total_bytes"
-  | "disk_used_bytes"
-  | "search_queries_per_sec"
-  | "indexing_rate_per_sec"
-  | "process_uuid"
-  | "load"
-  | "coordination_call_age_ms"
-> & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
+type StatsMessage = Omit<DataNodeStats__Output, "uptime_seconds" | "shards">;
 
 export function responseWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeResponse {
   return {
@@ -236,7 +203,7 @@ export function responseWith(stats: StatsMessage, shards: readonly ReportedShard
     clusterUuid: stats.cluster_uuid ?? "",
     epoch: stats.epoch ?? 0,
     processUuid: stats.process_uuid ?? "",
-    connectionProblems: problemsOf(stats),
+    connectionProblems: problemsOf(stats.connection_problems),
     coordinationCallAgeMs: callAgeOf(stats),
     stats: {
       totalShards: stats.total_shards,
@@ -270,9 +237,9 @@ function workloadsOf({ load }: StatsMessage): readonly ReportedWorkload[] | unde
     }));
 }
 
-function problemsOf({
-  connection_problems: problems = [],
-}: StatsMessage): readonly NodeConnectionProblem[] | undefined {
+function problemsOf(
+  problems: readonly ConnectionProblem__Output[],
+): readonly NodeConnectionProblem[] | undefined {
   if (problems.length === 0) return undefined;
   return problems.slice(0, bounds.problemsPerNodeCountMax).map((problem) => ({
     address: problem.address.slice(0, bounds.detailLengthMax),
@@ -314,7 +281,7 @@ function cpuLoadOf(stats: StatsMessage): NodeCpuLoad | undefined {
 /** Phase for each number of the protobuf enum ShardState, where RELOCATING counts as started. */
 const phases: readonly ReportedShard["phase"][] = ["unknown", "initializing", "started", "started"];
 
-function phaseOf(state: string): ReportedShard["phase"] {
+export function phaseOf(state: string | undefined): ReportedShard["phase"] {
   switch (state) {
     case "SHARD_STATE_INITIALIZING":
       return "initializing";
@@ -346,21 +313,19 @@ export class NodeResponseReader {
   /** Parses one response, or throws a RangeError if the message is invalid. */
   read(bytes: Buffer): NodeResponse {
     const fields = new ProtoBytes(bytes);
-    const stats: Mutable<StatsMessage> = emptyStats();
+    const stats = emptyStats();
     const shards: ReportedShard[] = [];
-    const problems: ConnectionProblem__Output[] = [];
     this.#nextPosition = 0;
     while (fields.at < fields.length) {
       const tag = fields.uint();
       if (tag === shardsTag) shards.push(this.#readShardEntry(fields));
-      else if (tag === problemsTag) problems.push(readProblem(fields));
+      else if (tag === problemsTag) stats.connection_problems.push(readProblem(fields));
       else if (tag === loadTag) stats.load = { copies: readLoads(fields) };
       else if (tag === callAgeTag) stats.coordination_call_age_ms = fields.int();
       else readStats(stats, tag, fields);
     }
     mustEndAt(fields, fields.length);
     if (shards.length > 0) this.#previousShards = shards;
-    stats.connection_problems = problems;
     return responseWith(stats, shards);
   }
 
@@ -397,10 +362,11 @@ function emptyStats(): StatsMessage {
     cpu_usage_percent: 0,
     memory_usage_percent: 0,
     disk_usage_percent: 0,
+    connection_problems: [],
   };
 }
 
-function readStats(stats: Mutable<StatsMessage>, tag: number, fields: ProtoBytes): void {
+function readStats(stats: StatsMessage, tag: number, fields: ProtoBytes): void {
   switch (tag) {
     case 10:
       stats.node_id = fields.text("");

@@ -11,7 +11,7 @@ import {
   type ShardRef,
 } from "../../state/model/model.js";
 import { limits } from "../limits.js";
-import type { Proposer } from "../leadership.js";
+import type { Session } from "../session.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Change } from "../../state/changes.js";
@@ -28,31 +28,27 @@ export interface CleanedItems {
  */
 type CleanedItem = CleanedItems["superseded"][number] | string;
 
-export interface ShardEventsDeps {
-  readonly proposer: Proposer;
-  readonly epoch: number;
-  /**
-   * Called if events may be lost. All shards with unfinished work (open shards in shard-marks.ts)
-   * must then be checked again.
-   */
-  readonly onLost: () => void;
-}
-
 /**
  * Combines the start events that arrive while a `shard.started` command is pending into the next
  * one, so that a thousand started copies need only a few log entries. If a proposal fails, the next
  * check of the shards finds its events again.
  */
 export class ShardEvents {
-  readonly #deps: ShardEventsDeps;
+  readonly #session: Session;
+  /**
+   * Called if events may be lost. All shards with unfinished work (open shards in shard-marks.ts)
+   * must then be checked again.
+   */
+  readonly #onLost: () => void;
   readonly #started = new Map<string, ShardStartedItem>();
   readonly #failed = new Map<string, ShardFailedItem>();
   readonly #cleaned = new Map<string, Map<string, CleanedItem>>();
   readonly #proposedKeys = new Set<string>();
   #pendingStartCommandsCount = 0;
 
-  constructor(deps: ShardEventsDeps) {
-    this.#deps = deps;
+  constructor(session: Session, onLost: () => void) {
+    this.#session = session;
+    this.#onLost = onLost;
   }
 
   started(item: ShardStartedItem): void {
@@ -78,7 +74,7 @@ export class ShardEvents {
   /** Proposes the collected events, failures first, because they can free capacity. */
   flush(): void {
     if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
-    const { epoch } = this.#deps;
+    const { epoch } = this.#session;
     for (const [keys, items] of this.#takeBatches(this.#failed)) {
       this.#propose(keys, { kind: "shard.failed", epoch, items });
     }
@@ -118,19 +114,11 @@ export class ShardEvents {
 
   #propose(keys: readonly string[], command: Command, onSettled?: () => void): void {
     for (const key of keys) this.#proposedKeys.add(key);
-    const settle = (applied: boolean): void => {
+    this.#session.proposer.submit(command, (result) => {
       for (const key of keys) this.#proposedKeys.delete(key);
       onSettled?.();
-      if (!applied) this.#deps.onLost();
-    };
-    this.#deps.proposer.propose(command).then(
-      (result) => {
-        settle(result !== undefined);
-      },
-      () => {
-        settle(false);
-      },
-    );
+      if (result === undefined) this.#onLost();
+    });
   }
 }
 

@@ -20,6 +20,7 @@ import {
   primaryOf,
   type ShardCopy,
   type ShardRecord,
+  type UnassignedCopy,
 } from "../../state/model/model.js";
 import { isReadOnly } from "../../state/settings/protections.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
@@ -137,8 +138,8 @@ function peersOf(state: ClusterState, shard: ShardRecord, except: ShardCopy): Pe
     .filter((peer) => peer !== undefined);
 }
 
-interface CopyOnNode {
-  readonly copy: ShardCopy;
+interface CopyOnNode<Copy extends ShardCopy = ShardCopy> {
+  readonly copy: Copy;
   readonly entry: ReportedShard | undefined;
 }
 
@@ -146,7 +147,7 @@ function reconcileCopy(context: NodeContext, place: IndexAndShard, onNode: CopyO
   const { copy, entry } = onNode;
   switch (copy.state) {
     case "UNASSIGNED":
-      return reconcileReturned(context, place, onNode);
+      return reconcileReturned(context, place, { copy, entry });
     case "INITIALIZING":
       return reconcileInitializing(context, place, { copy, entry });
     case "STARTED":
@@ -159,11 +160,9 @@ function reconcileCopy(context: NodeContext, place: IndexAndShard, onNode: CopyO
 function reconcileReturned(
   context: NodeContext,
   place: IndexAndShard,
-  onNode: CopyOnNode,
+  { copy, entry }: CopyOnNode<UnassignedCopy>,
 ): Reconciled {
-  const { copy, entry } = onNode;
   const { shard } = place;
-  if (copy.state !== "UNASSIGNED") return {};
   const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
   if (!isAwaited) return {};
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
@@ -177,9 +176,8 @@ function reconcileReturned(
 function reconcileInitializing(
   context: NodeContext,
   place: IndexAndShard,
-  onNode: { readonly copy: InitializingCopy; readonly entry: ReportedShard | undefined },
+  { copy, entry }: CopyOnNode<InitializingCopy>,
 ): Reconciled {
-  const { copy, entry } = onNode;
   const { index, shard } = place;
   const ref = shardRefOf(index, shard);
   const { allocationId } = copy;

@@ -57,19 +57,11 @@ export class ShardRequestDriver {
     this.#events = events;
     this.#contexts = new NodeContexts(session, maybeRequested);
     this.#sender = new ShardRequestSender(session, events, this.#contexts, options);
-    const { view, clock, wake, onLateReplicas: onLate } = session;
+    const { view, clock, wake, onLateReplicas: onLate = () => undefined } = session;
     const onReady = (items: readonly ShardStartedItem[]): void => {
       for (const item of items) events.started(item);
     };
     this.#startGate = new NewShardStartGate({ view, clock, onReady, onLate, wake });
-  }
-
-  get running(): number {
-    return this.#sender.running;
-  }
-
-  get queued(): number {
-    return this.#sender.queued;
   }
 
   close(): void {
@@ -275,14 +267,11 @@ export class ShardRequestDriver {
     }
     tracker.danglingProposed = true;
     const { epoch, proposer, wake } = this.#session;
-    const settle = (): void => {
+    proposer.submit({ kind: "node.dangling", epoch, nodeId: tracker.nodeId, dangling }, () => {
       tracker.danglingProposed = false;
       tracker.markOpen();
       wake();
-    };
-    proposer
-      .propose({ kind: "node.dangling", epoch, nodeId: tracker.nodeId, dangling })
-      .then(settle, settle);
+    });
   }
 }
 

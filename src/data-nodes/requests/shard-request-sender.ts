@@ -49,14 +49,6 @@ export class ShardRequestSender {
     });
   }
 
-  get running(): number {
-    return this.#queue.running;
-  }
-
-  get queued(): number {
-    return this.#queue.queued;
-  }
-
   close(): void {
     this.#queue.close();
   }

@@ -138,24 +138,16 @@ export class DeletedIndices {
       log.info({ event: "index-purged", index, indexUuid, why }, "purging a deleted index");
     }
     this.#proposedCount += 1;
-    const settle = (isApplied: boolean): void => {
-      this.#proposedCount -= 1;
-      // Continues at once, because clients can delete thousands of indices in a second.
-      if (isApplied && isFull) this.run(clock.monotonicMs());
-    };
     const recorded = [...reasons.values()].map((why) => ({
       reason: why,
       isEarly: why !== expired,
     }));
     const details = isEnabled(view.state, "absences") && { reasons: recorded };
-    proposer.propose({ kind: "index.purge", uuids: [...reasons.keys()], ...details }).then(
-      (result) => {
-        settle(result?.ok === true);
-      },
-      () => {
-        settle(false);
-      },
-    );
+    proposer.submit({ kind: "index.purge", uuids: [...reasons.keys()], ...details }, (result) => {
+      this.#proposedCount -= 1;
+      // Continues at once, because clients can delete thousands of indices in a second.
+      if (result?.ok === true && isFull) this.run(clock.monotonicMs());
+    });
   }
 
   /**

@@ -46,9 +46,6 @@ export class MissingDeletedCopies {
     const { view, proposer, epoch } = this.#deps;
     const { nodeId, held, heldAtMs } = tracker;
     const uuids = [...view.load(nodeId).deleted.values()].flatMap((some) => [...some]);
-    const settle = (): void => {
-      this.#proposedCount -= 1;
-    };
     for (const indexUuid of uuids) {
       const tombstone = view.state.tombstones.get(indexUuid);
       if (tombstone === undefined || held === undefined) continue;
@@ -56,9 +53,10 @@ export class MissingDeletedCopies {
       if (shards.join() === missingOn(tombstone, nodeId).join()) continue;
       const { deletedAtMs } = tombstone;
       this.#proposedCount += 1;
-      proposer
-        .propose({ kind: "shard.missing", epoch, nodeId, indexUuid, deletedAtMs, shards })
-        .then(settle, settle);
+      const missing = { nodeId, indexUuid, deletedAtMs, shards };
+      proposer.submit({ kind: "shard.missing", epoch, ...missing }, () => {
+        this.#proposedCount -= 1;
+      });
       if (this.#proposedCount >= limits.purgeIndicesCountMax) break;
     }
     if (this.#proposedCount === 0) this.#checkedAtMs.set(tracker, heldAtMs);

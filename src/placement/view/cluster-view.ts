@@ -291,10 +291,6 @@ export class ClusterView {
     this.lostNodes.update(nowMs);
   }
 
-  touchAllUnassigned(): void {
-    this.pending.touchAll();
-  }
-
   #observationsOf(key: string): ReadonlyMap<number, Observation> | undefined {
     const own = this.#observed.get(key);
     if (own !== undefined || this.#origin === undefined) return own;
@@ -327,7 +323,7 @@ export class ClusterView {
     switch (change.kind) {
       case "absence":
         this.lostNodes.noteAbsence(change.nodeId, nowMs, 0);
-        this.touchAllUnassigned();
+        this.pending.touchAll();
         return;
       case "settings":
         this.#topologyChanged(nowMs);
@@ -412,7 +408,7 @@ export class ClusterView {
   #topologyChanged(nowMs: number): void {
     this.lostNodes.noteChange();
     this.#topologyAtMs = nowMs;
-    this.touchAllUnassigned();
+    this.pending.touchAll();
   }
 
   /**

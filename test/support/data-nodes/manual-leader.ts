@@ -6,23 +6,12 @@
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
-import {
-  NodeAgenda,
-  type NodeTracker,
-  Readiness,
-} from "../../../src/data-nodes/health/node-tracker.js";
-import {
-  ChangedStats,
-  leaderStatsOf,
-  ShardSizes,
-} from "../../../src/data-nodes/health/leader-stats.js";
-import { WorkloadTracker } from "../../../src/data-nodes/health/workload-tracker.js";
+import type { NodeTracker } from "../../../src/data-nodes/health/node-tracker.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { InitialScan } from "../../../src/data-nodes/allocation/initial-scan.js";
-import { LeadershipFence, Proposer } from "../../../src/data-nodes/leadership.js";
 import { NodeRoster } from "../../../src/data-nodes/health/node-roster.js";
 import { ShardRequestDriver } from "../../../src/data-nodes/requests/shard-request-driver.js";
-import type { Session } from "../../../src/data-nodes/session.js";
+import { createSession, type Session } from "../../../src/data-nodes/session.js";
 import { ShardEvents } from "../../../src/data-nodes/requests/shard-events.js";
 import { hasCapability } from "../../../src/state/model/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
@@ -38,57 +27,45 @@ export interface ManualLeaderDeps {
 }
 
 export class ManualLeader {
-  readonly #deps: ManualLeaderDeps;
+  readonly #clock: VirtualClock;
   readonly #abort = new AbortController();
   readonly #session: Session;
   readonly #driver: ShardRequestDriver;
   readonly #events: ShardEvents;
 
   constructor(deps: ManualLeaderDeps) {
-    const { clock, plane, random, dialDataNode } = deps;
-    this.#deps = deps;
+    const { clock, plane } = deps;
+    this.#clock = clock;
     plane.setLeading(true);
     const scan = new InitialScan(plane.fixture.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
-    // `unfencedDelays` and `maybeRequested` guard against pending requests of an earlier leader.
-    const { view, unfencedDelays, maybeRequested } = scanned;
-    const { epoch } = plane.fixture;
+    // `maybeRequested` guards against pending requests of an earlier leader.
+    const { view, maybeRequested } = scanned;
     const { signal } = this.#abort;
-    const trackers = new Map<string, NodeTracker>();
-    const sizes = new ShardSizes(view, trackers);
     // Marks the shards with unfinished work, on all nodes.
     const recheck = (): void => {
-      for (const tracker of trackers.values()) tracker.markOpen();
+      for (const tracker of this.trackers) tracker.markOpen();
     };
-    const baseDeps = { controlPlane: plane, clock, epoch, signal, log: silentLogger };
-    const workloads = new WorkloadTracker(view, plane);
-    const statsSources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane };
-    this.#session = {
-      ...baseDeps,
-      random,
+    const sessionDeps = {
+      ...deps,
+      controlPlane: plane,
+      epoch: plane.fixture.epoch,
+      signal,
+      log: silentLogger,
       onShardRequestFinished: () => undefined,
-      onLateReplicas: () => undefined,
       newId: () => plane.fixture.freshId(),
-      mayWait: undefined,
-      view,
-      trackers,
-      agenda: new NodeAgenda(),
-      readiness: new Readiness(),
-      sizes,
-      workloads,
-      changedStats: new ChangedStats(),
-      leaderStats: (nowMs) => leaderStatsOf(statsSources, nowMs),
       // A process pause longer than `gapMs` would suspend the requests to nodes.
-      fence: new LeadershipFence({ ...baseDeps, gapMs: Infinity, onConfirmed: recheck }),
-      proposer: new Proposer(baseDeps),
+      gapMs: Infinity,
+      onConfirmed: recheck,
       wake: () => undefined,
     };
-    this.#events = new ShardEvents({ proposer: this.#session.proposer, epoch, onLost: recheck });
+    this.#session = createSession(sessionDeps, scanned);
+    this.#events = new ShardEvents(this.#session, recheck);
     this.#driver = new ShardRequestDriver(this.#session, this.#events, maybeRequested, {
       electionTimeoutMs: 1_000,
     });
-    const roster = new NodeRoster({ ...this.#session, dialDataNode });
+    const roster = new NodeRoster(this.#session);
     const watch = plane.watch(undefined, {
       onDelta: (delta) => {
         view.apply(delta, clock.nowMs);
@@ -130,20 +107,19 @@ export class ManualLeader {
       const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
       const report = { shards: response.value.shards, requestedAtVersion, isBinding };
       tracker.liveness = { ...tracker.liveness, reachable: true };
-      tracker.applyReport(report, response.value.epoch, this.#deps.clock.nowMs);
+      tracker.applyReport(report, response.value.epoch, this.#clock.nowMs);
     };
   }
 
   /** Checks the marked shards and applies the results, until nothing changes. */
   async settle(): Promise<void> {
     const { agenda, fence } = this.#session;
-    const { clock } = this.#deps;
     fence.tick();
-    this.#driver.tick(clock.nowMs);
+    this.#driver.tick(this.#clock.nowMs);
     for (let round = 0; round < 100; round += 1) {
       this.#driver.run();
       this.#events.flush();
-      await clock.settle();
+      await this.#clock.settle();
       if (agenda.marked.size === 0) return;
     }
     throw new Error("checks of shards do not end");
@@ -151,7 +127,7 @@ export class ManualLeader {
 
   async assignCopies(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
-    const stats = leaderStats(this.#deps.clock.nowMs);
+    const stats = leaderStats(this.#clock.nowMs);
     for (const batch of nextDecisions(view, { leaderStats: stats, newId }).batches) {
       await proposer.propose({ kind: "shard.assign", epoch, origin: "planner", ...batch });
     }

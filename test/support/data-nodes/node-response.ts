@@ -1,14 +1,8 @@
 /** Converts a data node's GetNodeStats response from its protobuf form to the leader's types. */
 import type { NodeResponse, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { responseWith } from "../../../src/data-nodes/requests/data-node-wire.js";
+import { phaseOf, responseWith } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
-
-const phaseByShardState = new Map<string | undefined, ReportedShard["phase"]>([
-  ["SHARD_STATE_INITIALIZING", "initializing"],
-  ["SHARD_STATE_STARTED", "started"],
-  ["SHARD_STATE_RELOCATING", "started"],
-]);
 
 export function nodeResponseOf(stats: DataNodeStats__Output): NodeResponse {
   return responseWith(stats, stats.shards.map(reportedShardOf));
@@ -22,7 +16,7 @@ function reportedShardOf(stats: ShardStats__Output): ReportedShard {
     allocationId: stats.allocation_id ?? "",
     primaryTerm: stats.primary_term ?? 0,
     isPrimary: stats.is_primary,
-    phase: phaseByShardState.get(stats.state) ?? "unknown",
+    phase: phaseOf(stats.state),
     shardVersion: stats.shard_version ?? 0,
     failure: stats.failure ?? "",
     ...(stats.write_block === undefined ? {} : { writeBlocked: stats.write_block }),
