@@ -8,7 +8,7 @@ import type { Failure, ReadResult } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { bodyBytesMax, multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
+import { multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
 import { withoutDefaults } from "../queries/syntax.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "../requests/errors.js";
 import { runSliced } from "../requests/sliced.js";
@@ -53,7 +53,6 @@ export const readRoutes: readonly Route[] = [
     paths: ["/_mget", "/:index/_mget"],
     permission: "read_documents",
     parameters,
-    bodyBytesMax,
     respond: multiGet,
   },
 ];

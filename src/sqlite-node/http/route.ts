@@ -37,7 +37,7 @@ export interface Route {
   readonly paths: readonly string[];
   readonly permission: NodePermission;
   readonly parameters: readonly string[];
-  /** Omitted if the route does not use its body. */
+  /** Default: `bodyBytesMax` in limits.ts. */
   readonly bodyBytesMax?: number;
   /** @throws RestError or MasterError */
   readonly respond: (request: RouteRequest, deps: RouteDeps) => Promise<RouteResponse>;

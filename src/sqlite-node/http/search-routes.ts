@@ -3,7 +3,6 @@ import { RestError } from "../../api/rest/errors.js";
 import { selectionParameters } from "../../api/opensearch/requests/index-expressions.js";
 import type { Query } from "../../api/rest/parameters.js";
 import type { Steps } from "../../base/steps.js";
-import { bodyBytesMax } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";
 import { syntaxErrorOf } from "../queries/search-syntax.js";
 import { itemError } from "../requests/errors.js";
@@ -28,14 +27,12 @@ export const searchRoutes: readonly Route[] = [
     ...reading,
     paths: ["/_search", "/:index/_search"],
     parameters: [...selectionParameters, ...searchParameters],
-    bodyBytesMax,
     respond: respondToSearch,
   },
   {
     ...reading,
     paths: ["/_count", "/:index/_count"],
     parameters: [...selectionParameters, "preference"],
-    bodyBytesMax,
     respond: count,
   },
   {

@@ -2,7 +2,6 @@
 import { invalidRequest } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Operation } from "../../node-library/documents.js";
-import { bodyBytesMax } from "../limits.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import { countOf, requiredBody, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
@@ -10,11 +9,10 @@ import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./wri
 import { writeOptionsOf, writeParameters } from "./write-format.js";
 
 const parameters = [...writeParameters, "if_seq_no", "if_primary_term"];
-const withBody = { permission: "write_documents", bodyBytesMax } as const;
 
 export const writeRoutes: readonly Route[] = [
   {
-    ...withBody,
+    permission: "write_documents",
     methods: ["PUT", "POST"],
     paths: ["/:index/_doc/:id"],
     parameters: [...parameters, "op_type"],
@@ -24,7 +22,7 @@ export const writeRoutes: readonly Route[] = [
     },
   },
   {
-    ...withBody,
+    permission: "write_documents",
     methods: ["POST"],
     paths: ["/:index/_doc"],
     parameters: [...parameters, "op_type"],
@@ -39,7 +37,7 @@ export const writeRoutes: readonly Route[] = [
     },
   },
   {
-    ...withBody,
+    permission: "write_documents",
     methods: ["PUT", "POST"],
     paths: ["/:index/_create/:id"],
     parameters: [...parameters, "op_type"],
@@ -49,7 +47,7 @@ export const writeRoutes: readonly Route[] = [
     },
   },
   {
-    ...withBody,
+    permission: "write_documents",
     methods: ["POST"],
     paths: ["/:index/_update/:id"],
     parameters: [...parameters, "retry_on_conflict", "_source"],
