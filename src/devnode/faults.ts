@@ -12,7 +12,7 @@ import { CallError, invalid } from "../node-library/call-error.js";
 
 export type CrashStep = (typeof crashSteps)[number];
 
-const crashSteps = [
+export const crashSteps = [
   "now",
   /** A CreateShard request was accepted, but nothing was created yet. */
   "create-ordered",

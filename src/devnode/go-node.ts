@@ -46,13 +46,7 @@ interface GoNodeDeps {
   readonly logger: Logger;
 }
 
-export async function openGoNode(deps: GoNodeDeps): Promise<DevNodeBehaviour> {
-  const node = new GoNode(deps);
-  await node.load();
-  return node;
-}
-
-class GoNode implements DevNodeBehaviour {
+export class GoNode implements DevNodeBehaviour {
   readonly capabilities: readonly string[] = [];
   readonly processUuid = undefined;
   readonly #deps: GoNodeDeps;
@@ -61,28 +55,30 @@ class GoNode implements DevNodeBehaviour {
   readonly #openedFolders = new Set<string>();
   readonly #requestMutex = new Mutex();
 
-  constructor(deps: GoNodeDeps) {
+  private constructor(deps: GoNodeDeps) {
     this.#deps = deps;
   }
 
-  async load(): Promise<void> {
-    const { dataDir } = this.#deps.options;
-    await this.#deps.files.makeDirectory(dataDir);
-    for (const index of await this.#deps.files.list(dataDir)) {
-      for (const folder of await namesIn(this.#deps.files, join(dataDir, index))) {
+  static async open(deps: GoNodeDeps): Promise<GoNode> {
+    const { files, options, logger } = deps;
+    const node = new GoNode(deps);
+    await files.makeDirectory(options.dataDir);
+    for (const index of await files.list(options.dataDir)) {
+      for (const folder of await namesIn(files, join(options.dataDir, index))) {
         const shard = /^shard_(\d{1,9})$/.exec(folder)?.[1];
         if (shard === undefined) continue;
-        await this.#open({ indexName: index, shard: Number(shard), isPrimary: false });
+        await node.#open({ indexName: index, shard: Number(shard), isPrimary: false });
       }
     }
-    this.#deps.logger.info(
-      { event: "shards-loaded", shards: this.#shards.size },
-      "Shards are loaded",
-    );
+    logger.info({ event: "shards-loaded", shards: node.#shards.size }, "Shards are loaded");
+    return node;
   }
 
   get data(): DataCalls {
-    const acknowledged = { acknowledged: true };
+    const acknowledge = (request: WireShardName): { acknowledged: boolean } => {
+      this.#get(request);
+      return { acknowledged: true };
+    };
     return {
       CreateShard: async (request) => {
         this.#deps.gate.passCreate();
@@ -97,18 +93,12 @@ class GoNode implements DevNodeBehaviour {
       DeleteShard: async (request) => {
         if (request.index_name === "") throw invalid("index name is required");
         await this.#requestMutex.run(() => this.#delete(request.index_name, request.shard_id));
-        return acknowledged;
+        return { acknowledged: true };
       },
       GetShardInfo: (request) => infoOf(this.#get(request)),
       GetShardStats: (request) => statsOf(this.#get(request)),
-      RefreshShard: (request) => {
-        this.#get(request);
-        return acknowledged;
-      },
-      FlushShard: (request) => {
-        this.#get(request);
-        return acknowledged;
-      },
+      RefreshShard: acknowledge,
+      FlushShard: acknowledge,
       GetNodeStats: (request) => this.#nodeStats(request.include_shards),
       Search: (request) => {
         const { log } = this.#get(request);
@@ -141,22 +131,6 @@ class GoNode implements DevNodeBehaviour {
       ReplicateDocument: () => unknownMethod("ReplicateDocument"),
       Recover: () => unknownMethod("Recover"),
     };
-  }
-
-  heartbeatStats(): Promise<undefined> {
-    return Promise.resolve(undefined);
-  }
-
-  onRegistered(): void {
-    // The Go node has no work that waits for its registration.
-  }
-
-  halt(): void {
-    // There is no background work.
-  }
-
-  prepareStop(): Promise<void> {
-    return Promise.resolve();
   }
 
   async close(): Promise<void> {

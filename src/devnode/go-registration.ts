@@ -18,7 +18,7 @@ export interface GoTimes {
 
 export const goTimes: GoTimes = { goDialDeadlineMs, goDialPausesMs, goRegisterPauseMs };
 
-interface DialedLink extends MasterLink {
+export interface DialedLink extends MasterLink {
   reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean>;
 }
 

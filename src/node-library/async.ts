@@ -1,4 +1,4 @@
-/** The mutex and the system clock that data nodes use. */
+/** The limits on concurrency and the system clock that data nodes use. */
 import type { Clock } from "../base/clock.js";
 
 /**
@@ -14,6 +14,16 @@ export class Mutex {
     return result;
   }
 
+  /** Returns a function that queues `step`. All calls before the start of a run share that run. */
+  shared<T>(step: () => Promise<T>): () => Promise<T> {
+    let next: Promise<T> | undefined;
+    const start = (): Promise<T> => {
+      next = undefined;
+      return step();
+    };
+    return () => (next ??= this.run(start));
+  }
+
   idle(): Promise<void> {
     return this.#last;
   }
@@ -25,6 +35,19 @@ export function ended(step: Promise<unknown>): Promise<void> {
     () => undefined,
     () => undefined,
   );
+}
+
+export async function forEachLimited<Item>(
+  items: Iterable<Item>,
+  countMax: number,
+  run: (item: Item) => Promise<void>,
+): Promise<void> {
+  const all = [...items];
+  const remaining = all.values();
+  const work = async (): Promise<void> => {
+    for (const item of remaining) await run(item);
+  };
+  await Promise.all(Array.from({ length: Math.min(countMax, all.length) }, work));
 }
 
 /** The timers of this clock do not keep the process alive: the node's listening socket does. */

@@ -1,24 +1,15 @@
 /** File system of a data node. Tests replace {@link diskFiles} with files in memory. */
 import { closeSync, constants, fsync, openSync } from "node:fs";
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-} from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 export interface OpenFile {
   /** Writes all bytes. They are durable after {@link OpenFile.sync}. */
-  write(bytes: Uint8Array, position: number): Promise<void>;
-  truncate(sizeBytes: number): Promise<void>;
+  readonly write: (bytes: Uint8Array, position: number) => Promise<void>;
+  readonly truncate: (sizeBytes: number) => Promise<void>;
   /** Makes the content and the size durable. For the name, use {@link NodeFiles.syncDirectory}. */
-  sync(): Promise<void>;
-  close(): Promise<void>;
+  readonly sync: () => Promise<void>;
+  readonly close: () => Promise<void>;
 }
 
 /** Paths are absolute, or relative to the working directory. */
@@ -91,41 +82,25 @@ export const diskFiles: NodeFiles = {
   list: async (path) => (await readdir(path)).sort(),
   read: (path) => unlessMissing(readFile(path)),
   sizeBytes: async (path) => (await unlessMissing(stat(path)))?.size,
-  open: async (path) => {
-    return new DiskFile(await open(path, constants.O_RDWR | constants.O_CREAT, 0o600));
-  },
+  open: openFile,
   rename,
   remove: (path) => rm(path, { recursive: true, force: true }),
   syncDirectory,
 };
 
-class DiskFile implements OpenFile {
-  readonly #handle: FileHandle;
-
-  constructor(handle: FileHandle) {
-    this.#handle = handle;
-  }
-
-  async write(bytes: Uint8Array, position: number): Promise<void> {
-    let done = 0;
-    while (done < bytes.length) {
-      const rest = bytes.length - done;
-      const result = await this.#handle.write(bytes, done, rest, position + done);
-      done += result.bytesWritten;
-    }
-  }
-
-  truncate(sizeBytes: number): Promise<void> {
-    return this.#handle.truncate(sizeBytes);
-  }
-
-  sync(): Promise<void> {
-    return this.#handle.datasync();
-  }
-
-  close(): Promise<void> {
-    return this.#handle.close();
-  }
+async function openFile(path: string): Promise<OpenFile> {
+  const handle = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+  return {
+    write: async (bytes, position) => {
+      for (let done = 0; done < bytes.length;) {
+        const result = await handle.write(bytes, done, bytes.length - done, position + done);
+        done += result.bytesWritten;
+      }
+    },
+    truncate: (sizeBytes) => handle.truncate(sizeBytes),
+    sync: () => handle.datasync(),
+    close: () => handle.close(),
+  };
 }
 
 async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {

@@ -4,6 +4,7 @@
 import { status } from "@grpc/grpc-js";
 
 import { CallError, invalid } from "../call-error.js";
+import type { WireShardName } from "../network/calls.js";
 import type { ControlledCopy, ShardRecord } from "./controlled-copy.js";
 
 /**
@@ -16,32 +17,44 @@ import type { ControlledCopy, ShardRecord } from "./controlled-copy.js";
  */
 export type FoundDocuments = "empty" | "replace" | "peer" | "stale";
 
-export interface CopyRegistry<Copy extends ControlledCopy> {
-  readonly size: number;
-  all(): readonly Copy[];
-  find(indexUuid: string, shard: number): Copy | undefined;
-  /** Resolves when the copy is durable. */
-  create(record: ShardRecord, treatment: FoundDocuments): Promise<Copy>;
-  /** After a crash, the copy is either complete or deleted. */
-  delete(copy: Copy): Promise<void>;
-}
+/** All releases remove folders with this prefix when a node starts. */
+export const trashPrefix = "trash-";
 
-/**
- * Finds a copy by index name. If several indices have had that name, returns the newest of those
- * that the latest leader has confirmed. After a restore, that is not always the newest index.
- */
-export function namedCopy<Copy extends ControlledCopy>(
-  copies: readonly Copy[],
-  indexName: string,
-  shard: number,
-): Copy {
-  const [found] = copies
-    .filter((copy) => copy.record.indexName === indexName && copy.record.shard === shard)
-    .sort(
-      (a, b) => b.confirmedEpoch - a.confirmedEpoch || b.record.createdAtMs - a.record.createdAtMs,
-    );
-  if (found !== undefined) return found;
-  throw new CallError(status.NOT_FOUND, `shard ${indexName}:${shard} not found`);
+export abstract class CopyRegistry<Copy extends ControlledCopy> {
+  /** By {@link folderName}. */
+  protected readonly copies: Map<string, Copy> = new Map<string, Copy>();
+
+  /** Resolves when the copy is durable. */
+  abstract create(record: ShardRecord, treatment: FoundDocuments): Promise<Copy>;
+  /** After a crash, the copy is either complete or deleted. */
+  abstract delete(copy: Copy): Promise<void>;
+
+  get size(): number {
+    return this.copies.size;
+  }
+
+  all(): readonly Copy[] {
+    return [...this.copies.values()];
+  }
+
+  find(indexUuid: string, shard: number): Copy | undefined {
+    return this.copies.get(folderName(indexUuid, shard));
+  }
+
+  /**
+   * Finds a copy by index name. If several indices have had that name, returns the newest of those
+   * that the latest leader has confirmed. After a restore, that is not always the newest index.
+   */
+  named({ index_name: indexName, shard_id: shard }: WireShardName): Copy {
+    const [found] = this.all()
+      .filter((copy) => copy.record.indexName === indexName && copy.record.shard === shard)
+      .sort(
+        (a, b) =>
+          b.confirmedEpoch - a.confirmedEpoch || b.record.createdAtMs - a.record.createdAtMs,
+      );
+    if (found !== undefined) return found;
+    throw new CallError(status.NOT_FOUND, `shard ${indexName}:${shard} not found`);
+  }
 }
 
 export function nothingToOpen({ indexName, shard }: ShardRecord): CallError {

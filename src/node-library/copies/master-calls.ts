@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../call-error.js";
 import type { DataCalls, WireShardName } from "../network/calls.js";
-import { type CopyRegistry, namedCopy } from "./copy-registry.js";
+import type { CopyRegistry } from "./copy-registry.js";
 import type { Fence } from "./fence.js";
 import type { StatsCollector } from "./node-stats.js";
 import type { ControlledCopy } from "./controlled-copy.js";
@@ -26,12 +26,10 @@ interface Parts<Copy extends ControlledCopy> {
 
 export function dataCallsOf<Copy extends ControlledCopy>(parts: Parts<Copy>): DataCalls {
   const { registry, shardRequests, stats, fence } = parts;
-  const named = (request: WireShardName): Copy =>
-    namedCopy(registry.all(), request.index_name, request.shard_id);
   // Refresh and flush only check that the copy exists: acknowledged writes are always synced and
   // visible.
   const acknowledge = (request: WireShardName): { acknowledged: boolean } => {
-    named(request);
+    registry.named(request);
     return { acknowledged: true };
   };
   return {
@@ -47,8 +45,8 @@ export function dataCallsOf<Copy extends ControlledCopy>(parts: Parts<Copy>): Da
       await shardRequests.remove(request);
       return { acknowledged: true };
     },
-    GetShardInfo: (request) => stats.shardInfo(named(request)),
-    GetShardStats: (request) => stats.shardStats(named(request)),
+    GetShardInfo: (request) => stats.shardInfo(registry.named(request)),
+    GetShardStats: (request) => stats.shardStats(registry.named(request)),
     RefreshShard: acknowledge,
     FlushShard: acknowledge,
     Search: () => {

@@ -40,8 +40,7 @@ export interface Totals extends HostLoad {
 export class StatsCollector<Copy extends ControlledCopy> {
   readonly #deps: StatsDeps<Copy>;
   readonly #startedMs: number;
-  readonly #searches: RateMeter = new RateMeter();
-  readonly #writes: RateMeter = new RateMeter();
+  readonly #rates = { searches: new RateMeter(), writes: new RateMeter() };
   readonly #times = new WeakMap<Copy, CopyTimes>();
 
   constructor(deps: StatsDeps<Copy>) {
@@ -51,17 +50,8 @@ export class StatsCollector<Copy extends ControlledCopy> {
 
   /** If `search` returns a promise, the time until its result counts. */
   timeSearch<T>(copy: Copy, search: () => T): T {
-    const { clock } = this.#deps;
-    const startMs = clock.monotonicMs();
     copy.searchesCount += 1;
-    this.#searches.note(startMs);
-    const found = search();
-    const end = (): void => {
-      this.#timesOf(copy).searches.note(startMs, clock.monotonicMs());
-    };
-    if (found instanceof Promise) found.then(end, end);
-    else end();
-    return found;
+    return this.#time(copy, "searches", search);
   }
 
   /**
@@ -69,16 +59,8 @@ export class StatsCollector<Copy extends ControlledCopy> {
    * primary) is durable.
    */
   timeWrite(copy: Copy, write: () => Promise<void>): Promise<void> {
-    const { clock } = this.#deps;
-    const startMs = clock.monotonicMs();
     copy.writesCount += 1;
-    this.#writes.note(startMs);
-    const durable = write();
-    const end = (): void => {
-      this.#timesOf(copy).writes.note(startMs, clock.monotonicMs());
-    };
-    durable.then(end, end);
-    return durable;
+    return this.#time(copy, "writes", write);
   }
 
   load(): LoadReport {
@@ -106,13 +88,9 @@ export class StatsCollector<Copy extends ControlledCopy> {
       total_shards: this.#deps.registry.size,
       docs_count: totals.docsCount,
       store_size_bytes: totals.sizeBytes,
-      cpu_usage_percent: totals.cpuPercent,
-      memory_usage_percent: totals.memoryPercent,
-      disk_usage_percent: diskPercent(totals),
+      ...hostFields(totals),
       search_queries_per_sec: Math.round(totals.searchPerSec),
       indexing_rate_per_sec: Math.round(totals.indexingPerSec),
-      disk_total_bytes: totals.diskTotalBytes,
-      disk_used_bytes: totals.diskUsedBytes,
     };
   }
 
@@ -125,11 +103,7 @@ export class StatsCollector<Copy extends ControlledCopy> {
       total_shards: registry.size,
       total_docs: totals.docsCount,
       total_size_bytes: totals.sizeBytes,
-      cpu_usage_percent: totals.cpuPercent,
-      memory_usage_percent: totals.memoryPercent,
-      disk_usage_percent: diskPercent(totals),
-      disk_total_bytes: totals.diskTotalBytes,
-      disk_used_bytes: totals.diskUsedBytes,
+      ...hostFields(totals),
       search_queries_per_sec: totals.searchPerSec,
       indexing_rate_per_sec: totals.indexingPerSec,
       uptime_seconds: Math.floor((clock.monotonicMs() - this.#startedMs) / 1000),
@@ -194,10 +168,23 @@ export class StatsCollector<Copy extends ControlledCopy> {
       docsCount: readable.reduce((sum, copy) => sum + copy.documentsCount, 0),
       sizeBytes: readable.reduce((sum, copy) => sum + bytesOf(copy), 0),
       ...load,
-      searchPerSec: this.#searches.perSecond(nowMs),
-      indexingPerSec: this.#writes.perSecond(nowMs),
+      searchPerSec: this.#rates.searches.perSecond(nowMs),
+      indexingPerSec: this.#rates.writes.perSecond(nowMs),
       ...overrides?.(),
     };
+  }
+
+  #time<T>(copy: Copy, kind: keyof CopyTimes, work: () => T): T {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    this.#rates[kind].note(startMs);
+    const result = work();
+    const end = (): void => {
+      this.#timesOf(copy)[kind].note(startMs, clock.monotonicMs());
+    };
+    if (result instanceof Promise) result.then(end, end);
+    else end();
+    return result;
   }
 
   #timesOf(copy: Copy): CopyTimes {
@@ -220,9 +207,15 @@ export class StatsCollector<Copy extends ControlledCopy> {
   }
 }
 
-function diskPercent(totals: Totals): number {
-  const { diskTotalBytes, diskUsedBytes } = totals;
-  return diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100;
+function hostFields(load: HostLoad): NodeStats & DataNodeStats {
+  const { diskTotalBytes, diskUsedBytes } = load;
+  return {
+    cpu_usage_percent: load.cpuPercent,
+    memory_usage_percent: load.memoryPercent,
+    disk_usage_percent: diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100,
+    disk_total_bytes: diskTotalBytes,
+    disk_used_bytes: diskUsedBytes,
+  };
 }
 
 function stateOf(copy: ControlledCopy): NonNullable<ShardStats["state"]> {

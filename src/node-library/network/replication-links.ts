@@ -41,15 +41,12 @@ export function withLocalCalls(
   links: ReplicationLinks,
   nodeId: string,
   calls: ReplicationCalls,
-): ReplicationLinks {
+): Pick<ReplicationLinks, "call"> {
   return {
     call: (address, method, request, limits) =>
       (request as { readonly target: Target | null }).target?.node_id === nodeId
         ? untilAborted(calls[method](request), limits.signal)
         : links.call(address, method, request, limits),
-    close: () => {
-      links.close();
-    },
   };
 }
 

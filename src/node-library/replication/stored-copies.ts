@@ -4,25 +4,25 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
+import { forEachLimited } from "../async.js";
 import { CallError } from "../call-error.js";
 import {
-  type CopyRegistry,
+  CopyRegistry,
   folderName,
   type FoundDocuments,
   nothingToOpen,
+  trashPrefix,
 } from "../copies/copy-registry.js";
 import type { ShardRecord } from "../copies/controlled-copy.js";
 import { openingCopiesCountMax } from "./limits.js";
 import { type CopyDeps, StoredCopy } from "./stored-copy.js";
 
-const trashPrefix = "trash-";
-
-export class StoredCopies implements CopyRegistry<StoredCopy> {
+export class StoredCopies extends CopyRegistry<StoredCopy> {
   readonly #deps: CopyDeps;
   readonly #directory: string;
-  readonly #copies = new Map<string, StoredCopy>();
 
   constructor(deps: CopyDeps, dataDir: string) {
+    super();
     this.#deps = deps;
     this.#directory = join(dataDir, "shards");
   }
@@ -35,26 +35,10 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
     const { files } = this.#deps;
     await files.makeDirectory(this.#directory);
     await files.syncDirectory(this.#directory);
-    const names = (await files.list(this.#directory)).values();
-    const loadSome = async (): Promise<void> => {
-      for (const name of names) {
-        if (name.startsWith(trashPrefix)) await files.remove(join(this.#directory, name));
-        else if (name.startsWith("i-")) await this.#load(name, logger);
-      }
-    };
-    await Promise.all(Array.from({ length: openingCopiesCountMax }, loadSome));
-  }
-
-  get size(): number {
-    return this.#copies.size;
-  }
-
-  all(): readonly StoredCopy[] {
-    return [...this.#copies.values()];
-  }
-
-  find(indexUuid: string, shard: number): StoredCopy | undefined {
-    return this.#copies.get(folderName(indexUuid, shard));
+    await forEachLimited(await files.list(this.#directory), openingCopiesCountMax, async (name) => {
+      if (name.startsWith(trashPrefix)) await files.remove(join(this.#directory, name));
+      else if (name.startsWith("i-")) await this.#load(name, logger);
+    });
   }
 
   /** The folder can already have documents, if its record was lost. */
@@ -70,7 +54,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
       await copy.close();
       throw error;
     }
-    this.#copies.set(name, copy);
+    this.copies.set(name, copy);
     return copy;
   }
 
@@ -84,7 +68,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
     copy.failure = "its deletion has not finished";
     await files.remove(trash);
     await files.rename(copy.folder, trash);
-    this.#copies.delete(name);
+    this.copies.delete(name);
     await files.syncDirectory(this.#directory);
     await files.remove(trash);
   }
@@ -104,7 +88,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
     }
     const copy = new StoredCopy(this.#deps, folder, record, true);
     await copy.open({ mayCreate: false });
-    this.#copies.set(folderName(record.indexUuid, record.shard), copy);
+    this.copies.set(folderName(record.indexUuid, record.shard), copy);
   }
 }
 

@@ -9,7 +9,7 @@ import type { PrimaryPlace, Routing } from "./routing.js";
 
 export interface RouterDeps {
   readonly routing: Routing;
-  readonly links: ReplicationLinks;
+  readonly links: Pick<ReplicationLinks, "call">;
   readonly engine: Pick<Engine, "kind">;
   readonly clock: Clock;
   /** Ends all requests. */

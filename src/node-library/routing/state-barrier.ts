@@ -1,4 +1,5 @@
 /** Waits until this node, or all nodes, have the changes that the masters have acknowledged. */
+import { Mutex } from "../async.js";
 import type { GrpcMasterLink } from "../network/connections.js";
 import type { Masters } from "../network/masters.js";
 import type { GrpcReplicationLinks } from "../network/replication-links.js";
@@ -16,9 +17,8 @@ export interface BarrierDeps {
 /** No method throws: a master or node that does not respond in time is skipped. */
 export class StateBarrier {
   readonly #deps: BarrierDeps;
-  #running: Promise<unknown> = Promise.resolve();
   /** A running call can predate a change, so new callers share the next one. */
-  #next: Promise<number> | undefined;
+  readonly #newestVersion = new Mutex().shared(() => this.#fetchVersion());
 
   constructor(deps: BarrierDeps) {
     this.#deps = deps;
@@ -36,16 +36,6 @@ export class StateBarrier {
       .filter(([id, { isHealthy }]) => id !== nodeId && isHealthy)
       .map(([, { address }]) => peers.awaitVersion(address, version, limits));
     await Promise.allSettled([watch.awaitVersion(version), ...calls]);
-  }
-
-  #newestVersion(): Promise<number> {
-    this.#next ??= this.#running.then(() => {
-      this.#next = undefined;
-      const version = this.#fetchVersion();
-      this.#running = version;
-      return version;
-    });
-    return this.#next;
   }
 
   #fetchVersion(): Promise<number> {

@@ -2,6 +2,7 @@
 import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
+import { forEachLimited } from "../../node-library/async.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { hitsMax, responseBytesMax, searchedShardsCountMax, searchWaitMs } from "../limits.js";
 import { decodeResult, encodeRequest, withIndex } from "../queries/messages.js";
@@ -9,7 +10,6 @@ import type { Hit, ShardRequest, ShardResult, SortOrder } from "../queries/messa
 import { errorOfFailure } from "./errors.js";
 import { compareHits } from "./hit-order.js";
 import type { SearchedIndex } from "./index-names.js";
-import { forEachLimited } from "./limited.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;

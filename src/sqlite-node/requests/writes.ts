@@ -4,13 +4,13 @@ import { randomFillSync } from "node:crypto";
 import { RestError } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
+import { forEachLimited } from "../../node-library/async.js";
 import type { Operation, Outcome } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { createdIndicesCountMax } from "../limits.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
-import { forEachLimited } from "./limited.js";
 
 export interface Write extends Operation {
   /** An index or an alias. */

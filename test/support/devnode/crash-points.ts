@@ -10,44 +10,40 @@ interface CrashPoint {
   readonly isAfter: boolean;
 }
 
-interface CrashResult {
-  /** False if the work ended before the chosen call. */
-  readonly hasCrashed: boolean;
-}
-
-/** Runs `work` until the chosen disk call. That call never returns, so `work` stops there. */
+/**
+ * Runs `work` until the chosen disk call. That call never returns, so `work` stops there. Returns
+ * false if the work ended before that call.
+ */
 export async function crashAtCall(
   disk: MemoryFiles,
   { at, kind, isAfter }: CrashPoint,
   work: (files: NodeFiles) => Promise<void>,
-): Promise<CrashResult> {
-  const crashed = Promise.withResolvers<CrashResult>();
+): Promise<boolean> {
+  const crashed = Promise.withResolvers<boolean>();
   let callsCount = 0;
   const callOrCrash = async <T>(call: () => Promise<T>): Promise<T> => {
     callsCount += 1;
     if (callsCount !== at) return call();
     if (isAfter) await call();
     disk.crash(kind);
-    crashed.resolve({ hasCrashed: true });
+    crashed.resolve(true);
     return new Promise<never>(() => undefined);
   };
   const files = disk.mount();
   const wrapFile = (file: OpenFile): OpenFile => ({
+    ...file,
     write: (bytes, position) => callOrCrash(() => file.write(bytes, position)),
     truncate: (sizeBytes) => callOrCrash(() => file.truncate(sizeBytes)),
     sync: () => callOrCrash(() => file.sync()),
-    close: () => file.close(),
   });
   const run = work({
+    ...files,
     makeDirectory: (path) => callOrCrash(() => files.makeDirectory(path)),
     makeFolder: (path) => callOrCrash(() => files.makeFolder(path)),
-    list: (path) => files.list(path),
-    read: (path) => files.read(path),
-    sizeBytes: (path) => files.sizeBytes(path),
     open: async (path) => wrapFile(await callOrCrash(() => files.open(path))),
     rename: (from, to) => callOrCrash(() => files.rename(from, to)),
     remove: (path) => callOrCrash(() => files.remove(path)),
     syncDirectory: (path) => callOrCrash(() => files.syncDirectory(path)),
   });
-  return Promise.race([run.then(() => ({ hasCrashed: false })), crashed.promise]);
+  return Promise.race([run.then(() => false), crashed.promise]);
 }

@@ -33,7 +33,7 @@ import { unreadMetrics } from "../api/unread-metrics.js";
 import { anyTier, indexCreate } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import { MemoryFiles } from "./memory-files.js";
-import { type NetworkCall, nodeCallerOver, type NodeNetwork } from "./node-network.js";
+import { nodeCallerOver, type NodeNetwork } from "./node-network.js";
 import {
   createSimulatedNode,
   type ReachableNode,
@@ -187,9 +187,9 @@ export class DevNodeCluster {
   }
 
   /** Assigns or moves a copy, as an operator would. Throws if the command is rejected. */
-  async applyAssignment(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
+  async applyAssignment(indexName: string, decision: PartialAssignment): Promise<void> {
     // Epoch 0 marks an operator's command, which is valid under any leader.
-    const command = { ...this.plane.fixture.assignCommand(indexName, decision, shard), epoch: 0 };
+    const command = { ...this.plane.fixture.assignCommand(indexName, decision, 0), epoch: 0 };
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     const item = result.ok ? result.items[0] : result;
     if (item?.ok === false) throw new Error(item.message);
@@ -385,7 +385,7 @@ export class DevNodeCluster {
           }),
         ),
       callNode: (call) => {
-        const to = this.#receiverIdOf(call);
+        const to = this.#allNodes().find(({ address }) => address === call.to)?.nodeId ?? "unknown";
         return this.#roundTrip({ from, to }, () => routeTo(this.#allNodes(), call));
       },
     };
@@ -393,11 +393,6 @@ export class DevNodeCluster {
 
   #allNodes(): ReachableNode[] {
     return [...this.nodes.values(), ...this.otherNodes];
-  }
-
-  #receiverIdOf(call: NetworkCall): string {
-    const node = this.#allNodes().find(({ address }) => address === call.to);
-    return node?.nodeId ?? "unknown";
   }
 
   /** Delivers a request and its response. Delays, losses and cuts apply to each separately. */

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { credentials, type Client, type ServiceError } from "@grpc/grpc-js";
+import { Client, credentials } from "@grpc/grpc-js";
 
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
@@ -14,26 +14,13 @@ import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
 import type { DevNodeOptions } from "../../../src/devnode/options.js";
 import { clientOptions } from "../../../src/node-library/network/connections.js";
 import type { CreateShardRequest } from "../../../src/generated/quidditch/data/CreateShardRequest.js";
-import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
-import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import type { DeleteShardRequest } from "../../../src/generated/quidditch/data/DeleteShardRequest.js";
-import type { DeleteShardResponse__Output } from "../../../src/generated/quidditch/data/DeleteShardResponse.js";
 import type { PeerCopy } from "../../../src/generated/quidditch/data/PeerCopy.js";
-import type { ShardInfo__Output } from "../../../src/generated/quidditch/data/ShardInfo.js";
 import type { ShardOrder } from "../../../src/generated/quidditch/data/ShardOrder.js";
 import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
 import type { UpdateShardRequest } from "../../../src/generated/quidditch/data/UpdateShardRequest.js";
-import type { UpdateShardResponse__Output } from "../../../src/generated/quidditch/data/UpdateShardResponse.js";
 import type { GetNodeStatsRequest } from "../../../src/generated/quidditch/data/GetNodeStatsRequest.js";
-import type { GetDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/GetDocumentResponse.js";
-import type { ListDocumentsResponse__Output } from "../../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/PutDocumentResponse.js";
-import type { ReplicateDocumentRequest } from "../../../src/generated/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/ReplicateDocumentResponse.js";
-import type { SetFaultsRequest } from "../../../src/generated/quidditch/devnode/SetFaultsRequest.js";
-import type { SetFaultsResponse__Output } from "../../../src/generated/quidditch/devnode/SetFaultsResponse.js";
+import { type ClientMethod, unaryCall } from "../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { unary } from "../master-client.js";
 import { FakeMaster } from "./fake-master.js";
 
 /** Default index and cluster of shard requests. */
@@ -44,43 +31,40 @@ const testShard = { index_name: "books", shard_id: 0 };
 
 const deadlineMs = 15_000;
 
+const data: typeof wire.DataService.service = wire.DataService.service;
+const documents: typeof wire.DocumentService.service = wire.DocumentService.service;
+const faults: typeof wire.FaultService.service = wire.FaultService.service;
+
+type Codec = Record<"requestSerialize" | "responseDeserialize", (value: never) => unknown>;
+type RequestOf<Method extends Codec> = Parameters<Method["requestSerialize"]>[0];
+type ResponseOf<Method extends Codec> = Promise<ReturnType<Method["responseDeserialize"]>>;
+
 export class DevNodeClient {
-  readonly address: string;
-  readonly #data: InstanceType<typeof wire.DataService>;
-  readonly #documents: InstanceType<typeof wire.DocumentService>;
-  readonly #faults: InstanceType<typeof wire.FaultService>;
+  readonly #client: Client;
 
   constructor(address: string) {
-    this.address = address;
-    const insecure = credentials.createInsecure();
-    this.#data = new wire.DataService(address, insecure, clientOptions);
-    this.#documents = new wire.DocumentService(address, insecure, clientOptions);
-    this.#faults = new wire.FaultService(address, insecure, clientOptions);
+    this.#client = new Client(address, credentials.createInsecure(), clientOptions);
   }
 
-  create(request: CreateShardRequest): Promise<CreateShardResponse__Output> {
-    return call((options, reply) => this.#data.CreateShard(request, options, reply));
+  create(request: CreateShardRequest): ResponseOf<typeof data.CreateShard> {
+    return this.#call(data.CreateShard, request);
   }
 
-  update(request: UpdateShardRequest): Promise<UpdateShardResponse__Output> {
-    return call((options, reply) => this.#data.UpdateShard(request, options, reply));
+  update(request: UpdateShardRequest): ResponseOf<typeof data.UpdateShard> {
+    return this.#call(data.UpdateShard, request);
   }
 
-  remove(request: DeleteShardRequest): Promise<DeleteShardResponse__Output> {
-    return call((options, reply) => this.#data.DeleteShard(request, options, reply));
+  remove(request: RequestOf<typeof data.DeleteShard>): ResponseOf<typeof data.DeleteShard> {
+    return this.#call(data.DeleteShard, request);
   }
 
-  info(indexName: string): Promise<ShardInfo__Output> {
-    const request = { index_name: indexName, shard_id: 0 };
-    return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
+  info(indexName: string): ResponseOf<typeof data.GetShardInfo> {
+    return this.#call(data.GetShardInfo, { index_name: indexName, shard_id: 0 });
   }
 
   /** With `cluster_uuid` and `epoch` (Raft term), the call appears to come from a leader. */
-  stats(
-    overrides: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
-  ): Promise<DataNodeStats__Output> {
-    const request = { include_shards: true, ...overrides };
-    return call((options, reply) => this.#data.GetNodeStats(request, options, reply));
+  stats(overrides: GetNodeStatsRequest = {}): ResponseOf<typeof data.GetNodeStats> {
+    return this.#call(data.GetNodeStats, { include_shards: true, ...overrides });
   }
 
   /** Returns the statistics of the node's only shard. Throws unless it has exactly one. */
@@ -90,46 +74,35 @@ export class DevNodeClient {
     return shards[0];
   }
 
-  put(id: string, body: string): Promise<PutDocumentResponse__Output> {
+  put(id: string, body: string): ResponseOf<typeof documents.PutDocument> {
     const request = { ...testShard, document_id: id, body: Buffer.from(body) };
-    return call((options, reply) => this.#documents.PutDocument(request, options, reply));
+    return this.#call(documents.PutDocument, request);
   }
 
   async get(id: string): Promise<string | undefined> {
-    const request = { ...testShard, document_id: id };
-    const response = await call<GetDocumentResponse__Output>((options, reply) =>
-      this.#documents.GetDocument(request, options, reply),
-    );
+    const response = await this.#call(documents.GetDocument, { ...testShard, document_id: id });
     return response.found ? response.body.toString() : undefined;
   }
 
   async list(): Promise<string[]> {
-    const response = await call<ListDocumentsResponse__Output>((options, reply) =>
-      this.#documents.ListDocuments(testShard, options, reply),
-    );
-    return response.document_ids.sort();
+    return (await this.#call(documents.ListDocuments, testShard)).document_ids.sort();
   }
 
-  replicate(request: ReplicateDocumentRequest): Promise<ReplicateDocumentResponse__Output> {
-    return call((options, reply) => this.#documents.ReplicateDocument(request, options, reply));
+  replicate(request: RequestOf<typeof documents.ReplicateDocument>): Promise<unknown> {
+    return this.#call(documents.ReplicateDocument, request);
   }
 
-  setFaults(request: SetFaultsRequest): Promise<SetFaultsResponse__Output> {
-    return call((options, reply) => this.#faults.SetFaults(request, options, reply));
+  setFaults(request: RequestOf<typeof faults.SetFaults>): Promise<unknown> {
+    return this.#call(faults.SetFaults, request);
   }
 
   close(): void {
-    const clients: readonly Client[] = [this.#data, this.#documents, this.#faults];
-    for (const client of clients) client.close();
+    this.#client.close();
   }
-}
 
-function call<Res>(
-  invoke: (options: object, reply: (error: ServiceError | null, response?: Res) => void) => unknown,
-): Promise<Res> {
-  return unary<Res>((deadline, reply) => {
-    invoke({ deadline }, reply);
-  }, deadlineMs);
+  #call<Req, Res>(method: ClientMethod<Req, Res>, request: NoInfer<Req>): Promise<Res> {
+    return unaryCall(this.#client, method, { request, deadline: Date.now() + deadlineMs });
+  }
 }
 
 type NodeOverrides = Partial<Omit<DevNodeOptions, "equipment">> & {

@@ -6,15 +6,8 @@
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { PeerLinks } from "../../../src/devnode/document-calls.js";
-import type {
-  CallLimits,
-  MasterCalls,
-  MasterLink,
-} from "../../../src/node-library/network/calls.js";
+import type { DialedLink } from "../../../src/devnode/go-registration.js";
 import type { RecoverChunk__Output } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest } from "../../../src/generated/quidditch/devnode/RecoverRequest.js";
-import type { ReplicateDocumentRequest } from "../../../src/generated/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/ReplicateDocumentResponse.js";
 import { limitedCall, type Limits } from "../limited-call.js";
 
 export interface NetworkCall {
@@ -65,72 +58,35 @@ export function nodeCallerOver(network: Pick<NodeNetwork, "callNode">, clock: Cl
   };
 }
 
-/** The connection of a simulated data node to one master. */
-export class NetworkMasterLink implements MasterLink {
-  readonly #address: string;
-  readonly #network: NodeNetwork;
-  readonly #clock: Clock;
-
-  constructor(address: string, network: NodeNetwork, clock: Clock) {
-    this.#address = address;
-    this.#network = network;
-    this.#clock = clock;
-  }
-
-  call<M extends keyof MasterCalls>(
-    method: M,
-    request: MasterCalls[M]["request"],
-    limits: CallLimits,
-  ): Promise<MasterCalls[M]["response"]> {
-    const { deadlineMs } = limits;
-    return limitedCall(this.#clock, limits, async (signal) => {
-      const call = { to: this.#address, method, request, deadlineMs, signal };
-      return (await this.#network.callMaster(call)) as MasterCalls[M]["response"];
-    });
-  }
-
-  /** Always true. A simulated partition shows only in calls that fail. */
-  reachable(): Promise<boolean> {
-    return Promise.resolve(true);
-  }
-
-  close(): void {
-    // There is no connection to close.
-  }
+/** Returns the connection of a simulated data node to one master. */
+export function masterLinkOver(network: NodeNetwork, clock: Clock, to: string): DialedLink {
+  return {
+    call: (method, request, limits) =>
+      limitedCall(clock, limits, async (signal) => {
+        const call = { to, method, request, deadlineMs: limits.deadlineMs, signal };
+        return (await network.callMaster(call)) as never; // Fits any response type.
+      }),
+    // A simulated partition shows only in calls that fail.
+    reachable: () => Promise.resolve(true),
+    close: () => undefined,
+  };
 }
 
-/** The connections of a simulated data node to other data nodes. */
-export class NetworkPeerLinks implements PeerLinks {
-  readonly #call: NodeCaller;
-
-  constructor(network: NodeNetwork, clock: Clock) {
-    this.#call = nodeCallerOver(network, clock);
-  }
-
-  async replicate(
-    address: string,
-    request: ReplicateDocumentRequest,
-    limits: CallLimits,
-  ): Promise<ReplicateDocumentResponse__Output> {
-    const response = await this.#call(address, "ReplicateDocument", request, limits);
-    return response as ReplicateDocumentResponse__Output;
-  }
-
-  async *recover(
-    address: string,
-    request: RecoverRequest,
-    signal: AbortSignal,
-  ): AsyncIterable<RecoverChunk__Output> {
-    const limits = { deadlineMs: Infinity, signal };
-    let reply = (await this.#call(address, "Recover", request, limits)) as StreamPart;
-    while (reply.chunk !== undefined) {
-      yield reply.chunk;
-      const nextRequest = { stream: reply.stream, part: reply.part + 1 };
-      reply = (await this.#call(address, nextPartMethod, nextRequest, limits)) as StreamPart;
-    }
-  }
-
-  close(): void {
-    // There is no connection to close.
-  }
+/** Returns the connections of a simulated data node to other data nodes. */
+export function peerLinksOver(network: NodeNetwork, clock: Clock): PeerLinks {
+  const call = nodeCallerOver(network, clock);
+  return {
+    replicate: async (address, request, limits) =>
+      (await call(address, "ReplicateDocument", request, limits)) as never,
+    async *recover(address, request, signal) {
+      const limits = { deadlineMs: Infinity, signal };
+      let reply = (await call(address, "Recover", request, limits)) as StreamPart;
+      while (reply.chunk !== undefined) {
+        yield reply.chunk;
+        const nextRequest = { stream: reply.stream, part: reply.part + 1 };
+        reply = (await call(address, nextPartMethod, nextRequest, limits)) as StreamPart;
+      }
+    },
+    close: () => undefined,
+  };
 }

@@ -63,8 +63,8 @@ export class OperatedCluster {
     return this.finish(this.cluster.node(nodeId).stop());
   }
 
-  async write(indexName: string, id: string, shard = 0): Promise<void> {
-    const write = this.cluster.write(indexName, shard, { id, body: id });
+  async write(indexName: string, id: string): Promise<void> {
+    const write = this.cluster.write(indexName, 0, { id, body: id });
     const isAcknowledged = await this.finish(write);
     if (!isAcknowledged) throw new Error(`${id} was not acknowledged`);
   }

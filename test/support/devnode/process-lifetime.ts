@@ -46,16 +46,8 @@ export class ProcessLifetime {
   rejectOnEnd<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#pendingRejects.add(reject);
-      work.then(
-        (value) => {
-          this.#pendingRejects.delete(reject);
-          resolve(value);
-        },
-        (error: unknown) => {
-          this.#pendingRejects.delete(reject);
-          reject(errorOf(error));
-        },
-      );
+      const forget = (): boolean => this.#pendingRejects.delete(reject);
+      work.then(resolve, reject).then(forget, forget);
     });
   }
 

@@ -5,6 +5,7 @@
  * must recover, with every acknowledged document on every copy.
  */
 import { assertDefined } from "../../../src/base/assert.js";
+import { crashSteps } from "../../../src/devnode/faults.js";
 import { indexAllocationSettings } from "../../../src/state/settings/allocation-settings.js";
 import { primaryOf, type ShardCopy, type ShardRecord } from "../../../src/state/model/model.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -36,15 +37,8 @@ export interface ChaosReport {
 const indexName = "books";
 const settleMsMax = 400_000;
 const documentsPerShardCount = 60;
-/** Crash points while a node creates, recovers or deletes a copy. See src/devnode/faults.ts. */
-const crashSteps = [
-  "create-ordered",
-  "create-done",
-  "recovery-filled",
-  "recovery-recorded",
-  "recovery-reported",
-  "delete-ordered",
-] as const;
+/** Crash points while a node creates, recovers or deletes a copy. */
+const crashPoints = crashSteps.filter((step) => step !== "now");
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const cluster = await DevNodeCluster.withNodes(options.seed, options.nodesCount);
@@ -214,7 +208,7 @@ class FaultInjector {
   /** Sets a random crash point on a random node, and later restarts the node if it is down. */
   #crashAtStep(): void {
     const node = this.#randomNode();
-    const crashAt = crashSteps[this.#random.below(crashSteps.length)];
+    const crashAt = crashPoints[this.#random.below(crashPoints.length)];
     if (!node.isUp || crashAt === undefined) return;
     node.setFaults({ crashAt });
     this.#cluster.clock.after(3_000 + this.#random.below(20_000), () => {

@@ -6,14 +6,12 @@ import { status } from "@grpc/grpc-js";
 
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
-import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import type { DevNodeBehaviour } from "../../../src/devnode/document-calls.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js";
-import { openGoNode } from "../../../src/devnode/go-node.js";
-import { registerLikeGo } from "../../../src/devnode/go-registration.js";
+import { GoNode } from "../../../src/devnode/go-node.js";
 import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
 import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ListDocumentsResponse } from "../../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
@@ -28,31 +26,23 @@ import type {
 } from "../../../src/node-library/copies/controlled-copy.js";
 import type { UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
-import {
-  keepMembership,
-  membershipTimes,
-  registration,
-  unregister,
-} from "../../../src/node-library/network/membership.js";
-import type { ShardRef } from "../../../src/state/model/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { ProcessLifetime } from "./process-lifetime.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 import {
+  masterLinkOver,
   type NetworkCall,
-  NetworkMasterLink,
-  NetworkPeerLinks,
   nextPartMethod,
   type NodeNetwork,
+  peerLinksOver,
   type StreamPart,
 } from "./node-network.js";
+import { joinCluster } from "./simulated-membership.js";
 
 /** Maximum number of outgoing recovery streams. Beyond it, the oldest is dropped. */
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
-/** Maximum time that a stopping node waits for its unregistration. */
-export const unregisterTimeoutMs = 700;
 
 /** Load of an idle machine with an empty disk of 1 TiB. */
 export const idleMachine: HostLoad = {
@@ -87,7 +77,6 @@ export interface SimulatedNodeDeps extends SimulatedMachine {
   /** The node's disk; it outlives the process. */
   readonly files: MemoryFiles;
   readonly network: NodeNetwork;
-  readonly logger?: Logger;
 }
 
 /** A recovery stream that this node sends. */
@@ -97,12 +86,7 @@ interface OpenStream {
 }
 
 /** A shard copy on a running node. */
-export interface HeldShard extends ShardRef {
-  readonly allocationId: string;
-  readonly role: ShardRecord["role"];
-  readonly state: ShardRecord["state"];
-  /** Highest term that the copy has seen. */
-  readonly primaryTerm: number;
+export interface HeldShard extends ShardRecord {
   /** Term in which the copy accepts writes as primary. Undefined if it accepts none. */
   readonly actingTerm: number | undefined;
   /** Reason why the copy is unusable, or empty. */
@@ -149,12 +133,8 @@ interface RunningProcess {
   readonly node: DevNodeBehaviour;
   /** Applies the faults of `setFaults` to incoming calls. */
   readonly gate: FaultGate;
-  readonly masters: Masters;
-  readonly stopping: AbortController;
-  /** The loop that registers the node and sends heartbeats. It ends when `stopping` aborts. */
-  readonly membership: Promise<unknown>;
+  readonly stop: () => Promise<void>;
   readonly streams: Map<number, OpenStream>;
-  isRegistered: boolean;
 }
 
 class SimulatedDevNode implements SimulatedNode {
@@ -202,14 +182,7 @@ class SimulatedDevNode implements SimulatedNode {
 
   async stop(): Promise<void> {
     const process = assertDefined(this.#process, "the node must be up before it stops");
-    process.stopping.abort();
-    await process.membership;
-    if (process.isRegistered) {
-      const request = this.#registration(process.node);
-      await unregister(process.masters, request, unregisterTimeoutMs).catch(() => undefined);
-    }
-    await process.node.prepareStop();
-    await process.node.close();
+    await process.stop();
     // Ends the process. This crash loses nothing: the files are closed.
     if (!process.lifetime.hasEnded) this.crash();
   }
@@ -252,12 +225,11 @@ class SimulatedDevNode implements SimulatedNode {
   async #open(lifetime: ProcessLifetime): Promise<RunningProcess> {
     const { nodeId, address, files, isGo = false, hidesDisk = false } = this.#deps;
     const { clock } = lifetime;
-    const logger = this.#deps.logger ?? silentLogger;
     const network: NodeNetwork = {
       callMaster: (call) => lifetime.whileAlive(this.#deps.network.callMaster(call)),
       callNode: (call) => lifetime.whileAlive(this.#deps.network.callNode(call)),
     };
-    const links = this.#deps.masters.map((to) => new NetworkMasterLink(to, network, clock));
+    const links = this.#deps.masters.map((to) => masterLinkOver(network, clock, to));
     const masters = new Masters(links, clock);
     const crashAndHang = (): Promise<never> => {
       this.crash();
@@ -267,53 +239,23 @@ class SimulatedDevNode implements SimulatedNode {
     const maxShards = this.#deps.maxShards ?? 0;
     const equipment = { ...plainEquipment, ...this.#deps.equipment };
     this.#startsCount += 1;
-    const node = await (isGo ? openGoNode : openReferenceNode)({
+    const nodeDeps = {
       options: { nodeId, dataDir: dataDirectory, maxShards, equipment },
       processUuid: `${nodeId}-process-${String(this.#startsCount)}`,
       clock,
       files: files.mount(),
       masters,
-      peers: new NetworkPeerLinks(network, clock),
+      peers: peerLinksOver(network, clock),
       problems: { all: [] }, // No connection problems.
       gate,
-      logger,
+      logger: silentLogger,
       address,
       hostLoad: () =>
         Promise.resolve(hidesDisk ? { ...idleMachine, diskTotalBytes: 0 } : idleMachine),
-    });
-    const stopping = new AbortController();
-    const process = {
-      lifetime,
-      node,
-      gate,
-      masters,
-      stopping,
-      streams: new Map(),
-      isRegistered: false,
     };
-    const membershipDeps = {
-      masters,
-      clock,
-      logger,
-      times: membershipTimes,
-      request: () => this.#registration(node),
-      stats: () => node.heartbeatStats(),
-      onRegistered: () => {
-        process.isRegistered = true;
-        node.onRegistered();
-      },
-    };
-    const membership = (isGo ? registerLikeGo : keepMembership)(membershipDeps, stopping.signal);
-    return Object.assign(process, { membership });
-  }
-
-  #registration(node: DevNodeBehaviour): ReturnType<typeof registration> {
-    const { nodeId, address, maxShards = 0, tier = "", labels = {} } = this.#deps;
-    const { version = "1.0.0" } = this.#deps;
-    const colon = address.lastIndexOf(":");
-    const bindAddr = address.slice(0, colon);
-    const options = { nodeId, bindAddr, tier, maxShards, labels, version };
-    return registration(options, Number(address.slice(colon + 1)), node);
+    const node = await (isGo ? GoNode.open(nodeDeps) : openReferenceNode(nodeDeps));
+    const { stop } = joinCluster(node, { ...this.#deps, masters, clock });
+    return { lifetime, node, gate, stop, streams: new Map() };
   }
 
   async #serve(process: RunningProcess, method: string, request: object): Promise<object> {
@@ -374,17 +316,7 @@ class SimulatedDevNode implements SimulatedNode {
 }
 
 export function heldShardOf(copy: ControlledCopy): HeldShard {
-  return {
-    indexName: copy.record.indexName,
-    indexUuid: copy.record.indexUuid,
-    shard: copy.record.shard,
-    allocationId: copy.record.allocationId,
-    role: copy.record.role,
-    state: copy.record.state,
-    primaryTerm: copy.record.primaryTerm,
-    actingTerm: copy.authority?.term,
-    failure: copy.failure,
-  };
+  return { ...copy.record, actingTerm: copy.authority?.term, failure: copy.failure };
 }
 
 /** Lists the documents of a Go node. The casts are safe, because its handlers are synchronous. */

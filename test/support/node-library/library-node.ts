@@ -17,12 +17,6 @@ import type { NodeFiles } from "../../../src/node-library/files.js";
 import type { HostLoad } from "../../../src/node-library/host-load.js";
 import type { UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
-import {
-  keepMembership,
-  membershipTimes,
-  registration,
-  unregister,
-} from "../../../src/node-library/network/membership.js";
 import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { replicationService } from "../../../src/node-library/replication/messages.js";
 import { ReplicatingNode } from "../../../src/node-library/replication/replicating-node.js";
@@ -30,9 +24,10 @@ import type { StoredCopy } from "../../../src/node-library/replication/stored-co
 import { silentLogger } from "../cluster/silent-logger.js";
 import { ProcessLifetime } from "../devnode/process-lifetime.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
-import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
+import { masterLinkOver, type NodeNetwork } from "../devnode/node-network.js";
 import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.js";
-import { dataDirectory, unregisterTimeoutMs, idleMachine } from "../devnode/simulated-node.js";
+import { joinCluster } from "../devnode/simulated-membership.js";
+import { dataDirectory, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
@@ -75,7 +70,6 @@ export class LibraryNode {
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
-  readonly #host: string;
   readonly #random: Random;
   #lifetime: ProcessLifetime | undefined;
   #node: ReplicatingNode | undefined;
@@ -89,8 +83,7 @@ export class LibraryNode {
     this.#options = options;
     this.diskMsMax = options.diskMsMax;
     this.nodeId = options.nodeId ?? `n${nodeNumber}`;
-    this.#host = `10.0.2.${nodeNumber}`;
-    this.address = `${this.#host}:9303`;
+    this.address = `10.0.2.${nodeNumber}:9303`;
     this.#random = createRandom(cluster.random.uint32());
     const syncMs = (): number => this.#randomDiskMs();
     this.files = new MemoryFiles({ clock: cluster.clock, random: this.#random, syncMs });
@@ -123,7 +116,7 @@ export class LibraryNode {
     this.#lifetime = lifetime;
     this.#startsCount += 1;
     const { clock } = lifetime;
-    const { nodeId } = this;
+    const { nodeId, address } = this;
     const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
     const clusterNetwork = this.#cluster.networkOf(nodeId);
     const network: NodeNetwork = {
@@ -134,7 +127,7 @@ export class LibraryNode {
         return lifetime.whileAlive(clusterNetwork.callNode(call));
       },
     };
-    const masters = new Masters([new NetworkMasterLink(masterAddress, network, clock)], clock);
+    const masters = new Masters([masterLinkOver(network, clock, masterAddress)], clock);
     const mounted = this.files.mount();
     const open: NodeFiles["open"] = (path) =>
       this.isDiskFull ? Promise.reject(fullDiskError()) : mounted.open(path);
@@ -145,9 +138,8 @@ export class LibraryNode {
       const copy = this.copies.find((each) => storeFolder === `${each.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
-    const options = { nodeId, dataDir: dataDirectory, maxShards: 0 }; // 0 means no limit.
     const node = await ReplicatingNode.open({
-      options,
+      options: { nodeId, dataDir: dataDirectory, maxShards: 0 }, // 0 means no limit.
       tuning,
       files,
       masters,
@@ -161,29 +153,13 @@ export class LibraryNode {
     });
     if (lifetime.hasEnded) return;
     this.#node = node;
-    const identity = { ...options, bindAddr: this.#host, tier: "", labels, version: "1" };
-    const membership = {
-      masters,
-      clock,
-      logger: silentLogger,
-      times: membershipTimes,
-      request: () => registration(identity, 9303, node),
-      stats: () => node.heartbeatStats(),
-      onRegistered: () => {
-        node.onRegistered();
-      },
-    };
-    const stopping = new AbortController();
-    const membershipLoop = keepMembership(membership, stopping.signal);
+    const identity = { nodeId, address, labels, version: "1" };
+    const { loop, stop } = joinCluster(node, { ...identity, masters, clock });
     this.#stop = async () => {
-      stopping.abort();
-      await membershipLoop;
-      await unregister(masters, membership.request(), unregisterTimeoutMs).catch(() => undefined);
-      await node.prepareStop();
-      await node.close();
+      await stop();
       if (!lifetime.hasEnded) this.crash("process"); // Simulates the exit.
     };
-    await membershipLoop;
+    await loop;
   }
 
   /** Unregisters the node, closes its copies, and ends the process. */

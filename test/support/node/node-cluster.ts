@@ -79,8 +79,8 @@ export class NodeCluster {
     masters.nodeProgram = nodeProgram;
   }
 
-  master(position = 0): Pick<StartedNode, "url"> {
-    return { url: `http://127.0.0.1:${this.masters.config(position).httpPort}` };
+  master(): Pick<StartedNode, "url"> {
+    return { url: `http://127.0.0.1:${this.masters.config(0).httpPort}` };
   }
 
   node(position = 0): StartedNode {

@@ -110,7 +110,7 @@ it.each(crashes)(
         const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
         const done = new Acknowledged();
         const run = (files: NodeFiles): Promise<void> => work(files, done);
-        ({ hasCrashed } = await crashAtCall(disk, { at: at + 1, kind, isAfter }, run));
+        hasCrashed = await crashAtCall(disk, { at: at + 1, kind, isAfter }, run);
         await disk.mount().makeDirectory(dataDir);
         const where = `call ${String(at + 1)}, seed ${String(seed)}`;
         expect(await differences(disk.mount(), done), where).toEqual([]);

@@ -64,7 +64,7 @@ it("a data node that restarted after being killed loses no shard metadata in a l
       const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
       const stores: MemoryStore[] = [];
       const point = { at, kind: "process", isAfter: true } as const;
-      ({ hasCrashed } = await crashAtCall(disk, point, (files) => work(files, stores)));
+      hasCrashed = await crashAtCall(disk, point, (files) => work(files, stores));
       await work(disk.mount(), stores);
       disk.crash("power");
       const { fence, copies } = await start(disk.mount(), stores);

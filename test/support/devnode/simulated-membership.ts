@@ -1,0 +1,53 @@
+/** Registers a simulated data node, and stops it cleanly, like src/node-library/running-node.ts. */
+import type { Clock } from "../../../src/base/clock.js";
+import { splitAddress } from "../../../src/base/host-port.js";
+import { type DialedLink, registerLikeGo } from "../../../src/devnode/go-registration.js";
+import { stopGraceMs } from "../../../src/node-library/limits.js";
+import type { NodeBehaviour } from "../../../src/node-library/network/calls.js";
+import type { Masters } from "../../../src/node-library/network/masters.js";
+import * as membership from "../../../src/node-library/network/membership.js";
+import type { NodeOptions } from "../../../src/node-library/node-options.js";
+import { silentLogger } from "../cluster/silent-logger.js";
+
+interface JoinDeps extends Partial<Pick<NodeOptions, "tier" | "labels" | "version" | "maxShards">> {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly isGo?: boolean;
+  readonly masters: Masters<DialedLink>;
+  readonly clock: Clock;
+}
+
+/** `loop` registers the node and sends heartbeats until `stop`, which also closes the node. */
+export function joinCluster(
+  node: NodeBehaviour,
+  { nodeId, address, isGo = false, masters, clock, ...attributes }: JoinDeps,
+): { readonly loop: Promise<unknown>; readonly stop: () => Promise<void> } {
+  const { tier = "", labels = {}, version = "1.0.0", maxShards = 0 } = attributes;
+  const { host: bindAddr, port } = splitAddress(address);
+  const options = { nodeId, bindAddr, tier, labels, version, maxShards };
+  let isRegistered = false;
+  const deps = {
+    masters,
+    clock,
+    logger: silentLogger,
+    times: membership.membershipTimes,
+    request: () => membership.registration(options, port, node),
+    stats: () => node.heartbeatStats?.(),
+    onRegistered: () => {
+      isRegistered = true;
+      node.onRegistered?.();
+    },
+  };
+  const stopping = new AbortController();
+  const loop = (isGo ? registerLikeGo : membership.keepMembership)(deps, stopping.signal);
+  const stop = async (): Promise<void> => {
+    stopping.abort();
+    await loop;
+    if (isRegistered) {
+      await membership.unregister(masters, deps.request(), stopGraceMs).catch(() => undefined);
+    }
+    await node.prepareStop?.();
+    await node.close();
+  };
+  return { loop, stop };
+}
