@@ -36,6 +36,7 @@ import {
   indexNotFound,
   indexUuidNotFound,
   nodeNotFound,
+  rejected,
   rejection,
   shardNotFound,
   type CommandResult,
@@ -92,79 +93,53 @@ export class Draft {
   readonly version: number;
   readonly #changes = new Map<string, Change>();
   readonly #edited = new Map<string, EditedIndex>();
-  #meta: Partial<Meta> = {};
-  #skippedVersionsCount = 0;
-  #settings: Readonly<Record<string, string>>;
-  #settingsHistory: SettingsHistory;
-  #backups: ClusterState["backups"];
-  #purges: ClusterState["purges"];
-  #nodes: PersistentMap<NodeRecord>;
-  #absences: PersistentMap<Absence>;
-  #indices: PersistentMap<IndexRecord>;
-  #tombstones: PersistentMap<Tombstone>;
-  #intents: PersistentMap<NodeIntent>;
-  #tokens: PersistentMap<AccessToken>;
-  #templates: PersistentMap<Template>;
-  /** History of all shard copies, in which any event (even a failure) is called a move. */
-  #moves: PersistentMap<MoveRecord>;
-  #lastMoveSeq: number;
+  /** The next state. It lacks the indices in `#edited` until {@link finish}. */
+  readonly #next: { -readonly [Field in keyof ClusterState]: ClusterState[Field] };
 
   constructor(before: ClusterState, context: ApplyContext, heldBy: HeldBy) {
     this.before = before;
     this.context = context;
     this.heldBy = heldBy;
     this.version = before.version + 1;
-    this.#settings = before.settings;
-    this.#settingsHistory = before.settingsHistory;
-    this.#backups = before.backups;
-    this.#purges = before.purges;
-    this.#nodes = before.nodes;
-    this.#absences = before.absences;
-    this.#indices = before.indices;
-    this.#tombstones = before.tombstones;
-    this.#intents = before.intents;
-    this.#tokens = before.tokens;
-    this.#templates = before.templates;
-    this.#moves = before.moves;
-    this.#lastMoveSeq = before.lastMoveSeq;
+    this.#next = { ...before, version: this.version };
   }
 
   /** Like all getters, returns the record with the changes of this draft. */
   node(nodeId: string): NodeRecord | undefined {
-    return this.#nodes.get(nodeId);
+    return this.#next.nodes.get(nodeId);
   }
 
   index(name: string): IndexRecord | undefined {
-    return this.#edited.get(name)?.record ?? this.#indices.get(name);
+    return this.#edited.get(name)?.record ?? this.#next.indices.get(name);
   }
 
   get tombstones(): PersistentMap<Tombstone> {
-    return this.#tombstones;
+    return this.#next.tombstones;
   }
 
   setCluster(change: Partial<Meta>): void {
-    this.#meta = change;
+    Object.assign(this.#next, change);
     this.#changes.set("cluster", { kind: "cluster" });
   }
 
   /** Only for a command that changes no record, because records keep {@link version}. */
   skipVersions(count: number): void {
-    this.#skippedVersionsCount = count;
+    this.#next.version = this.version + count;
   }
 
   setSettings(settings: Readonly<Record<string, string>>, history: SettingsHistory): void {
-    this.#settingsHistory = history;
-    this.#settings = settings;
+    this.#next.settingsHistory = history;
+    this.#next.settings = settings;
     this.#changes.set("settings", { kind: "settings" });
   }
 
   setBackups(backups: ClusterState["backups"]): void {
-    this.#backups = backups;
+    this.#next.backups = backups;
     this.#changes.set("backups", { kind: "backups" });
   }
 
   addPurges(records: ClusterState["purges"]): void {
-    this.#purges = [...this.#purges, ...records].slice(-limits.purgesCountMax);
+    this.#next.purges = [...this.#next.purges, ...records].slice(-limits.purgesCountMax);
     this.#changes.set("purges", { kind: "purges" });
   }
 
@@ -172,14 +147,14 @@ export class Draft {
   setAbsence(nodeId: string, after: Absence | undefined): void {
     if (after !== undefined && after.cause !== "lost") this.#forgetOldestAbsence(nodeId);
     const before = this.before.absences.get(nodeId);
-    this.#absences = withValue(this.#absences, nodeId, after);
+    this.#next.absences = withValue(this.#next.absences, nodeId, after);
     this.#changes.set(`absence/${nodeId}`, { kind: "absence", nodeId, before, after });
   }
 
   /** Like all setters with the parameter `after`, removes the record if `after` is undefined. */
   setNode(nodeId: string, after: NodeRecord | undefined): void {
     const before = this.before.nodes.get(nodeId);
-    this.#nodes = withValue(this.#nodes, nodeId, after);
+    this.#next.nodes = withValue(this.#next.nodes, nodeId, after);
     this.#changes.set(`node/${nodeId}`, { kind: "node", nodeId, before, after });
   }
 
@@ -187,15 +162,15 @@ export class Draft {
    * At `limits.tombstonesCountMax`, a new tombstone (record of a deleted index) evicts the oldest.
    */
   setTombstone(indexUuid: string, after: Tombstone | undefined): void {
-    if (after !== undefined && !this.#tombstones.has(indexUuid)) this.#forgetOldestTombstone();
+    if (after !== undefined && !this.#next.tombstones.has(indexUuid)) this.#forgetOldestTombstone();
     const before = this.before.tombstones.get(indexUuid);
-    this.#tombstones = withValue(this.#tombstones, indexUuid, after);
+    this.#next.tombstones = withValue(this.#next.tombstones, indexUuid, after);
     this.#changes.set(`tombstone/${indexUuid}`, { kind: "tombstone", indexUuid, before, after });
   }
 
   /** Records that the node has no files of a deleted index. The last node ends the tombstone. */
   dropHolder(indexUuid: string, nodeId: string): void {
-    const tombstone = this.#tombstones.get(indexUuid);
+    const tombstone = this.#next.tombstones.get(indexUuid);
     if (tombstone === undefined || !Object.hasOwn(tombstone.holders, nodeId)) return;
     const others = Object.entries(tombstone.holders).filter(([holder]) => holder !== nodeId);
     const holders = Object.fromEntries(others);
@@ -204,19 +179,19 @@ export class Draft {
 
   setIntent(key: string, after: NodeIntent | undefined): void {
     const before = this.before.intents.get(key);
-    this.#intents = withValue(this.#intents, key, after);
+    this.#next.intents = withValue(this.#next.intents, key, after);
     this.#changes.set(`intent/${key}`, { kind: "intent", key, before, after });
   }
 
   setToken(name: string, after: AccessToken | undefined): void {
     const before = this.before.tokens.get(name);
-    this.#tokens = withValue(this.#tokens, name, after);
+    this.#next.tokens = withValue(this.#next.tokens, name, after);
     this.#changes.set(`token/${name}`, { kind: "token", name, before, after });
   }
 
   setTemplate(key: string, after: Template | undefined): void {
     const before = this.before.templates.get(key);
-    this.#templates = withValue(this.#templates, key, after);
+    this.#next.templates = withValue(this.#next.templates, key, after);
     this.#changes.set(`template/${key}`, { kind: "template", key, before, after });
   }
 
@@ -235,13 +210,9 @@ export class Draft {
     });
     const mappings = sharedMappings(this.before, record.mappings);
     const after = { ...record, mappings, shards, version: this.version };
-    this.#indices = this.#indices.set(record.name, after);
-    this.#changes.set(`index/${record.name}`, {
-      kind: "index",
-      name: record.name,
-      before: undefined,
-      after,
-    });
+    const { name } = record;
+    this.#next.indices = this.#next.indices.set(name, after);
+    this.#changes.set(`index/${name}`, { kind: "index", name, before: undefined, after });
   }
 
   /**
@@ -251,7 +222,7 @@ export class Draft {
   deleteIndex(index: IndexRecord): void {
     const { name, uuid } = index;
     const before = assertDefined(this.before.indices.get(name), "the deleted index exists");
-    this.#indices = this.#indices.delete(name);
+    this.#next.indices = this.#next.indices.delete(name);
     this.#changes.set(`index/${name}`, { kind: "index", name, before, after: undefined });
     const holders = holdersOf(index, this.before);
     if (Object.keys(holders).length === 0) return;
@@ -290,31 +261,13 @@ export class Draft {
     assert(result.ok || this.#changes.size === 0, "a rejected command changes nothing");
     if (this.#changes.size === 0) return { state: this.before, changes: [], result };
     for (const [name, edited] of this.#edited) {
-      this.#indices = this.#indices.set(name, edited.record);
+      this.#next.indices = this.#next.indices.set(name, edited.record);
     }
-    const state: ClusterState = {
-      ...this.before,
-      ...this.#meta,
-      version: this.version + this.#skippedVersionsCount,
-      settings: this.#settings,
-      settingsHistory: this.#settingsHistory,
-      backups: this.#backups,
-      purges: this.#purges,
-      nodes: this.#nodes,
-      absences: this.#absences,
-      indices: this.#indices,
-      tombstones: this.#tombstones,
-      intents: this.#intents,
-      tokens: this.#tokens,
-      templates: this.#templates,
-      moves: this.#moves,
-      lastMoveSeq: this.#lastMoveSeq,
-    };
-    return { state, changes: [...this.#changes.values()], result };
+    return { state: this.#next, changes: [...this.#changes.values()], result };
   }
 
   #moveRecords(index: IndexRecord, shard: ShardRecord, history: History): readonly MoveRecord[] {
-    const lastSeq = this.#lastMoveSeq;
+    const lastSeq = this.#next.lastMoveSeq;
     assert(shard.lastMoveSeq <= lastSeq, "a shard's lastMoveSeq never exceeds the cluster's");
     const { reason, plan, origin } = history.cause;
     return history.steps.map((step, number) => ({
@@ -339,15 +292,15 @@ export class Draft {
   #setMove(after: MoveRecord): void {
     const slot = moveKey(after.seq);
     const before = this.before.moves.get(slot);
-    this.#moves = this.#moves.set(slot, after);
+    this.#next.moves = this.#next.moves.set(slot, after);
     this.#changes.set(`move/${slot}`, { kind: "move", slot, before, after });
-    this.#lastMoveSeq = after.seq;
+    this.#next.lastMoveSeq = after.seq;
   }
 
   #edit(name: string): EditedIndex {
     const known = this.#edited.get(name);
     if (known !== undefined) return known;
-    const before = assertDefined(this.#indices.get(name), "the edited index exists");
+    const before = assertDefined(this.#next.indices.get(name), "the edited index exists");
     const shards = [...before.shards];
     const edited = { record: { ...before, shards }, shards };
     this.#edited.set(name, edited);
@@ -357,14 +310,13 @@ export class Draft {
   /** A removed node never confirms that it has deleted its files. */
   #withoutRemovedNodes(shard: ShardRecord): ShardRecord {
     if (shard.superseded.length === 0) return shard;
-    const state = { absences: this.#absences };
-    const superseded = shard.superseded.filter(({ nodeId }) => !isRemoved(state, nodeId));
+    const superseded = shard.superseded.filter(({ nodeId }) => !isRemoved(this.#next, nodeId));
     return superseded.length === shard.superseded.length ? shard : { ...shard, superseded };
   }
 
   #forgetOldestAbsence(exceptId: string): void {
-    if (this.#absences.size < limits.absencesCountMax) return;
-    const others = this.#absences
+    if (this.#next.absences.size < limits.absencesCountMax) return;
+    const others = this.#next.absences
       .sortedValues()
       .filter(({ nodeId, cause }) => cause !== "lost" && nodeId !== exceptId);
     if (others.length < limits.absencesCountMax) return;
@@ -373,12 +325,9 @@ export class Draft {
   }
 
   #forgetOldestTombstone(): void {
-    if (this.#tombstones.size < limits.tombstonesCountMax) return;
-    let oldest: Tombstone | undefined;
-    for (const tombstone of this.#tombstones.values()) {
-      if (oldest === undefined || isOlder(tombstone, oldest)) oldest = tombstone;
-    }
-    if (oldest !== undefined) this.setTombstone(oldest.indexUuid, undefined);
+    if (this.#next.tombstones.size < limits.tombstonesCountMax) return;
+    const oldest = [...this.#next.tombstones.values()].reduce((a, b) => (isOlder(b, a) ? b : a));
+    this.setTombstone(oldest.indexUuid, undefined);
   }
 }
 
@@ -431,9 +380,6 @@ export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record
   return Object.fromEntries([...entries].sort(([a], [b]) => compareStrings(a, b)));
 }
 
-export type Found<T> =
-  ({ readonly found: true } & T) | { readonly found: false; readonly why: Rejection };
-
 /** Version and UUID of the index that the caller has read (optimistic locking). */
 export interface IndexPrecondition {
   readonly expectedVersion?: number;
@@ -451,20 +397,19 @@ export interface IndexTarget extends IndexPrecondition {
 export function findIndex(
   draft: Draft,
   { name, expectedUuid, expectedVersion }: IndexTarget,
-): Found<{ readonly index: IndexRecord }> {
+): IndexRecord | Rejection {
   const index = draft.index(name);
-  if (index === undefined) return { found: false, why: indexNotFound(name) };
+  if (index === undefined) return indexNotFound(name);
   const uuidFits = expectedUuid === undefined || expectedUuid === index.uuid;
   const versionFits = expectedVersion === undefined || expectedVersion === index.version;
-  if (uuidFits && versionFits) return { found: true, index };
+  if (uuidFits && versionFits) return index;
   const expected = uuidFits ? `version ${String(expectedVersion)}` : `uuid ${expectedUuid}`;
-  const why = rejection(
+  return rejection(
     "version_conflict",
     `index [${name}] is at version ${String(index.version)} with uuid ${index.uuid}, ` +
       `not at ${expected}; read it again, then retry`,
     { index: name, currentVersion: index.version, currentUuid: index.uuid },
   );
-  return { found: false, why };
 }
 
 export function deleteBlock(state: ClusterState, index: IndexRecord): Rejection | undefined {
@@ -476,19 +421,19 @@ export function deleteBlock(state: ClusterState, index: IndexRecord): Rejection 
   return rejection("wrong_state", text, { index: index.name });
 }
 
-export function findShard(
-  draft: Draft,
-  ref: ShardRef,
-): Found<{ readonly index: IndexRecord; readonly shard: ShardRecord }> {
+export interface FoundShard {
+  readonly index: IndexRecord;
+  readonly shard: ShardRecord;
+}
+
+export function findShard(draft: Draft, ref: ShardRef): FoundShard | Rejection {
   const index = draft.index(ref.indexName);
-  if (index === undefined) return { found: false, why: indexNotFound(ref.indexName) };
+  if (index === undefined) return indexNotFound(ref.indexName);
   if (index.uuid !== ref.indexUuid) {
-    return { found: false, why: indexUuidNotFound(ref.indexName, ref.indexUuid) };
+    return indexUuidNotFound(ref.indexName, ref.indexUuid);
   }
   const shard = index.shards[ref.shard];
-  return shard === undefined
-    ? { found: false, why: noShard(index, ref.shard) }
-    : { found: true, index, shard };
+  return shard === undefined ? noShard(index, ref.shard) : { index, shard };
 }
 
 export function noShard(index: IndexRecord, shard: number): Rejection {
@@ -501,21 +446,17 @@ export function shardBefore(draft: Draft, ref: ShardRef): ShardRecord | undefine
   return index?.uuid === ref.indexUuid ? index.shards[ref.shard] : undefined;
 }
 
-export function findLiveDataNode(
-  draft: Draft,
-  nodeId: string,
-): Found<{ readonly node: NodeRecord }> {
+export function findLiveDataNode(draft: Draft, nodeId: string): NodeRecord | Rejection {
   const node = draft.node(nodeId);
-  if (node === undefined) return { found: false, why: nodeNotFound(nodeId) };
+  if (node === undefined) return nodeNotFound(nodeId);
   if (node.status === "offline") {
-    const why = rejection("wrong_state", `node [${nodeId}] is offline; choose another`, { nodeId });
-    return { found: false, why };
+    return rejection("wrong_state", `node [${nodeId}] is offline; choose another`, { nodeId });
   }
   if (node.nodeType !== "data") {
     const text = `node [${nodeId}] is a ${node.nodeType} node and holds no shards`;
-    return { found: false, why: rejection("wrong_state", text, { nodeId }) };
+    return rejection("wrong_state", text, { nodeId });
   }
-  return { found: true, node };
+  return node;
 }
 
 export function hasCapabilityNow(draft: Draft, nodeId: string, capability: Capability): boolean {
@@ -546,7 +487,17 @@ export function staleEpoch(draft: Draft, epoch: number): Rejection | undefined {
   return epoch === 0 || epoch === current ? undefined : epochMismatch(epoch, current);
 }
 
-export function shardRejection(index: IndexRecord, shard: ShardRecord, problem: string): Rejection {
+/** Returns the `apply` of a command that {@link staleEpoch} must accept first. */
+export function inEpoch<C extends { readonly epoch: number }>(
+  apply: (draft: Draft, command: C) => CommandResult,
+): (draft: Draft, command: C) => CommandResult {
+  return (draft, command) => {
+    const stale = staleEpoch(draft, command.epoch);
+    return stale === undefined ? apply(draft, command) : rejected(stale);
+  };
+}
+
+export function shardRejection({ index, shard }: FoundShard, problem: string): Rejection {
   const text = `shard [${index.name}][${String(shard.number)}]: ${problem}`;
   return rejection("wrong_state", text, { index: index.name, shard: shard.number });
 }

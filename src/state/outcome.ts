@@ -39,6 +39,11 @@ export function rejected(why: Rejection): { readonly ok: false } & Rejection {
   return { ok: false, ...why };
 }
 
+/** For functions that return either their result or a rejection. No result has a field `code`. */
+export function isRejection(value: object): value is Rejection {
+  return "code" in value;
+}
+
 export function rejection(code: ErrorCode, message: string, details: ErrorDetails = {}): Rejection {
   return { code, message, details };
 }

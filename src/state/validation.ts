@@ -17,7 +17,7 @@ export function invalid(label: string, problem: string): Rejection {
 
 /** Returns the problem of the first item that has one. */
 export function firstProblem<T>(
-  items: readonly T[],
+  items: Iterable<T>,
   problemOf: (item: T) => Rejection | undefined,
 ): Rejection | undefined {
   for (const item of items) {
@@ -99,13 +99,14 @@ export function nodeIdProblem(nodeId: string): Rejection | undefined {
 const printableAscii = /^[ -~]*$/;
 
 export function textProblem(label: string, text: string, lengthMax: number): Rejection | undefined {
-  if (text.length > lengthMax) {
-    const length = String(text.length);
-    return invalid(label, `has ${length} characters; use at most ${String(lengthMax)}`);
-  }
+  if (text.length > lengthMax) return tooLong(label, text, lengthMax);
   if (printableAscii.test(text)) return undefined;
   if (hasControl(text)) return invalid(label, "must not contain control characters");
   return isWellFormed(text) ? undefined : invalid(label, "must not contain half a surrogate pair");
+}
+
+function tooLong(label: string, { length }: string, lengthMax: number): Rejection {
+  return invalid(label, `has ${String(length)} characters; use at most ${String(lengthMax)}`);
 }
 
 /** Like {@link textProblem}, but the text must not be empty. */
@@ -152,7 +153,8 @@ export function recordProblem(
   for (const key of keys) {
     const value = record[key] ?? null;
     if (value === "" && plainName.test(key)) continue;
-    const problem = keyProblem(label, key) ?? valueProblem(`${label} [${key}]`, value, max);
+    const problem =
+      keyProblem(label, key) ?? valueProblem(`${label} [${key}]`, value, max.valueLength);
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -169,13 +171,10 @@ function keyProblem(label: string, key: string): Rejection | undefined {
 function valueProblem(
   label: string,
   value: string | null,
-  max: { readonly valueLength: number },
+  lengthMax: number,
 ): Rejection | undefined {
   if (value === null) return undefined;
-  if (value.length > max.valueLength) {
-    const length = String(value.length);
-    return invalid(label, `has ${length} characters; use at most ${String(max.valueLength)}`);
-  }
+  if (value.length > lengthMax) return tooLong(label, value, lengthMax);
   return isWellFormed(value) ? undefined : invalid(label, "must not contain half a surrogate pair");
 }
 

@@ -21,6 +21,7 @@ import {
 } from "../model/model.js";
 import {
   done,
+  isRejection,
   nodeNotFound,
   rejected,
   rejection,
@@ -292,8 +293,8 @@ function strayNodeProblem(
   { nodeId, shard }: StrayShard,
 ): Rejection | undefined {
   const holder = findLiveDataNode(draft, nodeId);
-  if (!holder.found) return holder.why;
-  if (hasCapability(holder.node, "peer_recovery")) return undefined;
+  if (isRejection(holder)) return holder;
+  if (hasCapability(holder, "peer_recovery")) return undefined;
   const text =
     `shard [${name}][${String(shard)}]: node [${nodeId}] cannot delete the files of shards; ` +
     "stop it, move the folder of the index away, and start it again";
@@ -310,11 +311,8 @@ function usedCopyProblem(
     shard.inSync.includes(allocationId) ||
     [...shard.copies, ...formerPrimaries(shard)].some((copy) => copy.allocationId === allocationId);
   if (!isUsed) return undefined;
-  return shardRejection(
-    index,
-    shard,
-    `the copy on node [${nodeId}] belongs to this shard and is not dangling`,
-  );
+  const text = `the copy on node [${nodeId}] belongs to this shard and is not dangling`;
+  return shardRejection({ index, shard }, text);
 }
 
 function addToTombstone(draft: Draft, { name, uuid, shards }: IndexDiscard): void {

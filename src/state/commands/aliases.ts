@@ -5,7 +5,7 @@
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import type { Steps } from "../../base/steps.js";
-import { boolean, list, object, oneOf, optional, string, union } from "../encoding/codec.js";
+import { boolean, list, oneOf, optional, string, union } from "../encoding/codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
@@ -64,27 +64,23 @@ export interface IndexAliases {
   readonly actions: readonly AliasAction[];
 }
 
-type ActionOf<A extends AliasAction["action"]> = Extract<AliasAction, { readonly action: A }>;
 const actionCodec = union<AliasAction, "action">("action", {
-  add: object<ActionOf<"add">>({
+  add: {
     action: oneOf("add"),
     indexName: string,
     alias: string,
     filter: string,
     options: aliasOptionsCodec,
     otherIndices: optional(list(string)),
-  }),
-  remove: object<ActionOf<"remove">>({
+  },
+  remove: {
     action: oneOf("remove"),
     indexName: string,
     alias: string,
     mustExist: boolean,
     otherIndices: optional(list(string)),
-  }),
-  removeIndex: object<ActionOf<"removeIndex">>({
-    action: oneOf("removeIndex"),
-    indexName: string,
-  }),
+  },
+  removeIndex: { action: oneOf("removeIndex"), indexName: string },
 });
 
 export const aliasCommands: CommandTable<IndexAliases> = {
@@ -273,11 +269,9 @@ export function newAliasesConflict(
 ): Rejection | undefined {
   const plan: Plan = new Map([[index.name, aliasesOf(index)]]);
   if (changed !== undefined) plan.set(changed.name, aliasesOf(changed));
-  for (const [alias, planned] of plannedUses(plan, Object.keys(index.aliases))) {
-    const why = crossIndexProblem(before, plan, alias, planned);
-    if (why !== undefined) return why;
-  }
-  return undefined;
+  return firstProblem(plannedUses(plan, Object.keys(index.aliases)), ([alias, planned]) =>
+    crossIndexProblem(before, plan, alias, planned),
+  );
 }
 
 /** Returns the value for `IndexRecord.aliasOptions`, which omits aliases without options. */
@@ -323,11 +317,8 @@ function planProblem(
     const why = crossIndexProblem(before, plan, alias, planned);
     if (why !== undefined) return why;
   }
-  for (const [name, aliases] of plan) {
-    const why = aliases && sizeProblem(name, aliases, before.featureVersion);
-    if (why !== undefined) return why;
-  }
-  return undefined;
+  const { featureVersion } = before;
+  return firstProblem(plan, ([name, all]) => all && sizeProblem(name, all, featureVersion));
 }
 
 interface AliasUse {

@@ -3,17 +3,17 @@ import { afterMoveEvent, lostVersionsCount, type MoveEvent } from "../backend-mo
 import {
   boolean,
   natural,
-  object,
   oneOf,
   optional,
   string,
   union,
+  withText,
   type Codec,
 } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { backendOf, backendField, type Backend } from "../model/model.js";
-import { done, rejected, rejection, type CommandResult } from "../outcome.js";
+import { done, isRejection, rejected, rejection, type CommandResult } from "../outcome.js";
 import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -59,23 +59,23 @@ export interface ClusterBackedUp {
 }
 
 /** An unsupported feature version fails to decode, which stops the member. */
-const featureVersion: Codec<number> = {
+const featureVersion: Codec<number> = withText({
   encode: (version) => natural.encode(version),
   decode: (json) => {
     const version = natural.decode(json) ?? 0;
     return featureVersionProblem(version) === undefined ? version : undefined;
   },
-};
+});
 
 const moveEvent = union<MoveEvent, "step">("step", {
-  request: object({ step: oneOf("request") }),
-  cancel: object({ step: oneOf("cancel"), acceptsDataLoss: optional(boolean) }),
-  close: object({ step: oneOf("close"), id: natural }),
-  reopen: object({ step: oneOf("reopen"), id: natural }),
-  expire: object({ step: oneOf("expire"), id: natural }),
-  finish: object({ step: oneOf("finish"), id: natural }),
-  dismiss: object({ step: oneOf("dismiss"), id: natural }),
-  refuse: object({ step: oneOf("refuse"), id: natural, reason: string }),
+  request: { step: oneOf("request") },
+  cancel: { step: oneOf("cancel"), acceptsDataLoss: optional(boolean) },
+  close: { step: oneOf("close"), id: natural },
+  reopen: { step: oneOf("reopen"), id: natural },
+  expire: { step: oneOf("expire"), id: natural },
+  finish: { step: oneOf("finish"), id: natural },
+  dismiss: { step: oneOf("dismiss"), id: natural },
+  refuse: { step: oneOf("refuse"), id: natural, reason: string },
 });
 
 const noClusterToMove = rejection("wrong_state", "there is no cluster to move yet");
@@ -151,7 +151,7 @@ function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult 
     nowMs: context.nowMs,
     version,
   });
-  if ("code" in after) return rejected(after);
+  if (isRejection(after)) return rejected(after);
   if (after !== before) draft.setCluster(after);
   const losesData = event.step === "reopen" && before.backendMove?.acceptsDataLoss === true;
   if (losesData && isEnabled(before, "skippedVersions"))

@@ -12,8 +12,8 @@ import { boolean, list, natural, object, optional, string } from "../encoding/co
 import {
   deleteBlock,
   findIndex,
+  inEpoch,
   preconditionFields,
-  staleEpoch,
   type Draft,
   type IndexTarget,
 } from "../draft.js";
@@ -28,7 +28,14 @@ import {
   type ShardRecord,
   type Tombstone,
 } from "../model/model.js";
-import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import {
+  done,
+  isRejection,
+  rejected,
+  rejection,
+  type CommandResult,
+  type Rejection,
+} from "../outcome.js";
 import { changeBlock, deletionBlock } from "../settings/protections.js";
 import type { PurgeRecord } from "../model/purge-record.js";
 import {
@@ -89,12 +96,12 @@ export const deletedIndexCommands: CommandTable<
     codec: { name: string, ...preconditionFields },
     validate: indexTargetProblem,
     apply: (draft, command) => {
-      const found = findIndex(draft, command);
-      if (!found.found) return rejected(found.why);
-      const why = deleteBlock(draft.before, found.index);
+      const index = findIndex(draft, command);
+      if (isRejection(index)) return rejected(index);
+      const why = deleteBlock(draft.before, index);
       if (why !== undefined) return rejected(why);
-      draft.deleteIndex(found.index);
-      return done(found.index.uuid);
+      draft.deleteIndex(index);
+      return done(index.uuid);
     },
   },
   "index.undelete": {
@@ -128,7 +135,7 @@ export const deletedIndexCommands: CommandTable<
       indexUuidProblem(indexUuid) ??
       naturalProblem("time of deletion", deletedAtMs) ??
       batchProblem(shards, (shard) => naturalProblem("shard", shard)),
-    apply: noteMissing,
+    apply: inEpoch(noteMissing),
     since: introducedBy("absences", "tracking the copies of a deleted index"),
   },
 };
@@ -157,8 +164,6 @@ function purge(draft: Draft, { uuids, reasons }: IndexPurge): CommandResult {
 
 function noteMissing(draft: Draft, command: ShardMissing): CommandResult {
   const { nodeId, indexUuid, deletedAtMs, shards } = command;
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const tombstone = draft.tombstones.get(indexUuid);
   if (tombstone?.kept === undefined || tombstone.deletedAtMs !== deletedAtMs) return done();
   const sorted = sortedNumbers(new Set(shards));

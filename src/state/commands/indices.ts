@@ -51,7 +51,14 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../model/model.js";
-import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import {
+  done,
+  isRejection,
+  rejected,
+  rejection,
+  type CommandResult,
+  type Rejection,
+} from "../outcome.js";
 import { changeBlock, creationBlock, shardLimitProblem } from "../settings/protections.js";
 import {
   changedExpansion,
@@ -207,9 +214,9 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
     codec: { name: string, state: indexStateCodec, ...preconditionFields },
     validate: indexTargetProblem,
     apply: (draft, command) => {
-      const found = findIndex(draft, command);
-      if (!found.found) return rejected(found.why);
-      const { name, uuid, state, settings } = found.index;
+      const index = findIndex(draft, command);
+      if (isRejection(index)) return rejected(index);
+      const { name, uuid, state, settings } = index;
       const isOpened = state === "closed" && command.state === "open";
       const why = shardLimitProblem(draft.before, isOpened ? copiesCountOf(settings) : 0);
       if (why !== undefined) return rejected(why);
@@ -304,8 +311,8 @@ const creationCause: Cause = { reason: "index created", plan: "", origin: "plann
 function createWithSource(draft: Draft, command: IndexCreate): CommandResult {
   if (command.mappingsOf === undefined) return createIndex(draft, command);
   const source = findIndex(draft, command.mappingsOf);
-  if (!source.found) return rejected(changedMappingSource);
-  return createIndex(draft, { ...command, mappings: source.index.mappings });
+  if (isRejection(source)) return rejected(changedMappingSource);
+  return createIndex(draft, { ...command, mappings: source.mappings });
 }
 
 /** A copy stays unassigned if `places` has no node for it, or if that node is now unsuitable. */
@@ -314,10 +321,10 @@ function createIndex(
   { rollover, places = [], ...given }: IndexCreate,
 ): CommandResult {
   const rolled = rollover && rolledOver(draft.before, given, rollover);
-  if (rolled !== undefined && "why" in rolled) return rejected(rolled.why);
+  if (rolled !== undefined && isRejection(rolled)) return rejected(rolled);
   // In a rollover, `next` has the aliases of the new index, and `previous` those of the old write
   // index.
-  const { next, previous } = rolled?.aliases ?? {};
+  const { next, previous } = rolled ?? {};
   const command = { ...given, ...next };
   const why =
     newIndexConflict(draft, command, previous) ??
@@ -346,7 +353,7 @@ function createIndex(
 function firstEngineKind(draft: Draft, places: readonly NewCopyPlace[]): WithEngineKind {
   for (const { nodeId } of places) {
     const holder = findLiveDataNode(draft, nodeId);
-    if (holder.found) return engineKindField(holder.node);
+    if (!isRejection(holder)) return engineKindField(holder);
   }
   return {};
 }
@@ -443,11 +450,11 @@ function copiesProblem(draft: Draft, addedCount: number): Rejection | undefined 
 }
 
 function changeSettings(draft: Draft, command: IndexSettingsUpdate): CommandResult {
-  const found = findIndex(draft, command);
-  if (!found.found) return rejected(found.why);
-  const { name, uuid, settings: before, shards } = found.index;
+  const index = findIndex(draft, command);
+  if (isRejection(index)) return rejected(index);
+  const { name, uuid, settings: before, shards } = index;
   const settings = patchSettings(before, command.patch);
-  const expansion = changedExpansion(draft.before, found.index, command.patch.custom ?? {});
+  const expansion = changedExpansion(draft.before, index, command.patch.custom ?? {});
   const isSame = indexSettingsCodec.text(settings) === indexSettingsCodec.text(before);
   if (isSame && expansion === undefined) return done(uuid);
   const { numberOfReplicas } = settings;
@@ -456,7 +463,7 @@ function changeSettings(draft: Draft, command: IndexSettingsUpdate): CommandResu
     customCountProblem(settings) ??
     settingsLengthProblem(settings.custom) ??
     copiesProblem(draft, addedCount) ??
-    replicasProblem(draft, found.index, { addedCount, epoch: command.epoch });
+    replicasProblem(draft, index, { addedCount, epoch: command.epoch });
   if (why !== undefined) return rejected(why);
   draft.setMetadata(name, { settings, ...expansion });
   if (numberOfReplicas === before.numberOfReplicas) return done(uuid);

@@ -19,7 +19,14 @@ import {
   toMappingTree,
 } from "../mappings/mapping.js";
 import type { FieldMapping, Mappings } from "../model/model.js";
-import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import {
+  done,
+  isRejection,
+  rejected,
+  rejection,
+  type CommandResult,
+  type Rejection,
+} from "../outcome.js";
 import { changeBlock } from "../settings/protections.js";
 import { sharedMappings } from "../encoding/state-size.js";
 import { indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
@@ -50,15 +57,15 @@ export const mappingCommands: CommandTable<IndexMappings> = {
 
 /** A changed mapping is stored in OpenSearch's format, even if it originally came over gRPC. */
 function* extendMapping(draft: Draft, command: IndexMappings): Steps<CommandResult> {
-  const found = findIndex(draft, command);
-  if (!found.found) return rejected(found.why);
-  const { name, uuid, mappings } = found.index;
+  const index = findIndex(draft, command);
+  if (isRejection(index)) return rejected(index);
+  const { name, uuid, mappings } = index;
   const added = membersOf(command.mapping);
   const before = membersOf(mappings);
   yield;
   const result = yield* mergedText(before, added, name);
   yield;
-  if ("why" in result) return rejected(result.why);
+  if (isRejection(result)) return rejected(result);
   const { text } = result;
   const limit = limits.mappingLengthMax;
   if (text === undefined || text.length > limit) {
@@ -75,7 +82,7 @@ function* extendMapping(draft: Draft, command: IndexMappings): Steps<CommandResu
 type Members = ReadonlyMap<string, string>;
 
 /** `text` is undefined if the merged mapping is nested too deeply. */
-type MergedText = { readonly text: string | undefined } | { readonly why: Rejection };
+type MergedText = { readonly text: string | undefined } | Rejection;
 
 /**
  * Parses only the members and top-level fields that the merge reads, and copies the text of all
@@ -89,7 +96,7 @@ function* mergedText(was: Members, is: Members, index: string): Steps<MergedText
   const added = parsedMembers(is, mergesFields ? [...fixedRootKeys, "properties"] : fixedRootKeys);
   const properties = parsedMembers(fields, keysOf(propertiesOf(added)));
   const result = yield* mergeSteps({ ...parsedMembers(was, fixedRootKeys), properties }, added);
-  if ("problem" in result) return { why: rejection("invalid_argument", result.problem, { index }) };
+  if ("problem" in result) return rejection("invalid_argument", result.problem, { index });
   const members = new Map([...was, ...is]);
   if (!mergesFields) return { text: joinedMembers(members) };
   for (const [name, field] of entriesOf(propertiesOf(result.merged))) {
@@ -104,7 +111,7 @@ function* mergedText(was: Members, is: Members, index: string): Steps<MergedText
   const isFew = objectsCountMax(text) <= limits.mappingFieldsCountMax + 1;
   yield;
   const why = isFew ? undefined : mappingTreeProblem(parsedMembers(members, ["properties"]));
-  return why === undefined ? { text: joinedMembers(members) } : { why };
+  return why ?? { text: joinedMembers(members) };
 }
 
 /** An upper bound for the number of objects in a JSON text. */

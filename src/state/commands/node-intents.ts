@@ -4,7 +4,7 @@
  * restarted can be offline for a while.
  */
 import { boolean, natural, string } from "../encoding/codec.js";
-import { staleEpoch, type Draft } from "../draft.js";
+import { inEpoch, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import {
   intentKey,
@@ -71,7 +71,7 @@ export const nodeIntentCommands: CommandTable<NodeIntentSet | NodeIntentClear | 
   "node.intentClear": {
     codec: { nodeId: string, intent: intentKindCodec, onlyExpired: boolean, epoch: natural },
     validate: ({ nodeId, epoch }) => nodeIdProblem(nodeId) ?? naturalProblem("epoch", epoch),
-    apply: clearIntent,
+    apply: inEpoch(clearIntent),
   },
   "node.intentNoted": {
     codec: {
@@ -86,7 +86,7 @@ export const nodeIntentCommands: CommandTable<NodeIntentSet | NodeIntentClear | 
       naturalProblem("epoch", epoch) ??
       naturalProblem("copies", copies) ??
       naturalProblem("bytes", bytes),
-    apply: recordBaseline,
+    apply: inEpoch(recordBaseline),
   },
 };
 
@@ -128,8 +128,6 @@ function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
 }
 
 function clearIntent(draft: Draft, command: NodeIntentClear): CommandResult {
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const key = intentKey(command.intent, command.nodeId);
   const known = draft.before.intents.get(key);
   if (known === undefined) return done();
@@ -139,8 +137,6 @@ function clearIntent(draft: Draft, command: NodeIntentClear): CommandResult {
 }
 
 function recordBaseline(draft: Draft, command: NodeIntentNoted): CommandResult {
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const key = intentKey(command.intent, command.nodeId);
   const known = draft.before.intents.get(key);
   if (known === undefined || known.copiesAtStart >= 0) return done();

@@ -6,7 +6,7 @@
 import { sortedStrings } from "../../base/sorted.js";
 import { integer, list, natural, optional, string } from "../encoding/codec.js";
 import { arrivalOf, endsAddressChange, isLaterCall } from "../nodes/coordination-nodes.js";
-import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
+import { inEpoch, sortedRecord, type Draft } from "../draft.js";
 import { engineKindField } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
 import {
@@ -30,6 +30,7 @@ import {
   type Rejection,
 } from "../outcome.js";
 import {
+  firstProblem,
   integerProblem,
   invalid,
   naturalProblem,
@@ -177,7 +178,7 @@ export const nodeCommands: CommandTable<
   "node.dangling": {
     codec: { epoch: natural, nodeId: string, dangling: list(shardRefCodec) },
     validate: danglingProblem,
-    apply: setDangling,
+    apply: inEpoch(setDangling),
   },
   "node.coordinationCall": {
     codec: { epoch: natural, nodeId: string, incarnation: natural, ageMs: natural },
@@ -186,7 +187,7 @@ export const nodeCommands: CommandTable<
       naturalProblem("epoch", epoch) ??
       naturalProblem("incarnation", incarnation) ??
       naturalProblem("age of the call", ageMs),
-    apply: noteCoordinationCall,
+    apply: inEpoch(noteCoordinationCall),
     since: introducedBy("coordinationDelays", "recording the calls of coordination nodes"),
   },
 };
@@ -222,14 +223,11 @@ function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection |
   const problem = nodeIdProblem(nodeId) ?? naturalProblem("epoch", epoch);
   if (problem !== undefined) return problem;
   const max = limits.reportedNameLengthMax;
-  for (const { indexName, indexUuid, shard } of dangling) {
-    if (indexName.length > max || indexUuid.length > max) {
-      return invalid("dangling shard", `has a name longer than ${String(max)} characters`);
-    }
-    const numberProblem = naturalProblem("dangling shard", shard);
-    if (numberProblem !== undefined) return numberProblem;
-  }
-  return undefined;
+  return firstProblem(dangling, ({ indexName, indexUuid, shard }) =>
+    indexName.length > max || indexUuid.length > max
+      ? invalid("dangling shard", `has a name longer than ${String(max)} characters`)
+      : naturalProblem("dangling shard", shard),
+  );
 }
 
 /**
@@ -326,8 +324,6 @@ function staleIncarnation({ nodeId, incarnation }: NodeRecord, advice: string): 
 }
 
 function setDangling(draft: Draft, command: NodeDangling): CommandResult {
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const node = draft.node(command.nodeId);
   if (node === undefined) return rejected(nodeNotFound(command.nodeId));
   const dangling = sortedDangling(command.dangling);
@@ -339,8 +335,6 @@ function setDangling(draft: Draft, command: NodeDangling): CommandResult {
 }
 
 function noteCoordinationCall(draft: Draft, command: NodeCoordinationCall): CommandResult {
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const node = draft.node(command.nodeId);
   if (node === undefined) return rejected(nodeNotFound(command.nodeId));
   if (node.incarnation !== command.incarnation) {

@@ -86,13 +86,13 @@ export function rolledOver(
   state: ClusterState,
   next: WithAliases,
   { alias, indexName }: Rollover,
-): { readonly aliases: AliasesAfter } | { readonly why: Rejection } {
+): AliasesAfter | Rejection {
   const writer = writeIndexOf(state, alias);
   if (writer?.name !== indexName) {
     const text =
       `alias [${alias}] does not write to index [${indexName}] any more; repeat the request, ` +
       "which then uses the current write index";
-    return { why: rejection("version_conflict", text, { alias, index: indexName }) };
+    return rejection("version_conflict", text, { alias, index: indexName });
   }
   const { aliases, aliasOptions = {} } = writer;
   const options = optionsOf(writer, alias);
@@ -101,16 +101,14 @@ export function rolledOver(
   const others = Object.entries(aliases).filter(([name]) => name !== alias);
   const otherOptions = Object.entries(aliasOptions).filter(([name]) => name !== alias);
   return {
-    aliases: {
-      next: {
-        aliases: sortedRecord(Object.entries({ ...next.aliases, [alias]: aliases[alias] ?? "" })),
-        aliasOptions: { ...next.aliasOptions, [alias]: options },
-      },
-      previous: {
-        name: indexName,
-        aliases: keepsAlias ? aliases : Object.fromEntries(others),
-        aliasOptions: recordedOptions(keepsAlias ? Object.entries(readOnly) : otherOptions),
-      },
+    next: {
+      aliases: sortedRecord(Object.entries({ ...next.aliases, [alias]: aliases[alias] ?? "" })),
+      aliasOptions: { ...next.aliasOptions, [alias]: options },
+    },
+    previous: {
+      name: indexName,
+      aliases: keepsAlias ? aliases : Object.fromEntries(others),
+      aliasOptions: recordedOptions(keepsAlias ? Object.entries(readOnly) : otherOptions),
     },
   };
 }

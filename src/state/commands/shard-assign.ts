@@ -10,7 +10,6 @@ import {
   boolean,
   list,
   natural,
-  object,
   oneOf,
   optional,
   string,
@@ -21,11 +20,12 @@ import {
   findLiveDataNode,
   findShard,
   hasCapabilityNow,
+  inEpoch,
   shardBefore,
   shardRejection,
-  staleEpoch,
   versionConflict,
   type Draft,
+  type FoundShard,
 } from "../draft.js";
 import { isBoundToKind, otherKindText } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
@@ -45,6 +45,7 @@ import {
 import {
   accepted,
   doneItems,
+  isRejection,
   rejected,
   rejection,
   shardNotFound,
@@ -152,24 +153,17 @@ const decision: Fields<CopyDecision> = {
 const placeDecision: Fields<PlaceDecision> = { ...decision, nodeId: string, allocationId: string };
 const forceDecision: Fields<ForceDecision> = { ...placeDecision, acceptDataLoss: boolean };
 const assignmentCodec = union<Assignment, "action">("action", {
-  assign: object<AssignmentOf<"assign">>({
-    action: oneOf("assign"),
-    ...placeDecision,
-    source: recoverySourceCodec,
-  }),
-  resume: object<AssignmentOf<"resume">>({ action: oneOf("resume"), ...decision }),
-  relocate: object<AssignmentOf<"relocate">>({ action: oneOf("relocate"), ...placeDecision }),
-  swapPrimary: object<AssignmentOf<"swapPrimary">>({ action: oneOf("swapPrimary"), ...decision }),
-  cancel: object<AssignmentOf<"cancel">>({ action: oneOf("cancel"), ...decision }),
-  stalePrimary: object<AssignmentOf<"stalePrimary">>({
+  assign: { action: oneOf("assign"), ...placeDecision, source: recoverySourceCodec },
+  resume: { action: oneOf("resume"), ...decision },
+  relocate: { action: oneOf("relocate"), ...placeDecision },
+  swapPrimary: { action: oneOf("swapPrimary"), ...decision },
+  cancel: { action: oneOf("cancel"), ...decision },
+  stalePrimary: {
     action: oneOf("stalePrimary"),
     ...forceDecision,
     replacesActive: optional(boolean),
-  }),
-  emptyPrimary: object<AssignmentOf<"emptyPrimary">>({
-    action: oneOf("emptyPrimary"),
-    ...forceDecision,
-  }),
+  },
+  emptyPrimary: { action: oneOf("emptyPrimary"), ...forceDecision },
 });
 
 export const shardAssignCommands: CommandTable<ShardAssign> = {
@@ -186,12 +180,10 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
       textProblem("plan", plan, limits.planIdLengthMax) ??
       textProblem("origin", origin, limits.originLengthMax) ??
       batchProblem(assignments, assignmentProblem),
-    apply: (draft, { epoch, assignments, reason, plan, origin }) => {
-      const stale = staleEpoch(draft, epoch);
-      if (stale !== undefined) return rejected(stale);
+    apply: inEpoch((draft, { assignments, reason, plan, origin }) => {
       const cause = { reason, plan, origin };
       return doneItems(assignments.map((item) => applyAssignment(draft, item, cause)));
-    },
+    }),
     since: (state, { assignments }) => {
       const isReplacing = assignments.some(
         (item) => item.action === "stalePrimary" && item.replacesActive !== undefined,
@@ -212,23 +204,20 @@ function assignmentProblem(item: Assignment): Rejection | undefined {
   );
 }
 
-/** The changed shard with the events (`steps`) for its history, or the reason for a rejection. */
-type Decided =
-  { readonly shard: ShardRecord; readonly steps: readonly Step[] } | { readonly why: Rejection };
-
-interface Subject {
-  readonly draft: Draft;
-  readonly index: IndexRecord;
+/** The changed shard with the events (`steps`) for its history. */
+interface Changed {
   readonly shard: ShardRecord;
+  readonly steps: readonly Step[];
 }
+type Decided = Changed | Rejection;
 
-function reject({ index, shard }: Subject, problem: string): { readonly why: Rejection } {
-  return { why: shardRejection(index, shard, problem) };
+interface Subject extends FoundShard {
+  readonly draft: Draft;
 }
 
 function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResult {
   const found = findShard(draft, item);
-  if (!found.found) return rejected(found.why);
+  if (isRejection(found)) return rejected(found);
   const { index, shard } = found;
   // One log entry may assign a primary and its empty replicas. The first assignment changes the
   // version of the shard, so each of them compares its expected version with the version before the
@@ -239,7 +228,7 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   const conflict = versionConflict(index, expected, item.expectedShardVersion);
   if (conflict !== undefined) return rejected(conflict);
   const decided = decide({ draft, index, shard }, item);
-  if ("why" in decided) return rejected(decided.why);
+  if (isRejection(decided)) return rejected(decided);
   draft.setShard(index.name, decided.shard, { steps: decided.steps, cause });
   const engineKind = "nodeId" in item ? draft.node(item.nodeId)?.engineKind : index.engineKind;
   // The index keeps its version, so that a conditional change after its creation has no conflict.
@@ -252,7 +241,7 @@ function decide(subject: Subject, item: Assignment): Decided {
   const copy = copyInSlot(shard, item.slot);
   const isForced = item.action === "stalePrimary" || item.action === "emptyPrimary";
   if (isForced) return decideForced(subject, item);
-  if (copy === undefined) return { why: noSlot(index, shard, item.slot) };
+  if (copy === undefined) return noSlot(index, shard, item.slot);
   switch (item.action) {
     case "assign":
       return decideAssign(subject, copy, item);
@@ -269,14 +258,14 @@ function decide(subject: Subject, item: Assignment): Decided {
 
 function decideAssign(subject: Subject, copy: ShardCopy, item: AssignmentOf<"assign">): Decided {
   if (!isLegal(copy, "assign") || copy.state !== "UNASSIGNED") {
-    return reject(subject, `slot ${String(item.slot)} is ${copy.state}`);
+    return shardRejection(subject, `slot ${String(item.slot)} is ${copy.state}`);
   }
   const why =
     targetNodeProblem(subject, item) ??
     (copy.role === "primary"
       ? primarySourceProblem(subject, item.source)
       : replicaSourceProblem(subject, item));
-  if (why !== undefined) return { why };
+  if (why !== undefined) return why;
   const { nodeId, allocationId, source } = item;
   const sinceMs = subject.draft.context.nowMs;
   return {
@@ -293,32 +282,29 @@ function stepOnto(
   return stepTo(event, { ...old, nodeId, allocationId }, old.nodeId);
 }
 
-function primarySourceProblem(
-  { index, shard }: Subject,
-  source: RecoverySource,
-): Rejection | undefined {
-  if (shard.everStarted) {
+function primarySourceProblem(subject: Subject, source: RecoverySource): Rejection | undefined {
+  if (subject.shard.everStarted) {
     const text = "its primary held documents, so it can only be resumed, not created again";
-    return shardRejection(index, shard, text);
+    return shardRejection(subject, text);
   }
   if (source === "empty") return undefined;
-  return shardRejection(index, shard, "a primary that never started must be created empty");
+  return shardRejection(subject, "a primary that never started must be created empty");
 }
 
 function replicaSourceProblem(
   subject: Subject,
   { source, nodeId }: AssignmentOf<"assign">,
 ): Rejection | undefined {
-  const { draft, index, shard } = subject;
+  const { draft, shard } = subject;
   if (source === "empty" && isEnabled(draft.before, "emptyReplicas")) {
     return emptyReplicaProblem(subject, nodeId);
   }
   if (source !== "peer") {
     const instead = source === "empty" ? "empty" : "created from stale files";
-    return shardRejection(index, shard, `a replica is copied from its primary, never ${instead}`);
+    return shardRejection(subject, `a replica is copied from its primary, never ${instead}`);
   }
   if (activePrimary(shard) === undefined) {
-    return shardRejection(index, shard, "there is no active primary to copy from");
+    return shardRejection(subject, "there is no active primary to copy from");
   }
   return recoveryProblem(subject, nodeId);
 }
@@ -328,10 +314,7 @@ function replicaSourceProblem(
  * copy stays unassigned if its node cannot take it, for example because the node is offline. If the
  * primary stays unassigned, so do all replicas. `subject.index` must have its engine kind already.
  */
-export function placeNewCopies(
-  subject: Subject,
-  places: readonly NewCopyPlace[],
-): { readonly shard: ShardRecord; readonly steps: readonly Step[] } {
+export function placeNewCopies(subject: Subject, places: readonly NewCopyPlace[]): Changed {
   let { shard } = subject;
   const steps: Step[] = [];
   for (const place of places) {
@@ -358,12 +341,10 @@ export function placeNewCopies(
  * An empty replica is created without a recovery from the primary, which is safe only before the
  * shard has documents.
  */
-function emptyReplicaProblem(
-  { draft, index, shard }: Subject,
-  nodeId: string,
-): Rejection | undefined {
+function emptyReplicaProblem(subject: Subject, nodeId: string): Rejection | undefined {
+  const { draft, shard } = subject;
   if (shard.everStarted) {
-    return shardRejection(index, shard, "its primary was started, so a replica is copied from it");
+    return shardRejection(subject, "its primary was started, so a replica is copied from it");
   }
   // The nodes of both the replica and the primary need the capability `empty_replicas`. Without it,
   // the primary might accept documents before it knows its replicas.
@@ -371,22 +352,20 @@ function emptyReplicaProblem(
     (id) => !hasCapabilityNow(draft, id, "empty_replicas"),
   );
   if (unfit === undefined) return undefined;
-  return shardRejection(index, shard, `node [${unfit}] does not support empty replicas`);
+  return shardRejection(subject, `node [${unfit}] does not support empty replicas`);
 }
 
 function decideResume(subject: Subject, copy: ShardCopy): Decided {
   const { shard } = subject;
   if (!isLegal(copy, "resume") || copy.state !== "UNASSIGNED") {
-    return reject(subject, `slot ${String(copy.slot)} is ${copy.state}`);
+    return shardRejection(subject, `slot ${String(copy.slot)} is ${copy.state}`);
   }
   if (!shard.inSync.includes(copy.allocationId)) {
-    return reject(
-      subject,
-      `slot ${String(copy.slot)} is not in-sync; assign it so that it recovers`,
-    );
+    const text = `slot ${String(copy.slot)} is not in-sync; assign it so that it recovers`;
+    return shardRejection(subject, text);
   }
   const why = targetNodeProblem(subject, { nodeId: copy.nodeId });
-  if (why !== undefined) return { why };
+  if (why !== undefined) return why;
   const after = resumeCopy(shard, copy);
   return { shard: after, steps: [stepTo("resumed", copy, ""), ...promotionSteps(shard, after)] };
 }
@@ -397,13 +376,13 @@ function decideRelocate(
   item: AssignmentOf<"relocate">,
 ): Decided {
   if (!isLegal(copy, "relocate") || copy.state !== "STARTED") {
-    return reject(subject, `slot ${String(item.slot)} is ${copy.state}`);
+    return shardRejection(subject, `slot ${String(item.slot)} is ${copy.state}`);
   }
   const why =
     targetNodeProblem(subject, item) ??
     recoveryProblem(subject, item.nodeId) ??
     recoveryProblem(subject, copy.nodeId);
-  if (why !== undefined) return { why };
+  if (why !== undefined) return why;
   const { nodeId, allocationId } = item;
   const sinceMs = subject.draft.context.nowMs;
   const after = relocateCopy(subject.shard, copy, { nodeId, allocationId, sinceMs });
@@ -415,12 +394,14 @@ function decideSwap(subject: Subject, copy: ShardCopy): Decided {
   const { shard } = subject;
   const slot = `slot ${String(copy.slot)}`;
   if (copy.role !== "replica" || copy.state !== "STARTED") {
-    return reject(subject, `${slot} is not a started replica`);
+    return shardRejection(subject, `${slot} is not a started replica`);
   }
-  if (!shard.inSync.includes(copy.allocationId)) return reject(subject, `${slot} is not in-sync`);
+  if (!shard.inSync.includes(copy.allocationId)) {
+    return shardRejection(subject, `${slot} is not in-sync`);
+  }
   const primary = activePrimary(shard);
   if (primary?.state !== "STARTED") {
-    return reject(subject, "its primary is not started, or is moving");
+    return shardRejection(subject, "its primary is not started, or is moving");
   }
   return { shard: swapPrimary(shard, copy), steps: [stepTo("swapped", copy, primary.nodeId)] };
 }
@@ -431,7 +412,7 @@ function decideCancel(subject: Subject, copy: ShardCopy): Decided {
     const hint =
       copy.state === "RELOCATING" ? `; cancel its target in slot ${String(copy.targetSlot)}` : "";
     const what = `slot ${String(copy.slot)} is ${copy.state}`;
-    return reject(subject, `${what}, so there is nothing to cancel${hint}`);
+    return shardRejection(subject, `${what}, so there is nothing to cancel${hint}`);
   }
   const source = copyInSlot(shard, copy.relocatesSlot);
   const steps = [stepFrom("cancelled", copy, source?.nodeId)];
@@ -454,7 +435,7 @@ function decideForced(
   const shard = isReplacing ? withoutActive(before, loss) : before;
   const prepared = { draft, index, shard };
   const copy = copyInSlot(shard, item.slot);
-  if (copy === undefined) return { why: noSlot(index, shard, item.slot) };
+  if (copy === undefined) return noSlot(index, shard, item.slot);
   const source = item.action === "stalePrimary" ? "stale" : "empty";
   const why =
     (item.acceptDataLoss ? undefined : consentMissing(subject)) ??
@@ -462,7 +443,7 @@ function decideForced(
     (isReplacing ? undefined : mayReturnProblem(prepared)) ??
     targetNodeProblem(subject, item) ??
     (source === "stale" ? staleFilesProblem(prepared, nodeId) : undefined);
-  if (why !== undefined) return { why };
+  if (why !== undefined) return why;
   assert(copy.state === "UNASSIGNED", "only an unassigned primary is forced");
   const to = { nodeId, allocationId, source, sinceMs } as const;
   const step = stepOnto(source === "stale" ? "stale_primary" : "empty_primary", copy, item);
@@ -479,22 +460,24 @@ function consentMissing({ index, shard }: Subject): Rejection {
   return rejection("invalid_argument", text, { index: index.name, shard: shard.number });
 }
 
-function forceProblem({ index, shard }: Subject, copy: ShardCopy): Rejection | undefined {
+function forceProblem(subject: Subject, copy: ShardCopy): Rejection | undefined {
+  const { shard } = subject;
   const slot = String(copy.slot);
   const active = shard.copies.find(isActive);
   if (active !== undefined) {
     const text = `its copy on node [${active.nodeId}] is active; no forced primary is needed`;
-    return shardRejection(index, shard, text);
+    return shardRejection(subject, text);
   }
   if (copy.role !== "primary") {
-    return shardRejection(index, shard, `slot ${slot} is a replica, not the primary`);
+    return shardRejection(subject, `slot ${slot} is a replica, not the primary`);
   }
   if (isLegal(copy, "force")) return undefined;
-  return shardRejection(index, shard, `slot ${slot} is ${copy.state}, not unassigned`);
+  return shardRejection(subject, `slot ${slot} is ${copy.state}, not unassigned`);
 }
 
 /** Rejects a forced primary while a healthy node may still have an in-sync copy to resume. */
-function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefined {
+function mayReturnProblem(subject: Subject): Rejection | undefined {
+  const { draft, shard } = subject;
   const waiting = shard.copies.find(
     (other) =>
       other.state === "UNASSIGNED" &&
@@ -506,45 +489,44 @@ function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefin
   const text =
     `node [${waiting.nodeId}] is healthy and may have its complete copy ` +
     `${waiting.allocationId}; wait for it to resume, or retry if it is reported missing`;
-  return shardRejection(index, shard, text);
+  return shardRejection(subject, text);
 }
 
-function staleFilesProblem(
-  { draft, index, shard }: Subject,
-  nodeId: string,
-): Rejection | undefined {
+function staleFilesProblem(subject: Subject, nodeId: string): Rejection | undefined {
+  const { draft, shard } = subject;
   if (!shard.everStarted) {
-    return shardRejection(index, shard, "it never held documents, so no node has files of it");
+    return shardRejection(subject, "it never held documents, so no node has files of it");
   }
   if (hasCapabilityNow(draft, nodeId, "peer_recovery")) return undefined;
-  return shardRejection(index, shard, `node [${nodeId}] cannot open files under another copy's id`);
+  return shardRejection(subject, `node [${nodeId}] cannot open files under another copy's id`);
 }
 
 function targetNodeProblem(
-  { draft, index, shard }: Subject,
+  subject: Subject,
   { nodeId, allocationId }: { readonly nodeId: string; readonly allocationId?: string },
 ): Rejection | undefined {
+  const { draft, index, shard } = subject;
   const holder = findLiveDataNode(draft, nodeId);
-  if (!holder.found) return holder.why;
-  if (holder.node.engineKind !== index.engineKind && isBoundToKind(index)) {
-    return shardRejection(index, shard, otherKindText(holder.node, index));
+  if (isRejection(holder)) return holder;
+  if (holder.engineKind !== index.engineKind && isBoundToKind(index)) {
+    return shardRejection(subject, otherKindText(holder, index));
   }
   const isTaken = shard.copies.some(
     (copy) => copy.state !== "UNASSIGNED" && copy.nodeId === nodeId,
   );
-  if (isTaken) return shardRejection(index, shard, `node [${nodeId}] has a copy of it already`);
+  if (isTaken) return shardRejection(subject, `node [${nodeId}] has a copy of it already`);
   const isUsed =
     allocationId !== undefined &&
     [...shard.copies, ...formerPrimaries(shard), ...shard.superseded].some(
       (copy) => copy.allocationId === allocationId,
     );
   if (!isUsed) return undefined;
-  return shardRejection(index, shard, `allocation id ${allocationId} was used before`);
+  return shardRejection(subject, `allocation id ${allocationId} was used before`);
 }
 
-function recoveryProblem({ draft, index, shard }: Subject, nodeId: string): Rejection | undefined {
-  if (hasCapabilityNow(draft, nodeId, "peer_recovery")) return undefined;
-  return shardRejection(index, shard, `node [${nodeId}] cannot recover from peers`);
+function recoveryProblem(subject: Subject, nodeId: string): Rejection | undefined {
+  if (hasCapabilityNow(subject.draft, nodeId, "peer_recovery")) return undefined;
+  return shardRejection(subject, `node [${nodeId}] cannot recover from peers`);
 }
 
 function noSlot(index: IndexRecord, shard: ShardRecord, slot: number): Rejection {

@@ -17,9 +17,9 @@ import {
 import {
   findShard,
   hasCapabilityNow,
+  inEpoch,
   shardBefore,
   shardRejection,
-  staleEpoch,
   versionConflict,
   type Draft,
 } from "../draft.js";
@@ -40,6 +40,7 @@ import {
   accepted,
   done,
   doneItems,
+  isRejection,
   nodeNotFound,
   rejected,
   rejection,
@@ -215,11 +216,7 @@ export const shardReportCommands: CommandTable<
           naturalProblem("primary term", item.byPrimary?.primaryTerm ?? 0) ??
           processProblem(item.process),
       ),
-    apply: (draft, { epoch, items }) => {
-      const stale = staleEpoch(draft, epoch);
-      if (stale !== undefined) return rejected(stale);
-      return doneItems(items.map((item) => fail(draft, item)));
-    },
+    apply: inEpoch((draft, { items }) => doneItems(items.map((item) => fail(draft, item)))),
   },
   "shard.cleaned": {
     codec: {
@@ -233,7 +230,7 @@ export const shardReportCommands: CommandTable<
       nodeIdProblem(nodeId) ??
       batchProblem(superseded, shardRefProblem) ??
       batchProblem(tombstones, indexUuidProblem),
-    apply: clean,
+    apply: inEpoch(clean),
   },
   "shard.noPlace": {
     codec: { epoch: natural, items: list(noPlaceItemCodec) },
@@ -245,11 +242,9 @@ export const shardReportCommands: CommandTable<
           shardRefProblem(item) ??
           naturalProblem("expected shard version", item.expectedShardVersion),
       ),
-    apply: (draft, { epoch, items }) => {
-      const stale = staleEpoch(draft, epoch);
-      if (stale !== undefined) return rejected(stale);
-      return doneItems(items.map((item) => updateNoPlace(draft, item)));
-    },
+    apply: inEpoch((draft, { items }) =>
+      doneItems(items.map((item) => updateNoPlace(draft, item))),
+    ),
     since: introducedBy("noPlace", "marking a copy as unallocatable"),
   },
   "shard.retry": {
@@ -281,17 +276,15 @@ function reporterProblem(
 }
 
 function start(draft: Draft, item: ShardStartedItem): ItemResult {
-  const wrongReporter = reporterProblem(draft, item.process);
-  if (wrongReporter !== undefined) return rejected(wrongReporter);
-  const found = findShard(draft, item);
-  if (!found.found) return rejected(found.why);
+  const found = reporterProblem(draft, item.process) ?? findShard(draft, item);
+  if (isRejection(found)) return rejected(found);
   const { index, shard } = found;
   const copy = copyOfAllocation(shard, item.allocationId);
   if (copy === undefined) return rejected(noAllocation(index, shard, item.allocationId));
   if (isActive(copy)) return accepted;
   if (!isLegal(copy, "start") || copy.state !== "INITIALIZING") {
     const text = `copy ${item.allocationId} is ${copy.state}, so it cannot start`;
-    return rejected(shardRejection(index, shard, text));
+    return rejected(shardRejection(found, text));
   }
   // A replica that was created empty starts too late if the primary may already have documents.
   // This is so if an earlier log entry started the primary, or if the primary's node lacks the
@@ -300,7 +293,7 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
   const primaryId = primaryOf(shard)?.nodeId ?? "";
   const isLate = wasStarted || !hasCapabilityNow(draft, primaryId, "empty_replicas");
   const problem = startProblem(shard, { copy, primaryTerm: item.primaryTerm, isLate });
-  if (problem !== undefined) return rejected(shardRejection(index, shard, problem));
+  if (problem !== undefined) return rejected(shardRejection(found, problem));
   const source = copyInSlot(shard, copy.relocatesSlot);
   // The shard's history records a start only if it completes a move. For other copies, the history
   // already has their assignment.
@@ -345,7 +338,7 @@ function startProblem(
  */
 function cancelLateReplicas(draft: Draft, item: ShardStartedItem): void {
   const found = findShard(draft, item);
-  if (!found.found || !found.shard.everStarted) return;
+  if (isRejection(found) || !found.shard.everStarted) return;
   const late = initializingReplicas(found.shard).filter(({ source }) => source === "empty");
   if (late.length === 0) return;
   const { nowMs } = draft.context;
@@ -356,17 +349,15 @@ function cancelLateReplicas(draft: Draft, item: ShardStartedItem): void {
 }
 
 function fail(draft: Draft, item: ShardFailedItem): ItemResult {
-  const wrongReporter = reporterProblem(draft, item.process);
-  if (wrongReporter !== undefined) return rejected(wrongReporter);
-  const found = findShard(draft, item);
-  if (!found.found) return rejected(found.why);
+  const found = reporterProblem(draft, item.process) ?? findShard(draft, item);
+  if (isRejection(found)) return rejected(found);
   const { index, shard } = found;
   const { allocationId, reason } = item;
   // The sender is checked first, because a report about an unknown copy is accepted below. A former
   // primary whose report is accepted would wrongly acknowledge a write.
   if (reason === "primary_failed" && !isCurrentPrimary(shard, item.byPrimary)) {
     const text = "only the current primary, in the current primary term, can fail a replica";
-    return rejected(shardRejection(index, shard, text));
+    return rejected(shardRejection(found, text));
   }
   const copy = copyOfAllocation(shard, allocationId);
   if (copy === undefined) {
@@ -383,10 +374,10 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   }
   if (!isLegal(copy, reason)) {
     const text = `copy ${allocationId} is ${copy.state}, so it cannot fail with reason ${reason}`;
-    return rejected(shardRejection(index, shard, text));
+    return rejected(shardRejection(found, text));
   }
   if (reason === "primary_failed" && primaryOf(shard) === copy) {
-    return rejected(shardRejection(index, shard, "a primary cannot fail itself"));
+    return rejected(shardRejection(found, "a primary cannot fail itself"));
   }
   const loss = { reason, nowMs: draft.context.nowMs, detail: item.detail };
   const after = loseCopy(shard, copy, loss);
@@ -435,12 +426,10 @@ function noAllocation(index: IndexRecord, shard: ShardRecord, allocationId: stri
 }
 
 function clean(draft: Draft, command: ShardCleaned): CommandResult {
-  const stale = staleEpoch(draft, command.epoch);
-  if (stale !== undefined) return rejected(stale);
   const { nodeId } = command;
   for (const ref of command.superseded) {
     const found = findShard(draft, ref);
-    if (!found.found) continue;
+    if (isRejection(found)) continue;
     const superseded = found.shard.superseded.filter(
       (copy) => copy.nodeId !== nodeId || copy.allocationId !== ref.allocationId,
     );
@@ -453,13 +442,13 @@ function clean(draft: Draft, command: ShardCleaned): CommandResult {
 
 function updateNoPlace(draft: Draft, item: NoPlaceItem): ItemResult {
   const found = findShard(draft, item);
-  if (!found.found) return rejected(found.why);
+  if (isRejection(found)) return rejected(found);
   const { index, shard } = found;
   const conflict = versionConflict(index, shard, item.expectedShardVersion);
   if (conflict !== undefined) return rejected(conflict);
   const primary = primaryOf(shard);
   if (primary?.state !== "UNASSIGNED" || shard.everStarted) {
-    return rejected(shardRejection(index, shard, "its primary is not new and unassigned"));
+    return rejected(shardRejection(found, "its primary is not new and unassigned"));
   }
   const { noPlace, ...unmarked } = primary;
   if (item.hasPlace === (noPlace === undefined)) return accepted;
@@ -470,7 +459,7 @@ function updateNoPlace(draft: Draft, item: NoPlaceItem): ItemResult {
 
 function retry(draft: Draft, ref: ShardRef): ItemResult {
   const found = findShard(draft, ref);
-  if (!found.found) return rejected(found.why);
+  if (isRejection(found)) return rejected(found);
   const after = withoutFailedAttempts(found.shard);
   if (after !== found.shard) draft.setShard(ref.indexName, after);
   return accepted;

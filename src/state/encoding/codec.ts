@@ -15,9 +15,6 @@ export interface Codec<T> {
    * afterwards.
    */
   decode(json: unknown): T | undefined;
-}
-
-export interface TextCodec<T> extends Codec<T> {
   text(value: T): string;
   /** Returns undefined if `text` is not JSON, or is not exactly a value of this type. */
   parse(text: string): T | undefined;
@@ -34,54 +31,50 @@ export type Fields<T> = {
     : Codec<T[K]>;
 };
 
-export const string: Codec<string> = {
-  encode: (value) => value,
-  decode: (json) => (typeof json === "string" ? json : undefined),
-};
+/** A codec for values that are their own JSON. */
+function scalar<T>(decode: (json: unknown) => T | undefined): Codec<T> {
+  return withText({ encode: (value) => value, decode });
+}
 
-export const integer: Codec<number> = {
+export const string: Codec<string> = scalar((json) =>
+  typeof json === "string" ? json : undefined,
+);
+
+export const integer: Codec<number> = withText({
   // Adding 0 turns -0 into 0, as JSON does.
   encode: (value) => value + 0,
   decode: (json) => (Number.isSafeInteger(json) ? (json as number) : undefined),
-};
+});
 
-export const natural: Codec<number> = {
+export const natural: Codec<number> = withText({
   encode: (value) => value + 0,
   decode: (json) =>
     Number.isSafeInteger(json) && (json as number) >= 0 ? (json as number) : undefined,
-};
+});
 
-export const boolean: Codec<boolean> = {
-  encode: (value) => value,
-  decode: (json) => (typeof json === "boolean" ? json : undefined),
-};
+export const boolean: Codec<boolean> = scalar((json) =>
+  typeof json === "boolean" ? json : undefined,
+);
 
-export const trueCodec: Codec<true> = {
-  encode: (value) => value,
-  decode: (json) => (json === true ? true : undefined),
-};
+export const trueCodec: Codec<true> = scalar((json) => (json === true ? true : undefined));
 
 export function oneOf<T extends string>(...values: readonly T[]): Codec<T> {
-  return {
-    encode: (value) => value,
-    decode: (json) => {
-      for (const value of values) if (value === json) return value;
-      return undefined;
-    },
-  };
+  return scalar((json) => {
+    for (const value of values) if (value === json) return value;
+    return undefined;
+  });
 }
 
-export const stringOrNull: Codec<string | null> = {
-  encode: (value) => value,
-  decode: (json) => (typeof json === "string" || json === null ? json : undefined),
-};
+export const stringOrNull: Codec<string | null> = scalar((json) =>
+  typeof json === "string" || json === null ? json : undefined,
+);
 
 /** All empty lists and records share these values to save memory, because most are empty. */
 const emptyList: readonly never[] = [];
 const emptyRecord: Readonly<Record<string, never>> = Object.freeze({});
 
 export function list<T>(item: Codec<T>): Codec<readonly T[]> {
-  return {
+  return withText({
     encode: (value) => value.map((each) => item.encode(each)),
     decode: (json) => {
       if (!Array.isArray(json)) return undefined;
@@ -94,12 +87,12 @@ export function list<T>(item: Codec<T>): Codec<readonly T[]> {
       }
       return items as T[];
     },
-  };
+  });
 }
 
 /** A record with any keys, even `__proto__`: `Object.fromEntries` creates it as a normal key. */
 export function record<T>(item: Codec<T>): Codec<Readonly<Record<string, T>>> {
-  return {
+  return withText({
     encode: (value) => {
       const keys = Object.keys(value);
       if (keys.length === 0) return emptyRecord;
@@ -122,7 +115,7 @@ export function record<T>(item: Codec<T>): Codec<Readonly<Record<string, T>>> {
         : Object.fromEntries(keys.sort(compareStrings).map((key) => [key, json[key]]));
       return sorted as Record<string, T>;
     },
-  };
+  });
 }
 
 export function optional<T>(codec: Codec<T>): Optional<T> {
@@ -132,7 +125,7 @@ export function optional<T>(codec: Codec<T>): Optional<T> {
 export function object<T extends object>(fields: Fields<T>): Codec<T> {
   const known = Object.entries(fields) as readonly (readonly [string, Codec<unknown>])[];
   const declared = known.map(([key, codec]) => ({ key, codec, isOptional: "isOptional" in codec }));
-  return {
+  return withText({
     encode: (value) => {
       const source = value as Readonly<Record<string, unknown>>;
       const json: Record<string, unknown> = {};
@@ -158,29 +151,31 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
       }
       return Object.keys(json).length === knownKeyCount ? (json as T) : undefined;
     },
-  };
+  });
 }
 
+/** `variants` has the fields for each value of the field `tag`. */
 export function union<T extends object, K extends keyof T & string>(
   tag: K,
-  codecs: { readonly [V in T[K] & string]: Codec<Extract<T, Readonly<Record<K, V>>>> },
+  variants: { readonly [V in T[K] & string]: Fields<Extract<T, Readonly<Record<K, V>>>> },
 ): Codec<T> {
-  const byTag = new Map(Object.entries(codecs)) as unknown as ReadonlyMap<unknown, Codec<T>>;
-  return {
+  const entries = Object.entries(variants) as [string, Fields<T>][];
+  const byTag = new Map<unknown, Codec<T>>(entries.map(([key, fields]) => [key, object(fields)]));
+  return withText({
     encode: (value) => byTag.get(value[tag])?.encode(value),
     decode: (json) => (isObject(json) ? byTag.get(json[tag])?.decode(json) : undefined),
-  };
+  });
 }
 
 /** Looks up the codec only when it is used, which allows recursive types. */
 export function lazily<T>(codec: () => Codec<T>): Codec<T> {
-  return {
+  return withText({
     encode: (value) => codec().encode(value),
     decode: (json) => codec().decode(json),
-  };
+  });
 }
 
-export function withText<T>(codec: Codec<T>): TextCodec<T> {
+export function withText<T>(codec: Pick<Codec<T>, "encode" | "decode">): Codec<T> {
   return {
     ...codec,
     text: (value) => JSON.stringify(codec.encode(value)),

@@ -13,8 +13,6 @@ export type StateHash = string;
 /** Hashes a text to an unsigned integer below 2^128. */
 export type TextHash = (text: string) => bigint;
 
-const modulus = 1n << 128n;
-
 export function hashState(state: ClusterState, hashText: TextHash): StateHash {
   return hashItems(itemsOf(state), hashText);
 }
@@ -47,7 +45,7 @@ export class ItemSum {
   }
 
   get hash(): StateHash {
-    return toHex(this.#sum);
+    return BigInt.asUintN(128, this.#sum).toString(16).padStart(32, "0");
   }
 }
 
@@ -61,9 +59,4 @@ export function updateHash(hash: StateHash, delta: ItemDelta, hashText: TextHash
 /** Keys contain no control characters, so the separator cannot occur in a key. */
 function itemHash(key: string, value: string, hashText: TextHash): bigint {
   return hashText(`${key}\0${value}`);
-}
-
-function toHex(sum: bigint): StateHash {
-  const positive = ((sum % modulus) + modulus) % modulus;
-  return positive.toString(16).padStart(32, "0");
 }

@@ -3,12 +3,12 @@
  * a key and a value in canonical JSON. Each shard is a separate item, so a change of one shard does
  * not rewrite its index.
  */
-import { assertNever } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import { type AccessToken, tokenCodec } from "../model/access-token.js";
 import { backupsCodec } from "../model/backup-record.js";
 import type { Change, PastDelta, StateHead } from "../changes.js";
+import type { Codec } from "./codec.js";
 import { type ClusterMeta, clusterMetaCodec } from "../model/cluster-meta.js";
 import { limits } from "../limits.js";
 import { tombstoneText, type ValueText } from "./long-texts.js";
@@ -61,6 +61,31 @@ const historyKey = "settings-history";
 const backupsKey = "backups";
 const purgesKey = "purges";
 
+/** Records that have one item each, with the key `kind/name`. */
+interface Records {
+  readonly absence: Absence;
+  readonly node: NodeRecord;
+  readonly index: IndexMetadata;
+  readonly tombstone: Tombstone;
+  readonly intent: NodeIntent;
+  readonly token: AccessToken;
+  readonly template: Template;
+  readonly move: MoveRecord;
+}
+
+type Format<T> = readonly [codec: Codec<T>, nameOf: (record: T) => string];
+
+const formats: { readonly [Kind in keyof Records]: Format<Records[Kind]> } = {
+  absence: [absenceCodec, ({ nodeId }) => nodeId],
+  node: [nodeCodec, ({ nodeId }) => nodeId],
+  index: [indexMetadataCodec, ({ name }) => name],
+  tombstone: [tombstoneCodec, ({ indexUuid }) => indexUuid],
+  intent: [intentCodec, ({ kind, nodeId }) => intentKey(kind, nodeId)],
+  token: [tokenCodec, ({ name }) => name],
+  template: [templateCodec, ({ kind, name }) => templateKey(kind, name)],
+  move: [moveCodec, ({ seq }) => moveKey(seq)],
+};
+
 export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
   for (const [key, text] of lazyItemsOf(state)) yield [key, text()];
 }
@@ -80,20 +105,20 @@ export function* lazyItemsOf(
   yield* settingsItems(state);
   yield* backupsItems(state);
   yield* purgesItems(state);
-  for (const absence of state.absences.values()) yield absenceItem(absence);
-  for (const node of state.nodes.values()) yield nodeItem(node);
+  for (const absence of state.absences.values()) yield recordItem("absence", absence);
+  for (const node of state.nodes.values()) yield recordItem("node", node);
   for (const index of state.indices.values()) {
-    yield indexItem(shown(index));
+    yield recordItem("index", shown(index));
     for (const shard of index.shards) yield shardItem(index.name, shard);
   }
   for (const tombstone of state.tombstones.values()) {
     const { kept } = tombstone;
     yield tombstoneItem(kept === undefined ? tombstone : { ...tombstone, kept: shown(kept) });
   }
-  for (const intent of state.intents.values()) yield intentItem(intent);
-  for (const token of state.tokens.values()) yield tokenItem(token);
-  for (const template of state.templates.values()) yield templateItem(template);
-  for (const move of state.moves.values()) yield moveItem(move);
+  for (const intent of state.intents.values()) yield recordItem("intent", intent);
+  for (const token of state.tokens.values()) yield recordItem("token", token);
+  for (const template of state.templates.values()) yield recordItem("template", template);
+  for (const move of state.moves.values()) yield recordItem("move", move);
 }
 
 /** Undefined on the side on which the item does not exist. */
@@ -170,26 +195,14 @@ function itemsOfSide(
       return backupsItems(state);
     case "purges":
       return purgesItems(state);
-    case "absence":
-      return itemIf(change[side], absenceItem);
-    case "node":
-      return itemIf(change[side], nodeItem);
     case "index":
       return indexItems(change, change[side]);
     case "shard":
       return itemIf(change[side], (shard) => shardItem(change.indexName, shard));
     case "tombstone":
       return itemIf(change[side], tombstoneItem);
-    case "intent":
-      return itemIf(change[side], intentItem);
-    case "token":
-      return itemIf(change[side], tokenItem);
-    case "template":
-      return itemIf(change[side], templateItem);
-    case "move":
-      return itemIf(change[side], moveItem);
     default:
-      return assertNever(change, "an unknown kind of change");
+      return itemIf(change[side], (record) => recordItem(change.kind, record));
   }
 }
 
@@ -203,8 +216,8 @@ function indexItems(
 ): readonly LazyItem[] {
   if (index === undefined) return [];
   const isMetadataOnly = change.before !== undefined && change.after !== undefined;
-  if (isMetadataOnly) return [indexItem(index)];
-  return [indexItem(index), ...index.shards.map((shard) => shardItem(index.name, shard))];
+  if (isMetadataOnly) return [recordItem("index", index)];
+  return [recordItem("index", index), ...index.shards.map((shard) => shardItem(index.name, shard))];
 }
 
 /**
@@ -241,16 +254,9 @@ function purgesItems({ purges }: StateHead): readonly LazyItem[] {
   return purges.length === 0 ? [] : [[purgesKey, () => purgesCodec.text(purges)]];
 }
 
-function absenceItem(absence: Absence): LazyItem {
-  return [`absence/${absence.nodeId}`, () => absenceCodec.text(absence)];
-}
-
-function nodeItem(node: NodeRecord): LazyItem {
-  return [`node/${node.nodeId}`, () => nodeCodec.text(node)];
-}
-
-function indexItem(index: IndexRecord): LazyItem {
-  return [`index/${index.name}`, () => indexMetadataCodec.text(index)];
+function recordItem<Kind extends keyof Records>(kind: Kind, record: Records[Kind]): LazyItem {
+  const [codec, nameOf] = formats[kind];
+  return [`${kind}/${nameOf(record)}`, () => codec.text(record)];
 }
 
 function shardItem(indexName: string, shard: ShardRecord): LazyItem {
@@ -261,39 +267,25 @@ function tombstoneItem(tombstone: Tombstone): LazyItem {
   return [`tombstone/${tombstone.indexUuid}`, tombstoneText(tombstone)];
 }
 
-function intentItem(intent: NodeIntent): LazyItem {
-  return [`intent/${keyOfIntent(intent)}`, () => intentCodec.text(intent)];
-}
-
-function tokenItem(token: AccessToken): LazyItem {
-  return [`token/${token.name}`, () => tokenCodec.text(token)];
-}
-
-function templateItem(template: Template): LazyItem {
-  return [`template/${keyOfTemplate(template)}`, () => templateCodec.text(template)];
-}
-
-function moveItem(move: MoveRecord): LazyItem {
-  return [`move/${moveKey(move.seq)}`, () => moveCodec.text(move)];
-}
-
 /** Rebuilds a state from its items, which can arrive in any order. */
 export class StateParts {
   #meta: ClusterMeta | undefined;
   #settings: ClusterState["settings"] | undefined;
-  #settingsHistory = noSettingsHistory;
+  #settingsHistory: ClusterState["settingsHistory"] | undefined;
+  #backups: ClusterState["backups"] | undefined;
+  #purges: ClusterState["purges"] | undefined;
   #mappings = MappingPool.empty;
-  #backups: ClusterState["backups"] = [];
-  #purges: ClusterState["purges"] = [];
-  readonly #absences = new Map<string, Absence>();
-  readonly #nodes = new Map<string, NodeRecord>();
-  readonly #indices = new Map<string, IndexMetadata>();
+  readonly #records: { readonly [Kind in keyof Records]: Map<string, Records[Kind]> } = {
+    absence: new Map(),
+    node: new Map(),
+    index: new Map(),
+    tombstone: new Map(),
+    intent: new Map(),
+    token: new Map(),
+    template: new Map(),
+    move: new Map(),
+  };
   readonly #shards = new Map<string, ShardRecord[]>();
-  readonly #tombstones = new Map<string, Tombstone>();
-  readonly #intents = new Map<string, NodeIntent>();
-  readonly #tokens = new Map<string, AccessToken>();
-  readonly #templates = new Map<string, Template>();
-  readonly #moves = new Map<string, MoveRecord>();
   /**
    * The index that the last added shard belongs to, with its list of shards. Keys are usually
    * sorted, so the next shard often belongs to the same index.
@@ -313,7 +305,7 @@ export class StateParts {
     const unsupported = featureVersionProblem(meta.featureVersion);
     if (unsupported !== undefined) return { ok: false, problem: unsupported };
     const indices: (readonly [string, IndexRecord])[] = [];
-    for (const [name, metadata] of this.#indices) {
+    for (const [name, metadata] of this.#records.index) {
       const shards = this.#shards.get(name) ?? [];
       this.#shards.delete(name);
       const count = metadata.settings.numberOfShards;
@@ -330,24 +322,24 @@ export class StateParts {
       return { ok: false, problem: `index "${orphan}" is missing, but has shards` };
     }
     const expectedMoves = Math.min(meta.lastMoveSeq, limits.moveRecordsCountMax);
-    if (this.#moves.size !== expectedMoves) {
-      const text = `the state has ${counted(this.#moves.size, "move record")}`;
+    if (this.#records.move.size !== expectedMoves) {
+      const text = `the state has ${counted(this.#records.move.size, "move record")}`;
       return { ok: false, problem: `${text} instead of ${String(expectedMoves)}` };
     }
     const state: ClusterState = {
       ...meta,
       settings: this.#settings,
-      settingsHistory: this.#settingsHistory,
-      backups: this.#backups,
-      purges: this.#purges,
-      absences: PersistentMap.from(this.#absences),
-      nodes: PersistentMap.from(this.#nodes),
+      settingsHistory: this.#settingsHistory ?? noSettingsHistory,
+      backups: this.#backups ?? [],
+      purges: this.#purges ?? [],
+      absences: PersistentMap.from(this.#records.absence),
+      nodes: PersistentMap.from(this.#records.node),
       indices: PersistentMap.from(indices),
-      tombstones: PersistentMap.from(this.#tombstones),
-      intents: PersistentMap.from(this.#intents),
-      tokens: PersistentMap.from(this.#tokens),
-      templates: PersistentMap.from(this.#templates),
-      moves: PersistentMap.from(this.#moves),
+      tombstones: PersistentMap.from(this.#records.tombstone),
+      intents: PersistentMap.from(this.#records.intent),
+      tokens: PersistentMap.from(this.#records.token),
+      templates: PersistentMap.from(this.#records.template),
+      moves: PersistentMap.from(this.#records.move),
     };
     return { ok: true, state };
   }
@@ -356,33 +348,33 @@ export class StateParts {
     const slash = key.indexOf("/");
     if (slash < 0) return this.#acceptSingleton(key, value);
     const name = key.slice(slash + 1);
-    switch (key.slice(0, slash)) {
-      case "node":
-        return addRecord(this.#nodes, name, nodeCodec.parse(value), (node) => node.nodeId);
-      case "index": {
-        const index = indexMetadataCodec.parse(value);
-        return addRecord(this.#indices, name, index && this.#shared(index), (one) => one.name);
-      }
+    const kind = key.slice(0, slash);
+    switch (kind) {
       case "shard":
         return this.#addShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
-      case "absence":
-        return addRecord(this.#absences, name, absenceCodec.parse(value), (one) => one.nodeId);
-      case "tombstone": {
-        const read = tombstoneCodec.parse(value);
-        const tombstone = read?.kept ? { ...read, kept: this.#shared(read.kept) } : read;
-        return addRecord(this.#tombstones, name, tombstone, (one) => one.indexUuid);
-      }
-      case "intent":
-        return addRecord(this.#intents, name, intentCodec.parse(value), keyOfIntent);
-      case "token":
-        return addRecord(this.#tokens, name, tokenCodec.parse(value), (token) => token.name);
-      case "template":
-        return addRecord(this.#templates, name, templateCodec.parse(value), keyOfTemplate);
-      case "move":
-        return addRecord(this.#moves, name, moveCodec.parse(value), (move) => moveKey(move.seq));
+      case "index":
+        return this.#addRecord(kind, name, value, (index) => this.#shared(index));
+      case "tombstone":
+        return this.#addRecord(kind, name, value, (read) =>
+          read.kept ? { ...read, kept: this.#shared(read.kept) } : read,
+        );
       default:
-        return false;
+        return Object.hasOwn(formats, kind) && this.#addRecord(kind as keyof Records, name, value);
     }
+  }
+
+  #addRecord<Kind extends keyof Records>(
+    kind: Kind,
+    name: string,
+    value: string,
+    stored: (record: Records[Kind]) => Records[Kind] = (record) => record,
+  ): boolean {
+    const [codec, nameOf] = formats[kind];
+    const record = codec.parse(value);
+    const records = this.#records[kind];
+    if (record === undefined || nameOf(record) !== name || records.has(name)) return false;
+    records.set(name, stored(record));
+    return true;
   }
 
   #shared<Index extends IndexMetadata>(index: Index): Index {
@@ -400,21 +392,15 @@ export class StateParts {
       case settingsKey:
         this.#settings = clusterSettingsCodec.parse(value);
         return this.#settings !== undefined;
-      case historyKey: {
-        const history = settingsHistoryCodec.parse(value);
-        this.#settingsHistory = history ?? noSettingsHistory;
-        return history !== undefined;
-      }
-      case backupsKey: {
-        const backups = backupsCodec.parse(value);
-        this.#backups = backups ?? [];
-        return backups !== undefined;
-      }
-      case purgesKey: {
-        const purges = purgesCodec.parse(value);
-        this.#purges = purges ?? [];
-        return purges !== undefined;
-      }
+      case historyKey:
+        this.#settingsHistory = settingsHistoryCodec.parse(value);
+        return this.#settingsHistory !== undefined;
+      case backupsKey:
+        this.#backups = backupsCodec.parse(value);
+        return this.#backups !== undefined;
+      case purgesKey:
+        this.#purges = purgesCodec.parse(value);
+        return this.#purges !== undefined;
       default:
         return false;
     }
@@ -444,25 +430,6 @@ export class StateParts {
 
 function hasGap(shards: readonly (ShardRecord | undefined)[]): boolean {
   return shards.includes(undefined);
-}
-
-function keyOfIntent(intent: NodeIntent): string {
-  return intentKey(intent.kind, intent.nodeId);
-}
-
-function keyOfTemplate({ kind, name }: Template): string {
-  return templateKey(kind, name);
-}
-
-function addRecord<T>(
-  into: Map<string, T>,
-  name: string,
-  record: T | undefined,
-  nameOf: (record: T) => string,
-): boolean {
-  if (record === undefined || nameOf(record) !== name || into.has(name)) return false;
-  into.set(name, record);
-  return true;
 }
 
 /**

@@ -1,15 +1,6 @@
 /** Access tokens as stored in the state, which contains only the SHA-256 of each secret. */
 import { accessRoles, type AccessRole } from "../../base/access-role.js";
-import {
-  natural,
-  object,
-  oneOf,
-  optional,
-  string,
-  withText,
-  type Codec,
-  type TextCodec,
-} from "../encoding/codec.js";
+import { natural, object, oneOf, optional, string, type Codec } from "../encoding/codec.js";
 
 /** The previous secret, which stays valid for a while after a rotation. */
 interface FormerSecret {
@@ -32,17 +23,15 @@ export interface AccessToken {
 }
 
 export const accessRoleCodec: Codec<AccessRole> = oneOf(...accessRoles);
-export const tokenCodec: TextCodec<AccessToken> = withText(
-  object<AccessToken>({
-    name: string,
-    role: accessRoleCodec,
-    hash: string,
-    createdAtMs: natural,
-    expiresAtMs: natural,
-    createdBy: string,
-    former: optional(object<FormerSecret>({ hash: string, expiresAtMs: natural })),
-  }),
-);
+export const tokenCodec: Codec<AccessToken> = object<AccessToken>({
+  name: string,
+  role: accessRoleCodec,
+  hash: string,
+  createdAtMs: natural,
+  expiresAtMs: natural,
+  createdBy: string,
+  former: optional(object<FormerSecret>({ hash: string, expiresAtMs: natural })),
+});
 
 export function isCurrent(
   { expiresAtMs }: { readonly expiresAtMs: number },

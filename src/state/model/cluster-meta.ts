@@ -1,14 +1,6 @@
 /** Fields of the cluster state that are stored together under one key (items.ts). */
 import { backendMoveCodec } from "./backend-move-record.js";
-import {
-  natural,
-  object,
-  oneOf,
-  optional,
-  string,
-  type TextCodec,
-  withText,
-} from "../encoding/codec.js";
+import { natural, object, oneOf, optional, string, type Codec } from "../encoding/codec.js";
 import type { ClusterState } from "./model.js";
 
 export type ClusterMeta = Pick<
@@ -22,15 +14,13 @@ export type ClusterMeta = Pick<
   | "backendMove"
   | "coordinationCallAtMs"
 >;
-export const clusterMetaCodec: TextCodec<ClusterMeta> = withText(
-  object<ClusterMeta>({
-    version: natural,
-    clusterUuid: string,
-    clusterName: string,
-    featureVersion: natural,
-    lastMoveSeq: natural,
-    home: optional(oneOf("kubernetes")),
-    backendMove: optional(backendMoveCodec),
-    coordinationCallAtMs: optional(natural),
-  }),
-);
+export const clusterMetaCodec: Codec<ClusterMeta> = object<ClusterMeta>({
+  version: natural,
+  clusterUuid: string,
+  clusterName: string,
+  featureVersion: natural,
+  lastMoveSeq: natural,
+  home: optional(oneOf("kubernetes")),
+  backendMove: optional(backendMoveCodec),
+  coordinationCallAtMs: optional(natural),
+});

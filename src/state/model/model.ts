@@ -28,7 +28,6 @@ import {
   withText,
   type Codec,
   type Fields,
-  type TextCodec,
 } from "../encoding/codec.js";
 import {
   type Absence,
@@ -110,25 +109,23 @@ export interface NodeRecord {
   /** Set until a coordination node calls the node at its new address. */
   readonly addressChange?: AddressChange | undefined;
 }
-export const nodeCodec: TextCodec<NodeRecord> = withText(
-  object<NodeRecord>({
-    nodeId: string,
-    nodeType: nodeTypeCodec,
-    bindAddr: string,
-    grpcPort: natural,
-    attributes: nodeAttributesCodec,
-    capabilities: list(capabilityCodec),
-    status: nodeStatusCodec,
-    statusReason: string,
-    incarnation: natural,
-    processUuid: string,
-    joinedAtMs: natural,
-    dangling: list(shardRefCodec),
-    engineKind: optional(string),
-    reachableAtMs: optional(natural),
-    addressChange: optional(addressChangeCodec),
-  }),
-);
+export const nodeCodec: Codec<NodeRecord> = object<NodeRecord>({
+  nodeId: string,
+  nodeType: nodeTypeCodec,
+  bindAddr: string,
+  grpcPort: natural,
+  attributes: nodeAttributesCodec,
+  capabilities: list(capabilityCodec),
+  status: nodeStatusCodec,
+  statusReason: string,
+  incarnation: natural,
+  processUuid: string,
+  joinedAtMs: natural,
+  dangling: list(shardRefCodec),
+  engineKind: optional(string),
+  reachableAtMs: optional(natural),
+  addressChange: optional(addressChangeCodec),
+});
 
 export interface FieldMapping {
   readonly type: string;
@@ -151,10 +148,10 @@ const fieldMappingsCodec = record(fieldMappingCodec);
  * format. mapping.ts converts between them.
  */
 export type Mappings = Readonly<Record<string, FieldMapping>> | string;
-export const mappingsCodec: Codec<Mappings> = {
+export const mappingsCodec: Codec<Mappings> = withText({
   encode: (value) => (typeof value === "string" ? value : fieldMappingsCodec.encode(value)),
   decode: (json) => (typeof json === "string" ? json : fieldMappingsCodec.decode(json)),
-};
+});
 
 export interface AliasOptions {
   readonly indexRouting?: string;
@@ -200,17 +197,15 @@ export interface IndexSettings {
   /** Other OpenSearch settings by flat name, such as `index.routing.allocation.enable`. */
   readonly custom: Readonly<Record<string, string>>;
 }
-export const indexSettingsCodec: TextCodec<IndexSettings> = withText(
-  object<IndexSettings>({
-    numberOfShards: natural,
-    numberOfReplicas: natural,
-    refreshInterval: string,
-    compression: compressionCodec,
-    tiering: tieringCodec,
-    delayedTimeoutMs: natural,
-    custom: record(string),
-  }),
-);
+export const indexSettingsCodec: Codec<IndexSettings> = object<IndexSettings>({
+  numberOfShards: natural,
+  numberOfReplicas: natural,
+  refreshInterval: string,
+  compression: compressionCodec,
+  tiering: tieringCodec,
+  delayedTimeoutMs: natural,
+  custom: record(string),
+});
 
 /** A closed index accepts no searches and no writes. Its copies are still allocated and moved. */
 export type IndexState = "open" | "closed";
@@ -255,7 +250,7 @@ const indexMetadataFields: Fields<IndexMetadata> = {
   rollovers: optional(record(rolloverRecordCodec)),
   engineKind: optional(string),
 };
-export const indexMetadataCodec: TextCodec<IndexMetadata> = withText(object(indexMetadataFields));
+export const indexMetadataCodec: Codec<IndexMetadata> = object(indexMetadataFields);
 
 export type CopyRole = "primary" | "replica";
 const roleCodec: Codec<CopyRole> = oneOf("primary", "replica");
@@ -349,15 +344,15 @@ function copyFields<State>(state: Codec<State>): Fields<CopyBase> & { state: Cod
 }
 
 const copyCodec: Codec<ShardCopy> = union<ShardCopy, "state">("state", {
-  UNASSIGNED: object<UnassignedCopy>({
+  UNASSIGNED: {
     ...copyFields(oneOf("UNASSIGNED")),
     reason: unassignedReasonCodec,
     sinceMs: natural,
     failedAttempts: natural,
     detail: string,
     noPlace: optional(trueCodec),
-  }),
-  INITIALIZING: object<InitializingCopy>({
+  },
+  INITIALIZING: {
     ...copyFields(oneOf("INITIALIZING")),
     source: recoverySourceCodec,
     relocatesSlot: integer,
@@ -370,9 +365,9 @@ const copyCodec: Codec<ShardCopy> = union<ShardCopy, "state">("state", {
         reason: unassignedReasonCodec,
       }),
     ),
-  }),
-  STARTED: object<StartedCopy>(copyFields(oneOf("STARTED"))),
-  RELOCATING: object<RelocatingCopy>({ ...copyFields(oneOf("RELOCATING")), targetSlot: natural }),
+  },
+  STARTED: copyFields(oneOf("STARTED")),
+  RELOCATING: { ...copyFields(oneOf("RELOCATING")), targetSlot: natural },
 });
 
 /** A replaced copy whose files its node may delete. */
@@ -404,18 +399,16 @@ export interface ShardRecord {
   /** `seq` of the shard's newest {@link MoveRecord}, which links to the earlier ones. 0 = none. */
   readonly lastMoveSeq: number;
 }
-export const shardCodec: TextCodec<ShardRecord> = withText(
-  object<ShardRecord>({
-    number: natural,
-    version: natural,
-    primaryTerm: natural,
-    inSync: list(string),
-    everStarted: boolean,
-    copies: list(copyCodec),
-    superseded: list(object<SupersededCopy>({ nodeId: string, allocationId: string })),
-    lastMoveSeq: natural,
-  }),
-);
+export const shardCodec: Codec<ShardRecord> = object<ShardRecord>({
+  number: natural,
+  version: natural,
+  primaryTerm: natural,
+  inSync: list(string),
+  everStarted: boolean,
+  copies: list(copyCodec),
+  superseded: list(object<SupersededCopy>({ nodeId: string, allocationId: string })),
+  lastMoveSeq: natural,
+});
 
 /** A deleted index. It is kept until every node that had copies has confirmed their deletion. */
 export interface Tombstone {
@@ -432,16 +425,14 @@ export interface Tombstone {
   /** Numbers of the shards of `kept` that a node has reported without, by node ID. */
   readonly missing?: Readonly<Record<string, readonly number[]>>;
 }
-export const tombstoneCodec: TextCodec<Tombstone> = withText(
-  object<Tombstone>({
-    indexUuid: string,
-    indexName: string,
-    deletedAtMs: natural,
-    holders: record(list(natural)),
-    kept: optional(object<IndexRecord>({ ...indexMetadataFields, shards: list(shardCodec) })),
-    missing: optional(record(list(natural))),
-  }),
-);
+export const tombstoneCodec: Codec<Tombstone> = object<Tombstone>({
+  indexUuid: string,
+  indexName: string,
+  deletedAtMs: natural,
+  holders: record(list(natural)),
+  kept: optional(object<IndexRecord>({ ...indexMetadataFields, shards: list(shardCodec) })),
+  missing: optional(record(list(natural))),
+});
 
 /** Returns the shards of a deleted index that this node should have, but lacks. */
 export function missingOn({ missing = {} }: Tombstone, nodeId: string): readonly number[] {
@@ -478,19 +469,17 @@ export interface NodeIntent {
   readonly copiesAtStart: number;
   readonly bytesAtStart: number;
 }
-export const intentCodec: TextCodec<NodeIntent> = withText(
-  object<NodeIntent>({
-    nodeId: string,
-    kind: intentKindCodec,
-    replacementId: string,
-    owner: string,
-    reason: string,
-    sinceMs: natural,
-    expiresAtMs: natural,
-    copiesAtStart: integer,
-    bytesAtStart: integer,
-  }),
-);
+export const intentCodec: Codec<NodeIntent> = object<NodeIntent>({
+  nodeId: string,
+  kind: intentKindCodec,
+  replacementId: string,
+  owner: string,
+  reason: string,
+  sinceMs: natural,
+  expiresAtMs: natural,
+  copiesAtStart: integer,
+  bytesAtStart: integer,
+});
 
 const moveEvents = [
   "assigned",
@@ -534,23 +523,21 @@ export interface MoveRecord extends ShardRef {
   /** `seq` of the previous record of this shard, which may already be overwritten, or 0 if none. */
   readonly previous: number;
 }
-export const moveCodec: TextCodec<MoveRecord> = withText(
-  object<MoveRecord>({
-    seq: natural,
-    version: natural,
-    atMs: natural,
-    ...shardRefFields,
-    slot: natural,
-    allocationId: string,
-    event: oneOf(...moveEvents),
-    fromNode: string,
-    toNode: string,
-    reason: string,
-    plan: string,
-    origin: string,
-    previous: natural,
-  }),
-);
+export const moveCodec: Codec<MoveRecord> = object<MoveRecord>({
+  seq: natural,
+  version: natural,
+  atMs: natural,
+  ...shardRefFields,
+  slot: natural,
+  allocationId: string,
+  event: oneOf(...moveEvents),
+  fromNode: string,
+  toNode: string,
+  reason: string,
+  plan: string,
+  origin: string,
+  previous: natural,
+});
 
 /**
  * Everything that the members agree on. `home` is the backend (Raft or Kubernetes) that the cluster
@@ -597,7 +584,7 @@ export interface ClusterState extends WithBackend {
   /** Time of the last recorded call of a Go coordination node (coordination-nodes.ts). */
   readonly coordinationCallAtMs?: number | undefined;
 }
-export const clusterSettingsCodec: TextCodec<ClusterState["settings"]> = withText(record(string));
+export const clusterSettingsCodec: Codec<ClusterState["settings"]> = record(string);
 
 export function initialState(): ClusterState {
   return {

@@ -1,13 +1,5 @@
 /** Records of recent purges. The tombstone of an index disappears with its files, but these stay. */
-import {
-  boolean,
-  list,
-  natural,
-  object,
-  string,
-  type TextCodec,
-  withText,
-} from "../encoding/codec.js";
+import { boolean, list, natural, object, string, type Codec } from "../encoding/codec.js";
 
 export interface PurgeRecord {
   readonly indexName: string;
@@ -18,14 +10,12 @@ export interface PurgeRecord {
   readonly isEarly: boolean;
 }
 
-export const purgesCodec: TextCodec<readonly PurgeRecord[]> = withText(
-  list(
-    object<PurgeRecord>({
-      indexName: string,
-      indexUuid: string,
-      atMs: natural,
-      reason: string,
-      isEarly: boolean,
-    }),
-  ),
+export const purgesCodec: Codec<readonly PurgeRecord[]> = list(
+  object<PurgeRecord>({
+    indexName: string,
+    indexUuid: string,
+    atMs: natural,
+    reason: string,
+    isEarly: boolean,
+  }),
 );

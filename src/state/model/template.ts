@@ -4,7 +4,7 @@
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { canonicalMembers, parsedMembers } from "../../base/canonical-text.js";
-import { object, oneOf, string, withText, type Codec, type TextCodec } from "../encoding/codec.js";
+import { object, oneOf, string, type Codec } from "../encoding/codec.js";
 import { limits } from "../limits.js";
 
 /**
@@ -20,9 +20,11 @@ export interface Template {
   /** Canonical JSON. */
   readonly body: string;
 }
-export const templateCodec: TextCodec<Template> = withText(
-  object<Template>({ kind: templateKindCodec, name: string, body: string }),
-);
+export const templateCodec: Codec<Template> = object<Template>({
+  kind: templateKindCodec,
+  name: string,
+  body: string,
+});
 
 export interface TemplateOutline {
   readonly indexPatterns: readonly string[];

@@ -9,8 +9,6 @@ import {
   optional,
   record,
   string,
-  type TextCodec,
-  withText,
 } from "../encoding/codec.js";
 import { type DanglingShard, shardRefCodec } from "../model/shard-ref.js";
 
@@ -61,17 +59,15 @@ export interface Absence {
   readonly addressChange?: AddressChange | undefined;
 }
 
-export const absenceCodec: TextCodec<Absence> = withText(
-  object<Absence>({
-    nodeId: string,
-    cause: oneOf("lost", "stopped", "removed"),
-    sinceMs: natural,
-    hadCopies: boolean,
-    bindAddr: string,
-    grpcPort: natural,
-    attributes: nodeAttributesCodec,
-    dangling: optional(list(shardRefCodec)),
-    engineKind: optional(string),
-    addressChange: optional(addressChangeCodec),
-  }),
-);
+export const absenceCodec: Codec<Absence> = object<Absence>({
+  nodeId: string,
+  cause: oneOf("lost", "stopped", "removed"),
+  sinceMs: natural,
+  hadCopies: boolean,
+  bindAddr: string,
+  grpcPort: natural,
+  attributes: nodeAttributesCodec,
+  dangling: optional(list(shardRefCodec)),
+  engineKind: optional(string),
+  addressChange: optional(addressChangeCodec),
+});

@@ -11,8 +11,7 @@ import {
   record,
   string,
   stringOrNull,
-  withText,
-  type TextCodec,
+  type Codec,
 } from "../encoding/codec.js";
 
 export interface Expiry {
@@ -68,22 +67,20 @@ const changedSettingCodec = object<ChangedSetting>({
   fromExpiry: optional(expiryCodec),
   expiresAtMs: optional(natural),
 });
-export const settingsHistoryCodec: TextCodec<SettingsHistory> = withText(
-  object<SettingsHistory>({
-    records: list(
-      object<SettingsRecord>({
-        version: natural,
-        atMs: natural,
-        cause: oneOf("set", "revert", "expiry"),
-        owner: string,
-        origin: string,
-        changes: list(changedSettingCodec),
-      }),
-    ),
-    expiries: record(expiryCodec),
-    enforced: optional(list(string)),
-  }),
-);
+export const settingsHistoryCodec: Codec<SettingsHistory> = object<SettingsHistory>({
+  records: list(
+    object<SettingsRecord>({
+      version: natural,
+      atMs: natural,
+      cause: oneOf("set", "revert", "expiry"),
+      owner: string,
+      origin: string,
+      changes: list(changedSettingCodec),
+    }),
+  ),
+  expiries: record(expiryCodec),
+  enforced: optional(list(string)),
+});
 
 /** Returns Infinity if no setting expires. */
 export function nextExpiryMs({ expiries }: SettingsHistory): number {
