@@ -59,6 +59,8 @@ export const grpcStatus = {
   unauthenticated: 16,
 } as const;
 
+const noLeaderType = "cluster_manager_not_discovered_exception";
+
 /**
  * The gRPC status FAILED_PRECONDITION is used only if nothing was changed, because existing Go
  * clients repeat calls with this status. After UNAVAILABLE, a client that sees only the status
@@ -78,21 +80,11 @@ export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
     "resource_already_exists_exception",
     false,
   ),
-  not_leader: row(
-    grpcStatus.failedPrecondition,
-    503,
-    "cluster_manager_not_discovered_exception",
-    true,
-  ),
-  no_leader: row(
-    grpcStatus.failedPrecondition,
-    503,
-    "cluster_manager_not_discovered_exception",
-    true,
-  ),
+  not_leader: row(grpcStatus.failedPrecondition, 503, noLeaderType, true),
+  no_leader: row(grpcStatus.failedPrecondition, 503, noLeaderType, true),
   stopping: row(grpcStatus.failedPrecondition, 503, "node_closed_exception", true),
-  leader_lost: row(grpcStatus.unavailable, 503, "cluster_manager_not_discovered_exception", false),
-  cluster_moved: row(grpcStatus.unavailable, 503, "cluster_manager_not_discovered_exception", true),
+  leader_lost: row(grpcStatus.unavailable, 503, noLeaderType, false),
+  cluster_moved: row(grpcStatus.unavailable, 503, noLeaderType, true),
   version_conflict: row(grpcStatus.aborted, 409, "version_conflict_engine_exception", false),
   wrong_state: row(grpcStatus.aborted, 400, "illegal_state_exception", false),
   cluster_blocked: row(grpcStatus.aborted, 403, "cluster_block_exception", false),

@@ -67,24 +67,14 @@ export type Change =
       readonly after: MoveRecord;
     };
 
-type Bookkeeping = Extract<
-  Change,
-  { readonly kind: "cluster" | "backups" | "purges" | "token" | "template" | "move" }
->;
+const bookkeepingKinds = ["cluster", "backups", "purges", "token", "template", "move"] as const;
+type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
+const bookkeeping: ReadonlySet<Change["kind"]> = new Set(bookkeepingKinds);
 
 /** True for a change that affects no node, no copy and no rule of placement. */
 export function isBookkeeping(change: Change): change is Bookkeeping {
-  return bookkeepingKinds.has(change.kind);
+  return bookkeeping.has(change.kind);
 }
-
-const bookkeepingKinds: ReadonlySet<Change["kind"]> = new Set<Bookkeeping["kind"]>([
-  "cluster",
-  "backups",
-  "purges",
-  "token",
-  "template",
-  "move",
-]);
 
 export interface StateDelta {
   readonly before: ClusterState;

@@ -137,74 +137,42 @@ export function carryTotals(
   after: ClusterState,
   changes: readonly Change[],
 ): void {
-  let totals = clusterTotals(before);
-  const shards = { ...zeroTotals };
+  const known = clusterTotals(before);
+  const totals = { ...known, shards: { ...known.shards } };
   const edits: AliasEdits = new Map();
   for (const change of changes) {
-    if (change.kind === "index") noteAliases(edits, change.before, change.after);
     if (change.kind === "shard") {
-      addShard(shards, change.before, -1);
-      addShard(shards, change.after, 1);
-    } else {
-      totals = addChange(totals, change);
+      addShard(totals.shards, change.before, -1);
+      addShard(totals.shards, change.after, 1);
+    } else if (change.kind === "node") {
+      addNode(totals, change.before, -1);
+      addNode(totals, change.after, 1);
+    } else if (change.kind === "index") {
+      noteAliases(edits, change.before, change.after);
+      // Each changed shard of a remaining index has a separate change in the list.
+      if (change.before === undefined) addIndex(totals, change.after, 1);
+      if (change.after === undefined) addIndex(totals, change.before, -1);
     }
   }
-  const aliases = withEdits(totals.aliases, edits);
-  totalsOfState.set(after, { ...totals, aliases, shards: sum(totals.shards, shards, 1) });
-}
-
-function addChange(
-  totals: ClusterTotals,
-  change: Exclude<Change, { kind: "shard" }>,
-): ClusterTotals {
-  switch (change.kind) {
-    case "node":
-      return addNode(addNode(totals, change.before, -1), change.after, 1);
-    case "index":
-      return changeIndex(totals, change.before, change.after);
-    case "cluster":
-    case "backups":
-    case "purges":
-    case "absence":
-    case "settings":
-    case "tombstone":
-    case "intent":
-    case "token":
-    case "template":
-    case "move":
-      return totals;
-  }
+  totals.aliases = withEdits(totals.aliases, edits);
+  totalsOfState.set(after, totals);
 }
 
 type Sign = 1 | -1;
+type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-function addNode(totals: ClusterTotals, node: NodeRecord | undefined, sign: Sign): ClusterTotals {
-  if (node === undefined || node.status === "offline") return totals;
-  const dataNodesChange = node.nodeType === "data" ? sign : 0;
-  return {
-    ...totals,
-    numberOfNodes: totals.numberOfNodes + sign,
-    numberOfDataNodes: totals.numberOfDataNodes + dataNodesChange,
-  };
+function addNode(totals: Mutable<ClusterTotals>, node: NodeRecord | undefined, sign: Sign): void {
+  if (node === undefined || node.status === "offline") return;
+  totals.numberOfNodes += sign;
+  if (node.nodeType === "data") totals.numberOfDataNodes += sign;
 }
 
 function addIndex(
-  totals: ClusterTotals,
+  totals: Mutable<ClusterTotals>,
   index: IndexRecord | undefined,
   sign: Sign,
-): ClusterTotals {
-  if (index === undefined) return totals;
-  return { ...totals, shards: sum(totals.shards, indexTotals(index), sign) };
-}
-
-function changeIndex(
-  totals: ClusterTotals,
-  before: IndexRecord | undefined,
-  after: IndexRecord | undefined,
-): ClusterTotals {
-  // Each changed shard of a remaining index has a separate change in the list.
-  if (before !== undefined && after !== undefined) return totals;
-  return addIndex(addIndex(totals, before, -1), after, 1);
+): void {
+  if (index !== undefined) totals.shards = sum(totals.shards, indexTotals(index), sign);
 }
 
 /**
@@ -244,19 +212,19 @@ function withEdits(known: ClusterTotals["aliases"], edits: AliasEdits): ClusterT
 function clusterTotals(state: ClusterState): ClusterTotals {
   const known = totalsOfState.get(state);
   if (known !== undefined) return known;
-  let totals: ClusterTotals = {
+  const totals: Mutable<ClusterTotals> = {
     shards: zeroTotals,
     numberOfNodes: 0,
     numberOfDataNodes: 0,
     aliases: PersistentMap.empty(),
   };
-  for (const node of state.nodes.values()) totals = addNode(totals, node, 1);
+  for (const node of state.nodes.values()) addNode(totals, node, 1);
   const edits: AliasEdits = new Map();
   for (const index of state.indices.values()) {
-    totals = addIndex(totals, index, 1);
+    addIndex(totals, index, 1);
     noteAliases(edits, undefined, index);
   }
-  totals = { ...totals, aliases: withEdits(totals.aliases, edits) };
+  totals.aliases = withEdits(totals.aliases, edits);
   totalsOfState.set(state, totals);
   return totals;
 }
@@ -271,11 +239,7 @@ function indexTotals(index: IndexRecord): Totals {
   return totals;
 }
 
-function addShard(
-  totals: { -readonly [Name in keyof Totals]: Totals[Name] },
-  shard: ShardRecord | undefined,
-  sign: Sign,
-): void {
+function addShard(totals: Mutable<Totals>, shard: ShardRecord | undefined, sign: Sign): void {
   if (shard === undefined) return;
   const status = shardHealth(shard);
   if (status === "RED") totals.redShards += sign;

@@ -152,8 +152,6 @@ export function indexAllocationSettings(given: IndexSettings): IndexAllocationSe
 export interface SettingDefault {
   readonly key: string;
   readonly value: string;
-  /** Description of the allowed values, which follows the word "use" in error messages. */
-  readonly allowed: string;
 }
 
 /** Returns the time without contact after which a lost master is replaced, or 0 for never. */
@@ -174,13 +172,9 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
   const nodeRecoveries = String(settingValue(settings, cluster.nodeRecoveries));
   return Object.values(validatedSettings).map((setting) => {
-    const { key, form, fallback } = setting;
+    const { key, fallback } = setting;
     const inheritsDefault = setting === incoming || setting === outgoing;
-    return {
-      key,
-      value: inheritsDefault ? nodeRecoveries : settingText(fallback),
-      allowed: form.allowed,
-    };
+    return { key, value: inheritsDefault ? nodeRecoveries : settingText(fallback) };
   });
 }
 

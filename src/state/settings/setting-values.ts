@@ -8,6 +8,7 @@ import { isJsonNumber } from "../../base/exact-number.js";
 import { jsonStart, keysOf } from "../../base/large-json.js";
 
 export interface SettingForm<T> {
+  /** Description of the allowed values, which follows the word "use" in error messages. */
   readonly allowed: string;
   /** Upper case is allowed, and stored as lower case. */
   readonly isCaseless?: true;

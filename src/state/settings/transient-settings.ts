@@ -67,23 +67,16 @@ export function layeredChanges(
 ): Changes {
   const layers = settingLayers(settings);
   const names = new Set([...Object.keys(changes.persistent), ...Object.keys(changes.transient)]);
-  const entries = [...names].flatMap((name): [string, string | null][] => {
+  const entries: [string, string | null][] = [];
+  for (const name of names) {
     const persistent = valueAfter(changes.persistent, layers.persistent, name);
     const transient = valueAfter(changes.transient, layers.transient, name);
     const markValue = persistent === null ? "" : `${valuePrefix}${persistent}`;
     const mark = transientMarkOf(name);
-    if (transient !== null)
-      return [
-        [name, transient],
-        [mark, markValue],
-      ];
-    return Object.hasOwn(settings, mark)
-      ? [
-          [name, persistent],
-          [mark, null],
-        ]
-      : [[name, persistent]];
-  });
+    entries.push([name, transient ?? persistent]);
+    if (transient !== null) entries.push([mark, markValue]);
+    else if (Object.hasOwn(settings, mark)) entries.push([mark, null]);
+  }
   return Object.fromEntries(entries);
 }
 
