@@ -46,7 +46,10 @@ export class AllocationClient {
     const moves: MoveEntry__Output[] = [];
     let pageToken = "";
     do {
-      const page = await this.#movesPage(sinceVersion, pageToken);
+      const request = { since_version: sinceVersion, page_token: pageToken };
+      const page = await unary<ListMovesResponse__Output>((deadline, callback) => {
+        this.#client.ListMoves(request, { deadline }, callback);
+      });
       moves.push(...page.moves);
       pageToken = page.next_page_token;
     } while (pageToken !== "");
@@ -62,12 +65,5 @@ export class AllocationClient {
 
   close(): void {
     this.#client.close();
-  }
-
-  #movesPage(sinceVersion: number, pageToken: string): Promise<ListMovesResponse__Output> {
-    const request = { since_version: sinceVersion, page_token: pageToken };
-    return unary<ListMovesResponse__Output>((deadline, callback) => {
-      this.#client.ListMoves(request, { deadline }, callback);
-    });
   }
 }

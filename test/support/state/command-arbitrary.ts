@@ -109,21 +109,12 @@ const failedItem = fields(
 
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
 
-/** One generator for each kind of command. A missing kind does not compile. */
-export const commandArbitraries: {
-  readonly [K in Command["kind"]]: Arbitrary<CommandOf<K>>;
-} = {
-  "cluster.init": fields(
-    { kind: is("cluster.init"), clusterUuid: text, clusterName: text },
-    { featureVersion },
-  ),
-  "cluster.upgrade": fc.record({ kind: is("cluster.upgrade"), featureVersion }),
-  "cluster.move": fc.record({
-    kind: is("cluster.move"),
-    to: fc.constantFrom("raft", "kubernetes"),
-  }),
+/** Generators of the fields other than `kind`. A missing kind of command does not compile. */
+const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<K>, "kind">> } = {
+  "cluster.init": fields({ clusterUuid: text, clusterName: text }, { featureVersion }),
+  "cluster.upgrade": fc.record({ featureVersion }),
+  "cluster.move": fc.record({ to: fc.constantFrom("raft", "kubernetes") }),
   "cluster.moveStep": fc.record({
-    kind: is("cluster.moveStep"),
     event: fc.oneof(
       fc.record({ step: is("request") }),
       fc.record({ step: is("cancel"), acceptsDataLoss: fc.boolean() }),
@@ -133,34 +124,28 @@ export const commandArbitraries: {
       fc.record({ step: is("refuse"), id: count, reason: fc.string() }),
     ),
   }),
-  "cluster.backedUp": fc.record({ kind: is("cluster.backedUp"), version: count }),
+  "cluster.backedUp": fc.record({ version: count }),
   "cluster.settings": fields(
-    { kind: is("cluster.settings"), changes: dictionary(fc.option(text)) },
+    { changes: dictionary(fc.option(text)) },
     { author, expiresInMs: count },
   ),
-  "cluster.revertSettings": fc.record({
-    kind: is("cluster.revertSettings"),
-    version: count,
-    author,
-  }),
-  "cluster.expireSettings": fc.record({ kind: is("cluster.expireSettings"), untilMs: count }),
-  "index.undelete": fc.record({ kind: is("index.undelete"), uuid: text, withoutAliases: flag }),
+  "cluster.revertSettings": fc.record({ version: count, author }),
+  "cluster.expireSettings": fc.record({ untilMs: count }),
+  "index.undelete": fc.record({ uuid: text, withoutAliases: flag }),
   "index.purge": fields(
-    { kind: is("index.purge"), uuids: shortList(text) },
+    { uuids: shortList(text) },
     { reasons: shortList(fc.record({ reason: text, isEarly: fc.boolean() })) },
   ),
-  "node.remove": fc.record({ kind: is("node.remove"), nodeId: text, incarnation: count }),
+  "node.remove": fc.record({ nodeId: text, incarnation: count }),
   "shard.missing": fc.record({
-    kind: is("shard.missing"),
     epoch: count,
     nodeId: text,
     indexUuid: text,
     deletedAtMs: count,
     shards: shortList(count),
   }),
-  "node.register": fc
-    .record({
-      kind: is("node.register"),
+  "node.register": fields(
+    {
       nodeId: text,
       bindAddr: text,
       grpcPort: fc.maxSafeInteger(),
@@ -174,17 +159,11 @@ export const commandArbitraries: {
       }),
       capabilities: shortList(fc.constantFrom("peer_recovery", "fencing", "tls")),
       processUuid: text,
-    })
-    .chain((command) => {
-      const withEngineKind = text.map((engineKind) => ({ ...command, engineKind }));
-      return fc.oneof(fc.constant(command), withEngineKind);
-    }),
-  "node.unregister": fields(
-    { kind: is("node.unregister"), nodeId: text },
-    { processUuid: text, incarnation: count },
+    },
+    { engineKind: text },
   ),
+  "node.unregister": fields({ nodeId: text }, { processUuid: text, incarnation: count }),
   "node.verdict": fc.record({
-    kind: is("node.verdict"),
     epoch: count,
     nodeId: text,
     reason: text,
@@ -192,20 +171,17 @@ export const commandArbitraries: {
     status: fc.constantFrom("healthy", "degraded", "unhealthy", "offline"),
   }),
   "node.coordinationCall": fc.record({
-    kind: is("node.coordinationCall"),
     epoch: count,
     nodeId: text,
     incarnation: count,
     ageMs: count,
   }),
   "node.dangling": fc.record({
-    kind: is("node.dangling"),
     epoch: count,
     nodeId: text,
     dangling: shortList(fc.record(shardRef)),
   }),
   "node.intent": fc.record({
-    kind: is("node.intent"),
     nodeId: text,
     intent,
     replacementId: text,
@@ -213,28 +189,17 @@ export const commandArbitraries: {
     reason: text,
     expiresAtMs: count,
   }),
-  "node.intentClear": fc.record({
-    kind: is("node.intentClear"),
-    nodeId: text,
-    intent,
-    onlyExpired: flag,
-    epoch: count,
-  }),
+  "node.intentClear": fc.record({ nodeId: text, intent, onlyExpired: flag, epoch: count }),
   "node.intentNoted": fc.record({
-    kind: is("node.intentNoted"),
     epoch: count,
     nodeId: text,
     intent,
     copies: count,
     bytes: count,
   }),
-  "index.create": fields(
-    { kind: is("index.create"), ...newIndex },
-    { aliasOptions: dictionary(aliasOptions) },
-  ),
+  "index.create": fields(newIndex, { aliasOptions: dictionary(aliasOptions) }),
   "index.adopt": fields(
     {
-      kind: is("index.adopt"),
       ...newIndex,
       uuid: text,
       createdAtMs: count,
@@ -244,15 +209,13 @@ export const commandArbitraries: {
     { aliasOptions: dictionary(aliasOptions) },
   ),
   "index.discard": fc.record({
-    kind: is("index.discard"),
     name: text,
     uuid: text,
     shards: shortList(fc.record({ nodeId: text, shard: count, allocationId: text })),
   }),
-  "index.delete": fields({ kind: is("index.delete"), name: text }, precondition),
+  "index.delete": fields({ name: text }, precondition),
   "index.settings": fields(
     {
-      kind: is("index.settings"),
       name: text,
       patch: fields(
         {},
@@ -268,14 +231,10 @@ export const commandArbitraries: {
     },
     precondition,
   ),
-  "index.state": fields(
-    { kind: is("index.state"), name: text, state: fc.constantFrom("open", "closed") },
-    precondition,
-  ),
-  "index.aliases": fc.record({ kind: is("index.aliases"), actions: shortList(aliasAction) }),
-  "index.mappings": fields({ kind: is("index.mappings"), name: text, mapping: text }, precondition),
+  "index.state": fields({ name: text, state: fc.constantFrom("open", "closed") }, precondition),
+  "index.aliases": fc.record({ actions: shortList(aliasAction) }),
+  "index.mappings": fields({ name: text, mapping: text }, precondition),
   "token.set": fc.record({
-    kind: is("token.set"),
     name: text,
     role,
     hash: text,
@@ -283,17 +242,10 @@ export const commandArbitraries: {
     createdBy: text,
     formerUntilMs: count,
   }),
-  "token.delete": fc.record({ kind: is("token.delete"), name: text }),
-  "template.set": fc.record({
-    kind: is("template.set"),
-    template,
-    name: text,
-    body: text,
-    mustBeNew: flag,
-  }),
-  "template.delete": fc.record({ kind: is("template.delete"), template, names: shortList(text) }),
+  "token.delete": fc.record({ name: text }),
+  "template.set": fc.record({ template, name: text, body: text, mustBeNew: flag }),
+  "template.delete": fc.record({ template, names: shortList(text) }),
   "shard.assign": fc.record({
-    kind: is("shard.assign"),
     epoch: count,
     reason: text,
     plan: text,
@@ -301,25 +253,25 @@ export const commandArbitraries: {
     assignments: shortList(assignment),
   }),
   "shard.noPlace": fc.record({
-    kind: is("shard.noPlace"),
     epoch: count,
     items: shortList(fc.record({ ...shardRef, expectedShardVersion: count, hasPlace: flag })),
   }),
-  "shard.retry": fc.record({ kind: is("shard.retry"), shards: shortList(fc.record(shardRef)) }),
+  "shard.retry": fc.record({ shards: shortList(fc.record(shardRef)) }),
   "shard.started": fc.record({
-    kind: is("shard.started"),
     items: shortList(fields({ ...shardRef, allocationId: text, primaryTerm: count }, { process })),
   }),
-  "shard.failed": fc.record({
-    kind: is("shard.failed"),
-    epoch: count,
-    items: shortList(failedItem),
-  }),
+  "shard.failed": fc.record({ epoch: count, items: shortList(failedItem) }),
   "shard.cleaned": fc.record({
-    kind: is("shard.cleaned"),
     epoch: count,
     nodeId: text,
     tombstones: shortList(text),
     superseded: shortList(fc.record({ ...shardRef, allocationId: text })),
   }),
 };
+
+export const commandArbitraries: Readonly<Record<string, Arbitrary<unknown>>> = Object.fromEntries(
+  Object.entries<Arbitrary<object>>(fieldsByKind).map(([kind, others]) => [
+    kind,
+    others.map((one) => ({ kind, ...one })),
+  ]),
+);
