@@ -188,12 +188,18 @@ function changedMemberId(
       return member && (member.promotes || isVoter(member)) ? memberId : undefined;
     case "update":
       return member?.peer_address === change.address ? memberId : undefined;
-    case "transfer": {
-      const leader = leaderOf(after);
-      const isDone = memberId === 0 ? leader !== leaderOf(before) : leader === memberId;
-      return isDone ? leader : undefined;
-    }
+    case "transfer":
+      return newLeader(memberId, leaderOf(before), leaderOf(after));
   }
+}
+
+function newLeader(
+  requestedId: number,
+  before: number | undefined,
+  after: number | undefined,
+): number | undefined {
+  const isDone = requestedId === 0 ? after !== before : after === requestedId;
+  return isDone ? after : undefined;
 }
 
 function leaderOf(view: Members__Output): number | undefined {
