@@ -123,12 +123,20 @@ export class Watches {
       undefined;
     if (isApplied(controlPlane.local().state) === true) return;
     const { kind } = await awaitState(isApplied, context, this.#deps);
-    if (kind === "ended") throw stoppingError("stopping");
-    if (kind !== "expired") return;
-    const { state } = controlPlane.local();
-    const has = state.clusterUuid === "" ? "nothing yet" : String(state.version);
-    const text = `version ${String(version)} is ahead of this master, which has ${has}`;
-    throw new MasterError("no_leader", `${text}: try again, or start again from 0`);
+    switch (kind) {
+      case "met":
+      case "gone":
+        // "gone" means that the client has cancelled.
+        return;
+      case "ended":
+        throw stoppingError("stopping");
+      case "expired": {
+        const { state } = controlPlane.local();
+        const has = state.clusterUuid === "" ? "nothing yet" : String(state.version);
+        const text = `version ${String(version)} is ahead of this master, which has ${has}`;
+        throw new MasterError("no_leader", `${text}: try again, or start again from 0`);
+      }
+    }
   }
 }
 

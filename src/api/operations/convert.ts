@@ -305,10 +305,18 @@ export function* toMappings(
   return yield* objectSteps(fields);
 }
 
+const nodeTypes: Readonly<Record<NodeType__Output, NodeType>> = {
+  NODE_TYPE_UNKNOWN: "unknown",
+  NODE_TYPE_MASTER: "master",
+  NODE_TYPE_COORDINATION: "coordination",
+  NODE_TYPE_DATA: "data",
+  NODE_TYPE_INGEST: "ingest",
+};
+
 /** Types that a later release has added become `unknown`. */
 export function toNodeType(type: NodeType__Output): NodeType {
-  const known = Object.keys(nodeTypeMessages) as NodeType[];
-  return known.find((one) => nodeTypeMessages[one] === type) ?? "unknown";
+  const known: Partial<Record<string, NodeType>> = nodeTypes;
+  return known[type] ?? "unknown";
 }
 
 export function toAttributes(attributes: NodeAttributes__Output | null): NodeAttributes {
