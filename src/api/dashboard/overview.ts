@@ -50,7 +50,7 @@ export class OverviewFeed {
   readonly #deps: HttpDeps;
   readonly #stats: DashboardStats;
   #leader: Leadership;
-  /** The leaders that this master has seen since it started, newest first. */
+  /** Predecessors of `#leader` that this master has seen since it started, newest first. */
   #earlierLeaders: readonly Leadership[] = [];
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;

@@ -17,7 +17,10 @@ export interface ThreadPool {
   readonly queue_size: number;
 }
 
-/** Pool name, setting and default. `knownSetting` would parse all tables when a master starts. */
+/**
+ * Matches of pool name, setting and default. Responses list the pools in the order of these lines.
+ * They are read directly, because `knownSetting` would parse all tables when a master starts.
+ */
 const defaults = [...staticNodeSettings.matchAll(/^ *thread_pool\.(\w+)\.(\w+) (.+)$/gm)];
 
 /** All pools by name, with OpenSearch's default sizes for a machine with 2 processors. */
