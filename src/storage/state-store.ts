@@ -406,6 +406,7 @@ export class StateStore {
     const { disk, directory } = this.#options;
     assert(this.#isBusy, "replacing requires exclusive access");
     const next = Math.max(this.#generation, ...disk.list(directory).map(generationOf)) + 1;
+    assert(next > this.#generation, "generations only grow");
     assert(disk.stat(generationPath(directory, next)) === undefined, "a generation begins empty");
     return next;
   }

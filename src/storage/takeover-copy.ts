@@ -27,7 +27,7 @@ export function setAsideTakeoverCopy(disk: Disk, directory: string, nowMs: numbe
   moveAside(disk, paths, unusedName(disk, paths, { reason: takeoverCopyReason, nowMs }), parts);
 }
 
-/** Also removes a copy that this process has written and never served. */
+/** Removes a copy that this process has written and never served, to start from a newer state. */
 export async function beginTakeoverCopy(disk: Disk, directory: string): Promise<void> {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
   markTakeover(disk, directory, true);

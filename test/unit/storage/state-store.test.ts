@@ -6,6 +6,7 @@ import { createRandom } from "../../../src/base/random.js";
 import { createDisk, type Disk } from "../../../src/storage/disk.js";
 import { openLevel } from "../../../src/storage/level-key-value.js";
 import type { AppliedState } from "../../../src/storage/sealed-items.js";
+import { writeSmallFile } from "../../../src/storage/small-file.js";
 import {
   type LoadedState,
   openStateStore,
@@ -299,6 +300,17 @@ describe("the on-disk store of the cluster state", () => {
       expect((await loadItems(store, hashItems)).kind).toBe("loaded");
       await store.close();
     }
+  });
+
+  it("rejects a replacement if the number of the current generation cannot grow", async () => {
+    const directory = join(scratchDirectory(), "state");
+    await (await open(directory)).close();
+    const kind = { name: "state generation", version: 1, remedy: "" };
+    writeSmallFile(disk, join(directory, "current"), kind, { generation: 2 ** 53 });
+    disk.unlink(join(directory, "session"));
+    const store = await open(directory);
+    await expect(store.replaceAll([], nothing)).rejects.toThrow("generations only grow");
+    await store.close();
   });
 });
 
