@@ -192,3 +192,13 @@ describe("the in-memory disk", () => {
     expect(disk.crash(createRandom(1), "lost").paths).toEqual(["/b/wal/f"]);
   });
 });
+
+describe("a method that a test replaces on the disk in memory", () => {
+  it("also receives the background calls", async () => {
+    const disk = new MemoryDisk();
+    disk.rename = (): void => {
+      throw new Error("EBUSY");
+    };
+    await expect(disk.background.rename("/a", "/b")).rejects.toThrow("EBUSY");
+  });
+});
