@@ -17,7 +17,7 @@ import type { MemberId, Message } from "../../raft/types.js";
 import type { PeerServiceClient } from "../../generated/quidditch/raft/PeerService.js";
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
-import { credentialsOf } from "../protocol/security.js";
+import { credentialsOf, type OutgoingSecurity } from "../protocol/security.js";
 import { reportRefusal } from "./greeting.js";
 import {
   frameFullBytes,
@@ -63,6 +63,7 @@ export interface SelfFacts extends PeerFacts {
 
 export interface LinkDeps extends DirectLinkDeps {
   readonly handlers: PeerHandlers;
+  readonly security: OutgoingSecurity | undefined;
 }
 
 type LinkState =

@@ -60,7 +60,7 @@ export interface PeerServerContext {
   onEnded(member: MemberId, how: "broke" | "ended"): void;
   log: Logger;
   clock: Clock;
-  readonly security?: IncomingSecurity | undefined;
+  readonly security: IncomingSecurity | undefined;
 }
 
 export class PeerServer {

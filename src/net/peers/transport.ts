@@ -66,7 +66,7 @@ export interface GrpcTransportOptions extends PeerFacts {
 }
 
 export interface GrpcTransportDeps extends LinkDeps {
-  readonly security?: ConnectionSecurity | undefined;
+  readonly security: ConnectionSecurity | undefined;
 }
 
 const { Administer, Probe } = wire.PeerService.service;
