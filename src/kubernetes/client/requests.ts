@@ -2,6 +2,8 @@
 import { MasterError } from "../../base/errors.js";
 import type { KubeApi, KubeBody, KubeCallOptions, KubeMetadata, KubeResponse } from "./types.js";
 
+export type NamedMetadata = KubeMetadata & { readonly name: string };
+
 /** Returns undefined if the object does not exist. @throws MasterError `no_leader`. */
 export async function findObject(
   kube: KubeApi,
@@ -18,7 +20,7 @@ export async function findObject(
 export function saveObject(
   kube: KubeApi,
   collection: string,
-  body: { readonly metadata: KubeMetadata & { readonly name: string } },
+  body: { readonly metadata: NamedMetadata },
   options: KubeCallOptions,
 ): Promise<KubeResponse> {
   const { name, resourceVersion } = body.metadata;

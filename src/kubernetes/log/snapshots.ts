@@ -8,7 +8,7 @@ import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
 import { type ClusterPlace, customGroup, customPath } from "../client/paths.js";
-import { failure, findObject, saveObject } from "../client/requests.js";
+import { failure, findObject, type NamedMetadata, saveObject } from "../client/requests.js";
 import type { KubeApi, KubeBody, KubeCallOptions, KubeResponse } from "../client/types.js";
 import { type Item, itemsOf } from "../../state/encoding/items.js";
 import { hashed, type Machine, type MachineState } from "../../cluster/machine/machine.js";
@@ -283,7 +283,7 @@ export class Snapshots {
     return findObject(this.#deps.kube, `${this.#path}/${name}`, { ...this.#options, ...options });
   }
 
-  #send(metadata: { readonly name: string }, spec: Partial<Pointer>): Promise<KubeResponse> {
+  #send(metadata: NamedMetadata, spec: Partial<Pointer>): Promise<KubeResponse> {
     const body = { apiVersion: customGroup, kind: "QuidditchSnapshot", metadata, spec };
     return saveObject(this.#deps.kube, this.#path, body, this.#options);
   }

@@ -39,6 +39,7 @@ export class TakeoverNotice {
   async isCurrent(): Promise<boolean> {
     const found = await findObject(this.#kube, this.#path, options);
     const { renewedAt = "" } = (found?.status ?? {}) as { readonly renewedAt?: string };
+    // Without a notice, the age is NaN and the comparison is false.
     return Math.abs(this.#nowMs() - Date.parse(renewedAt)) < takeoverNoticeMs;
   }
 

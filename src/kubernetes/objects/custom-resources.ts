@@ -110,6 +110,8 @@ class ResourceController {
       epoch,
       signal,
       mirror: index,
+      audit: deps.audit,
+      admit: deps.admit,
       writer: writerOf("QuidditchIndex", "quidditchindices", index),
       claims: this.#objectsByIndex,
       areViewsShown: () => this.#areViewsShown,

@@ -33,8 +33,8 @@ export type Admit = <T>(command: Command, propose: (command: Command) => Promise
 
 export interface IndexReconcilerDeps {
   readonly controlPlane: ControlPlane;
-  readonly admit?: Admit;
-  readonly audit?: Audit | undefined;
+  readonly admit: Admit | undefined;
+  readonly audit: Audit | undefined;
   readonly epoch: number;
   readonly signal: AbortSignal;
   readonly clock: Clock;
