@@ -2,6 +2,7 @@
  * Prevents a deposed leader from proposing commands, and from sending requests (to create, update
  * or delete a copy) to data nodes.
  */
+import { AssertionError } from "../base/assert.js";
 import type { Clock } from "../base/clock.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits } from "./limits.js";
@@ -123,6 +124,12 @@ export class Proposer {
       }
       return result;
     } catch (thrown) {
+      if (thrown instanceof AssertionError) {
+        // Callers catch all errors. In a timer, only the crash handler catches this one.
+        clock.after(0, () => {
+          throw thrown;
+        });
+      }
       const { code, message } = MasterError.from(thrown);
       log.warn(
         { event: "proposal-failed", command: command.kind, code, message },
