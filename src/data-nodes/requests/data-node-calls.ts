@@ -125,9 +125,14 @@ async function interpret(
 ): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
-  const { kind } = call.shardRequest;
-  if (kind === "create") return await interpretCreate(call, failure);
-  return kind === "delete" && isNotFound(failure) ? { kind: "done" } : { kind: "retry", detail };
+  switch (call.shardRequest.kind) {
+    case "create":
+      return await interpretCreate(call, failure);
+    case "delete":
+      return isNotFound(failure) ? { kind: "done" } : { kind: "retry", detail };
+    case "update":
+      return { kind: "retry", detail };
+  }
 }
 
 async function interpretCreate(
