@@ -190,3 +190,18 @@ export class AllocationDriver {
     throw new Error("recoveries did not end within 1,000 rounds");
   }
 }
+
+class StrictDriver extends AllocationDriver {
+  override apply(command: Command): Applied {
+    const applied = super.apply(command);
+    const { result } = applied;
+    const refused = result.ok ? result.items.find((item) => !item.ok) : result;
+    if (refused !== undefined) throw new Error(`rejected: ${refused.message}`);
+    return applied;
+  }
+}
+
+/** Assigns and starts all copies that have a place. Throws if a command or an item is rejected. */
+export function settleCopies(cluster: StateFixture): void {
+  new StrictDriver(cluster).settle();
+}

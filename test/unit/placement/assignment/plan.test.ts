@@ -5,7 +5,7 @@ import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { indexAllocationSettings } from "../../../../src/state/settings/allocation-settings.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
+import { AllocationDriver, settleCopies } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
@@ -20,7 +20,7 @@ describe("placing a new index", () => {
   it("spreads 10 primaries and 10 replicas evenly over 4 nodes", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
-    new AllocationDriver(cluster).settle();
+    settleCopies(cluster);
     for (const [copies, primaries] of Object.values(countsPerNode(cluster, "logs"))) {
       expect(copies).toBe(5);
       expect([2, 3]).toContain(primaries);
@@ -67,13 +67,13 @@ describe("placing a new index", () => {
     const place = (): unknown => {
       const cluster = StateFixture.withNodes(3);
       for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
-      new AllocationDriver(cluster).settle();
+      settleCopies(cluster);
       return ["a", "b", "c"].map((name) => countsPerNode(cluster, name));
     };
     expect(place()).toEqual(place());
     const cluster = StateFixture.withNodes(3);
     for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
-    new AllocationDriver(cluster).settle();
+    settleCopies(cluster);
     const totals = ["n1", "n2", "n3"].map((id) =>
       ["a", "b", "c"].reduce((sum, name) => sum + (countsPerNode(cluster, name)[id]?.[0] ?? 0), 0),
     );
@@ -169,11 +169,11 @@ describe("balancing", () => {
   it("moves nothing in a balanced cluster, or between nodes without peer recovery", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 6, numberOfReplicas: 1 });
-    new AllocationDriver(cluster).settle();
+    settleCopies(cluster);
     expect(planOnce(cluster, { nowMs: 1_000 }).batches).toEqual([]);
     const go = goCluster(1);
     createIndex(go, "logs", { numberOfShards: 6 });
-    new AllocationDriver(go).settle();
+    settleCopies(go);
     go.ok(nodeRegister("g2", { capabilities: [] }));
     expect(planOnce(go, { nowMs: 1_000 }).batches).toEqual([]);
   });

@@ -9,7 +9,7 @@ import { planRebalance } from "../../../../src/placement/explain/what-if.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { explainShard } from "../../../support/placement/sync-queries.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
+import { AllocationDriver, settleCopies } from "../../../support/data-nodes/allocation-driver.js";
 import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
 import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
@@ -228,7 +228,7 @@ describe("a dry run of rebalancing", () => {
   it("lists the moves that would spread the requested indices onto a new node", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
-    new AllocationDriver(cluster).settle();
+    settleCopies(cluster);
     expect(planRebalance(cluster.state, [])).toEqual([]);
     cluster.ok(nodeRegister("n3"));
     const moves = planRebalance(cluster.state, ["logs", "none"]);
