@@ -40,11 +40,6 @@ export interface Topic {
   readonly ofOnePort?: readonly AnySetting[];
 }
 
-/** Names a setting with one key and one variable: `audit.file` and QUIDDITCH_AUDIT_FILE. */
-export function named(key: string): Pick<AnySetting, "keys" | "env"> {
-  return { keys: [key], env: [`QUIDDITCH_${key.toUpperCase().replaceAll(".", "_")}`] };
-}
-
 export function labelOf(setting: AnySetting): string {
   return setting.keys[0] ?? setting.flag ?? "value";
 }

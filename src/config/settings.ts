@@ -34,13 +34,7 @@ import {
   grpcServerKind,
   logFormat,
 } from "./values.js";
-import {
-  type AnySetting,
-  type DefaultedSetting,
-  type Setting,
-  type Topic,
-  named,
-} from "./setting.js";
+import type { AnySetting, DefaultedSetting, Setting, Topic } from "./setting.js";
 
 /** The settings that both masters and data nodes have. */
 export interface ServerSettings {
@@ -133,7 +127,8 @@ export const settings: SettingsTable = {
     help: "port of the gRPC API, for data and coordination nodes",
   },
   grpcServer: {
-    ...named("grpc_server"),
+    keys: ["grpc_server"],
+    env: ["QUIDDITCH_GRPC_SERVER"],
     flag: "grpc-server",
     flagValue: "KIND",
     parse: grpcServerKind,
@@ -159,7 +154,8 @@ export const settings: SettingsTable = {
     help: "data directory",
   },
   diskLowBytes: {
-    ...named("disk_low_bytes"),
+    keys: ["disk_low_bytes"],
+    env: ["QUIDDITCH_DISK_LOW_BYTES"],
     parse: sizeBytes(limits.diskLowBytesMin, limits.diskLowBytesMax),
     show: sizeText,
     without: "`256MiB`, or two log segments if that is more",
@@ -182,7 +178,8 @@ export const settings: SettingsTable = {
       "master adds itself as a spare; this requires `tls.raft.mode: required`.",
   },
   zone: {
-    ...named("cluster.zone"),
+    keys: ["cluster.zone"],
+    env: ["QUIDDITCH_CLUSTER_ZONE"],
     parse: name,
     without: "none",
     example: "zone-a",
@@ -199,7 +196,8 @@ export const settings: SettingsTable = {
     isReloaded: true,
   },
   logFormat: {
-    ...named("log_format"),
+    keys: ["log_format"],
+    env: ["QUIDDITCH_LOG_FORMAT"],
     parse: logFormat,
     fallback: "json",
     help: "format of the log lines on standard error",
@@ -217,7 +215,8 @@ export const settings: SettingsTable = {
       "environment of the master.",
   },
   plainTextRoles: {
-    ...named("security.plain_text_roles"),
+    keys: ["security.plain_text_roles"],
+    env: ["QUIDDITCH_SECURITY_PLAIN_TEXT_ROLES"],
     flag: "plain-text-roles",
     flagValue: "LIST",
     parse: plainTextRoleList,
@@ -266,7 +265,8 @@ export const httpSettings: {
   readonly coordinationUrl: Setting<string | undefined>;
 } = {
   writes: {
-    ...named("http_writes"),
+    keys: ["http_writes"],
+    env: ["QUIDDITCH_HTTP_WRITES"],
     flag: "http-writes",
     parse: flag,
     fallback: false,
@@ -274,7 +274,8 @@ export const httpSettings: {
     more: "Changes from `localhost` are always accepted.",
   },
   corsOrigins: {
-    ...named("http_cors_origins"),
+    keys: ["http_cors_origins"],
+    env: ["QUIDDITCH_HTTP_CORS_ORIGINS"],
     flag: "http-cors-origins",
     flagValue: "LIST",
     parse: listOf(origin, "a list of origins", limits.httpCorsOriginsMax),
@@ -284,7 +285,8 @@ export const httpSettings: {
     more: "An origin has the form `https://tools.example.org`.",
   },
   coordinationUrl: {
-    ...named("http.coordination_url"),
+    keys: ["http.coordination_url"],
+    env: ["QUIDDITCH_HTTP_COORDINATION_URL"],
     flag: "http-coordination-url",
     flagValue: "URL",
     parse: serverUrl,
@@ -305,28 +307,32 @@ export const kubernetesSettings: {
   readonly fromKubernetes: DefaultedSetting<boolean>;
 } = {
   server: {
-    ...named("kubernetes_server"),
+    keys: ["kubernetes_server"],
+    env: ["QUIDDITCH_KUBERNETES_SERVER"],
     parse: serverUrl,
     without: "the API server of the pod",
     example: "https://10.0.0.1:6443",
     help: "address of the Kubernetes API, as in a kubeconfig",
   },
   caFile: {
-    ...named("kubernetes_ca_file"),
+    keys: ["kubernetes_ca_file"],
+    env: ["QUIDDITCH_KUBERNETES_CA_FILE"],
     parse: path,
     without: "the pod's CA; with `kubernetes_server`, the CAs of Node.js",
     example: "/etc/quidditch/kubernetes-ca.crt",
     help: "CA certificates for the API server",
   },
   tokenFile: {
-    ...named("kubernetes_token_file"),
+    keys: ["kubernetes_token_file"],
+    env: ["QUIDDITCH_KUBERNETES_TOKEN_FILE"],
     parse: path,
     without: "the pod's token; with `kubernetes_server`, none",
     example: "/etc/quidditch/kubernetes-token",
     help: "file with a bearer token. It is read again every minute",
   },
   namespace: {
-    ...named("kubernetes_namespace"),
+    keys: ["kubernetes_namespace"],
+    env: ["QUIDDITCH_KUBERNETES_NAMESPACE"],
     parse: kubernetesNamespace,
     without: "the pod's namespace, or `default`",
     example: "search",
@@ -345,14 +351,16 @@ export const kubernetesSettings: {
 
 export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<number>>> = {
   heartbeatIntervalMs: {
-    ...named("raft.heartbeat_interval"),
+    keys: ["raft.heartbeat_interval"],
+    env: ["QUIDDITCH_RAFT_HEARTBEAT_INTERVAL"],
     parse: durationMs(limits.heartbeatIntervalMsMin, limits.heartbeatIntervalMsMax),
     show: durationText,
     fallback: 100,
     help: "time between two heartbeats of the leader",
   },
   electionTimeoutMs: {
-    ...named("raft.election_timeout"),
+    keys: ["raft.election_timeout"],
+    env: ["QUIDDITCH_RAFT_ELECTION_TIMEOUT"],
     parse: durationMs(limits.electionTimeoutMsMin, limits.electionTimeoutMsMax),
     show: durationText,
     fallback: 1000,
@@ -362,20 +370,23 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
       `This setting must be at least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
   },
   appendEntriesCountMax: {
-    ...named("raft.max_append_entries"),
+    keys: ["raft.max_append_entries"],
+    env: ["QUIDDITCH_RAFT_MAX_APPEND_ENTRIES"],
     parse: wholeNumber(limits.appendEntriesCountMin, limits.appendEntriesCountMax),
     fallback: 100,
     help: "maximum number of log entries in a message to a follower",
   },
   snapshotEntriesCount: {
-    ...named("raft.snapshot_threshold"),
+    keys: ["raft.snapshot_threshold"],
+    env: ["QUIDDITCH_RAFT_SNAPSHOT_THRESHOLD"],
     parse: wholeNumber(limits.snapshotEntriesCountMin, limits.snapshotEntriesCountMax),
     fallback: 10_000,
     help: "number of log entries after which a snapshot is created",
     isReloaded: true,
   },
   snapshotSizeBytes: {
-    ...named("raft.snapshot_size"),
+    keys: ["raft.snapshot_size"],
+    env: ["QUIDDITCH_RAFT_SNAPSHOT_SIZE"],
     parse: sizeBytes(limits.snapshotSizeBytesMin, limits.snapshotSizeBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
@@ -383,7 +394,8 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
     isReloaded: true,
   },
   walSegmentSizeBytes: {
-    ...named("raft.wal_segment_size"),
+    keys: ["raft.wal_segment_size"],
+    env: ["QUIDDITCH_RAFT_WAL_SEGMENT_SIZE"],
     parse: sizeBytes(limits.walSegmentSizeBytesMin, limits.walSegmentSizeBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
@@ -398,27 +410,31 @@ export const auditSettings: {
   readonly required: DefaultedSetting<boolean>;
 } = {
   file: {
-    ...named("audit.file"),
+    keys: ["audit.file"],
+    env: ["QUIDDITCH_AUDIT_FILE"],
     parse: path,
     without: "no audit log",
     example: "/var/log/quidditch/audit.log",
     help: "file with a line for each requested change, accepted or rejected",
   },
   fileBytes: {
-    ...named("audit.file_bytes"),
+    keys: ["audit.file_bytes"],
+    env: ["QUIDDITCH_AUDIT_FILE_BYTES"],
     parse: sizeBytes(limits.auditFileBytesMin, limits.auditFileBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
     help: "size at which the file is renamed and a new one is started",
   },
   filesCount: {
-    ...named("audit.files_count"),
+    keys: ["audit.files_count"],
+    env: ["QUIDDITCH_AUDIT_FILES_COUNT"],
     parse: wholeNumber(limits.auditFilesCountMin, limits.auditFilesCountMax),
     fallback: 10,
     help: "number of files to keep, including the current one",
   },
   required: {
-    ...named("audit.required"),
+    keys: ["audit.required"],
+    env: ["QUIDDITCH_AUDIT_REQUIRED"],
     parse: flag,
     fallback: false,
     help: "reject changes while the file cannot be written",

@@ -1,6 +1,6 @@
 /** The TLS settings: `common` applies to all ports, and `own` overrides it for a single port. */
 import type { MasterConfig, TlsMode } from "./model.js";
-import { type DefaultedSetting, type Setting, named } from "./setting.js";
+import type { DefaultedSetting, Setting } from "./setting.js";
 import { oneOf, path } from "./values.js";
 
 interface TlsSettings {
@@ -12,16 +12,20 @@ interface TlsSettings {
 }
 
 function settingsWithPrefix(group: string): TlsSettings {
+  const named = (name: string): Pick<Setting<unknown>, "keys" | "env"> => ({
+    keys: [`${group}.${name}`],
+    env: [`QUIDDITCH_${group}_${name}`.toUpperCase().replaceAll(".", "_")],
+  });
   const folder = "/etc/quidditch/tls";
   const file = (name: string, example: string, help: string): Setting<string> => ({
-    ...named(`${group}.${name}`),
+    ...named(name),
     parse: path,
     example: `${folder}/${example}`,
     help,
   });
   return {
     mode: {
-      ...named(`${group}.mode`),
+      ...named("mode"),
       parse: oneOf("off", "optional", "required"),
       fallback: "off",
       help: "encryption of connections; `optional` also accepts plain text",
