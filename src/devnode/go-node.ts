@@ -133,6 +133,22 @@ export class GoNode implements DevNodeBehaviour {
     };
   }
 
+  heartbeatStats(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
+  onRegistered(): void {
+    // The Go node has no work that waits for its registration.
+  }
+
+  halt(): void {
+    // There is no background work.
+  }
+
+  prepareStop(): Promise<void> {
+    return Promise.resolve();
+  }
+
   async close(): Promise<void> {
     await this.#requestMutex.idle();
     await Promise.all([...this.#shards.values()].map((shard) => shard.log.close()));

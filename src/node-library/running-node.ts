@@ -165,7 +165,7 @@ class RunningNode implements NodeHandle {
       await this.#parts.deps.linger?.();
       this.#parts.nodePort.close(stopGraceMs);
       await shutdown(this.#parts.server);
-      await this.#parts.behaviour.prepareStop?.();
+      await this.#parts.behaviour.prepareStop();
     });
     return this.#ended;
   }
@@ -174,7 +174,7 @@ class RunningNode implements NodeHandle {
     if (this.#ended === undefined) {
       this.#parts.nodePort.close(0);
       this.#parts.server.forceShutdown();
-      this.#parts.behaviour.halt?.();
+      this.#parts.behaviour.halt();
       this.#ended = this.#end(() => Promise.resolve());
     }
     return this.#ended;
@@ -188,12 +188,12 @@ class RunningNode implements NodeHandle {
       logger: deps.logger,
       times: { ...membershipTimes, ...deps.times },
       request: () => this.#registration(),
-      stats: () => behaviour.heartbeatStats?.(),
+      stats: () => behaviour.heartbeatStats(),
       onPlainTextRule: links.onPlainTextRule,
       onRegistered: () => {
         this.#wasRegistered = true;
         this.#registered.resolve(true);
-        behaviour.onRegistered?.();
+        behaviour.onRegistered();
       },
     };
     try {

@@ -207,11 +207,19 @@ function leaderOf(view: Members__Output): number | undefined {
 }
 
 function requestOf(change: ResolvedChange): RequestOf<(typeof methods)[MemberChange["name"]]> {
-  if (change.name === "add") {
-    return { peer_address: change.address, learner: change.learner, spare: change.spare ?? false };
+  switch (change.name) {
+    case "add": {
+      const { address, learner, spare = false } = change;
+      return { peer_address: address, learner, spare };
+    }
+    case "replace":
+    case "update":
+      return { member_id: change.memberId, peer_address: change.address };
+    case "promote":
+    case "remove":
+    case "transfer":
+      return { member_id: change.memberId };
   }
-  const member = { member_id: change.memberId };
-  return "address" in change ? { ...member, peer_address: change.address } : member;
 }
 
 /** Returns the confirmation prompt if the change cannot be undone. */

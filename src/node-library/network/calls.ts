@@ -62,11 +62,11 @@ export interface NodeBehaviour {
   readonly engineKind?: string;
   readonly data: DataCalls;
   /** Returns the statistics for the next heartbeat, or undefined if the node sends none. */
-  heartbeatStats?(): Promise<NodeStats | undefined>;
-  onRegistered?(): void;
+  heartbeatStats(): Promise<NodeStats | undefined>;
+  onRegistered(): void;
   /** Ends all background work immediately, without further calls to other processes. */
-  halt?(): void;
+  halt(): void;
   /** Before a clean stop, brings the files into a form that older releases can read, too. */
-  prepareStop?(): Promise<void>;
+  prepareStop(): Promise<void>;
   close(): Promise<void>;
 }

@@ -39,7 +39,7 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
   readonly times: MembershipTimes;
   request(): RegisterNodeRequest;
   /** Returns the statistics for a heartbeat, or undefined to skip this heartbeat. */
-  stats(): Promise<NodeStats | undefined> | undefined;
+  stats(): Promise<NodeStats | undefined>;
   onRegistered(): void;
   /** Called after each response of a master: true if data nodes with TLS must accept plain text. */
   onPlainTextRule?(acceptsPlainText: boolean): void;

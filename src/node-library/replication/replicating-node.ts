@@ -150,6 +150,10 @@ export class ReplicatingNode implements NodeBehaviour {
     }
   }
 
+  prepareStop(): Promise<void> {
+    return Promise.resolve();
+  }
+
   async close(): Promise<void> {
     this.halt();
     await this.#shardRequests.idle();

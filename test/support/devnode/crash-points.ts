@@ -31,15 +31,17 @@ export async function crashAtCall(
   };
   const files = disk.mount();
   const wrapFile = (file: OpenFile): OpenFile => ({
-    ...file,
     write: (bytes, position) => callOrCrash(() => file.write(bytes, position)),
     truncate: (sizeBytes) => callOrCrash(() => file.truncate(sizeBytes)),
     sync: () => callOrCrash(() => file.sync()),
+    close: file.close,
   });
   const run = work({
-    ...files,
     makeDirectory: (path) => callOrCrash(() => files.makeDirectory(path)),
     makeFolder: (path) => callOrCrash(() => files.makeFolder(path)),
+    list: (path) => files.list(path),
+    read: (path) => files.read(path),
+    sizeBytes: (path) => files.sizeBytes(path),
     open: async (path) => wrapFile(await callOrCrash(() => files.open(path))),
     rename: (from, to) => callOrCrash(() => files.rename(from, to)),
     remove: (path) => callOrCrash(() => files.remove(path)),

@@ -32,10 +32,10 @@ export function joinCluster(
     logger: silentLogger,
     times: membership.membershipTimes,
     request: () => membership.registration(options, port, node),
-    stats: () => node.heartbeatStats?.(),
+    stats: () => node.heartbeatStats(),
     onRegistered: () => {
       isRegistered = true;
-      node.onRegistered?.();
+      node.onRegistered();
     },
   };
   const stopping = new AbortController();
@@ -46,7 +46,7 @@ export function joinCluster(
     if (isRegistered) {
       await membership.unregister(masters, deps.request(), stopGraceMs).catch(() => undefined);
     }
-    await node.prepareStop?.();
+    await node.prepareStop();
     await node.close();
   };
   return { loop, stop };
