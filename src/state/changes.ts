@@ -68,7 +68,7 @@ export type Change =
     };
 
 const bookkeepingKinds = ["cluster", "backups", "purges", "token", "template", "move"] as const;
-type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
+export type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
 const bookkeeping: ReadonlySet<Change["kind"]> = new Set(bookkeepingKinds);
 
 /** True for a change that affects no node, no copy and no rule of placement. */

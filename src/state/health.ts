@@ -4,7 +4,7 @@
  * state, so that a log entry needs no scan of all shards.
  */
 import { PersistentMap } from "../base/persistent-map.js";
-import type { Change } from "./changes.js";
+import { type Bookkeeping, type Change, isBookkeeping } from "./changes.js";
 import {
   intentKey,
   isActive,
@@ -141,21 +141,38 @@ export function carryTotals(
   const totals = { ...known, shards: { ...known.shards } };
   const edits: AliasEdits = new Map();
   for (const change of changes) {
-    if (change.kind === "shard") {
+    if (!isBookkeeping(change)) addChange(totals, edits, change);
+  }
+  totals.aliases = withEdits(totals.aliases, edits);
+  totalsOfState.set(after, totals);
+}
+
+function addChange(
+  totals: Mutable<ClusterTotals>,
+  edits: AliasEdits,
+  change: Exclude<Change, Bookkeeping>,
+): void {
+  switch (change.kind) {
+    case "shard":
       addShard(totals.shards, change.before, -1);
       addShard(totals.shards, change.after, 1);
-    } else if (change.kind === "node") {
+      return;
+    case "node":
       addNode(totals, change.before, -1);
       addNode(totals, change.after, 1);
-    } else if (change.kind === "index") {
+      return;
+    case "index":
       noteAliases(edits, change.before, change.after);
       // Each changed shard of a remaining index has a separate change in the list.
       if (change.before === undefined) addIndex(totals, change.after, 1);
       if (change.after === undefined) addIndex(totals, change.before, -1);
-    }
+      return;
+    case "absence":
+    case "settings":
+    case "tombstone":
+    case "intent":
+      return;
   }
-  totals.aliases = withEdits(totals.aliases, edits);
-  totalsOfState.set(after, totals);
 }
 
 type Sign = 1 | -1;
