@@ -50,11 +50,13 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ];
   }
   const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
+  // These need more turns. Writes and searches vary most from one process to the next, and the
+  // other two cannot alternate in short steps.
+  const noisy: readonly Chapter["run"][] = [benchWrite, benchSearchReads, benchScale, benchMemory];
   return [...clusters, scale, memory].map(({ title, run: benchmark }) => ({
     title,
     run: (part) => compareWithBaseline(benchmark, part, folder),
-    // These two cannot alternate in short steps, so they need more turns.
-    roundsFactor: benchmark === benchScale || benchmark === benchMemory ? 2 : 1,
+    roundsFactor: noisy.includes(benchmark) ? 2 : 1,
   }));
 }
 

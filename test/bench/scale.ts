@@ -178,7 +178,7 @@ class LoneMember {
     const answer = reportOf(this.#child);
     this.#child.send(count);
     const report = await answer;
-    assert("tookMs" in report, "it answers what it was asked");
+    assert("tookMs" in report, "the report contains a duration");
     return report.tookMs;
   }
 }
