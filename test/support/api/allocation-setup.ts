@@ -16,6 +16,9 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
+/** A command with this epoch is valid under any leader. */
+const anyEpoch = 0;
+
 /** Each method that takes the `name` of an index acts on shard 0 of that index. */
 export class AllocationSetup {
   readonly #controlPlane: FakeControlPlane;
@@ -39,7 +42,7 @@ export class AllocationSetup {
     }
   }
 
-  /** Creates an index with started copies. The primary is on the first node. */
+  /** Creates an index, and starts the copies of shard 0. The primary is on the first node. */
   createStartedIndex(
     name: string,
     nodeIds: readonly string[],
@@ -77,7 +80,8 @@ export class AllocationSetup {
   }
 
   moveCopy(name: string, fromNode: string, toNode: string): void {
-    this.start(name, this.startMove(name, fromNode, toNode));
+    const targetSlot = this.startMove(name, fromNode, toNode);
+    this.start(name, targetSlot); // Completes the move.
   }
 
   /** Starts a move, and returns the slot of the target copy. */
@@ -96,10 +100,10 @@ export class AllocationSetup {
     const { allocationId } = this.copy(name, slot);
     const failure = { reason: "allocation_failed", detail: "disk broke" } as const;
     const item = { ...this.#refOf(name), allocationId, ...failure };
-    this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
+    this.commit({ kind: "shard.failed", epoch: anyEpoch, items: [item] });
   }
 
-  /** Sets a node's health, as the leader of term 1. Default: offline after missed heartbeats. */
+  /** Marks a node as offline after missed heartbeats, unless `verdict` gives another status. */
   loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
@@ -118,7 +122,7 @@ export class AllocationSetup {
     return assertDefined(found, `slot ${String(slot)} of ${name}`);
   }
 
-  /** Describes each copy as `role state nodeId`, sorted by slot. */
+  /** Describes each copy as `role state nodeId`. */
   copiesOf(name: string): string[] {
     return this.shard(name).copies.map(({ role, state, nodeId }) => `${role} ${state} ${nodeId}`);
   }
@@ -128,7 +132,7 @@ export class AllocationSetup {
     const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...partial };
     this.commit({
       kind: "shard.assign",
-      epoch: 0, // Valid under any leader.
+      epoch: anyEpoch,
       reason: "test",
       plan: "",
       origin: "test",

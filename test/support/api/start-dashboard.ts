@@ -28,7 +28,8 @@ export async function startDashboard(): Promise<RunningDashboard> {
   const controlPlane = new FakeControlPlane(clock);
   const setup = new AllocationSetup(controlPlane);
   setup.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  const journal = new EventJournal("run");
+  const runId = "run";
+  const journal = new EventJournal(runId);
   const deps = { ...testDeps(controlPlane, clock), journal };
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
   const port = await server.bind();
@@ -43,7 +44,7 @@ export async function startDashboard(): Promise<RunningDashboard> {
   return { clock, controlPlane, setup, journal, deps, request, get };
 }
 
-/** Registers a data node on a separate host, with these labels. */
+/** Returns the command that registers a data node with these labels, on a separate host. */
 export function labelledNode(nodeId: string, labels: Record<string, string>): NodeRegister {
   const command = nodeRegister(nodeId, { bindAddr: `${nodeId}.test` });
   return { ...command, attributes: { ...command.attributes, labels } };

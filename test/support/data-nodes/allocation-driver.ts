@@ -22,7 +22,7 @@ import type { StateFixture } from "../state/state-fixture.js";
 
 export interface AllocationStep {
   readonly assignment: Assignment;
-  /** ID of the plan that contained the decision. */
+  /** The `plan` field of the command: an ID for the history of the shard. */
   readonly plan: string;
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
@@ -139,8 +139,8 @@ export class AllocationDriver {
     for (let round = 0; round < 1_000; round += 1) {
       const steps = this.planAndApply();
       all.push(...steps);
-      // Ends when no unassigned shard is due for a check, and no desired move is left to examine.
-      if (steps.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
+      const hasUncheckedWork = this.view.pending.hasReady || this.moves.hasMore;
+      if (steps.length === 0 && !hasUncheckedWork) return all;
     }
     throw new Error("planning did not end within 1,000 rounds");
   }
@@ -169,11 +169,11 @@ export class AllocationDriver {
   /** Alternates {@link settle} and {@link computeMoves} until no copy must move. */
   converge(): void {
     for (let round = 0; round < 200; round += 1) {
-      this.nowMs += 1_000; // Moves are delayed while a lost node may return.
+      this.nowMs += 1_000; // Lets the wait for lost nodes expire.
       this.settle();
       const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;
-      // Moves of the kind `place` may remain: they only choose a node for an unassigned copy.
+      // Entries of the kind "place" may remain: they only propose a node for an unassigned copy.
       if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");
@@ -201,7 +201,7 @@ class StrictDriver extends AllocationDriver {
   }
 }
 
-/** Assigns and starts all copies that have a place. Throws if a command or an item is rejected. */
+/** Assigns and starts all copies that some node may take. Throws if an assignment is rejected. */
 export function settleCopies(cluster: StateFixture): void {
   new StrictDriver(cluster).settle();
 }

@@ -5,7 +5,7 @@
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
- * - `copies`, which has a replica that the Go master mistakes for a primary;
+ * - `copies`, created with one replica, so two nodes have its shard and the Go master lists one;
  * - `Old`, whose name this project's masters reject;
  * - `late`, only after {@link OldCluster.createLateIndex}.
  */
@@ -87,7 +87,8 @@ async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
 }
 
 async function startReal(folder: string, goFolder: string): Promise<OldCluster> {
-  // Positions in `ports`: 0-1 master, 2-7 data nodes (gRPC, then metrics), 8-10 coordination.
+  // Positions in `ports`: 0-1 master, 2-4 gRPC of the data nodes, 5-7 their metrics,
+  // 8-10 coordination node.
   const ports = await freePorts(11);
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
@@ -268,7 +269,7 @@ function withLateIndex(state: ClusterStateResponse__Output): ClusterStateRespons
   const indices = { ...table.indices, late: { ...template, index_name: "late" } };
   return {
     ...state,
-    version: state.version + 3,
+    version: state.version + 3, // Any higher version shows that the state has changed.
     indices: [...state.indices, late],
     routing_table: { ...table, indices },
   };

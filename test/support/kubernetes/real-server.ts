@@ -1,6 +1,6 @@
 /**
- * Runs a real Kubernetes API server and its etcd through apiserver.sh, and injects faults. Its
- * tests are skipped unless QUIDDITCH_API_SERVER names the server's executable, as in .ci/run.
+ * Runs a real Kubernetes API server and its etcd through apiserver.sh, and injects faults. Tests
+ * that need it run only if QUIDDITCH_API_SERVER names the server's executable, as in .ci/run.
  */
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";

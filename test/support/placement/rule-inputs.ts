@@ -21,7 +21,7 @@ export interface QuestionOptions {
   /** Number of the copy within its shard. */
   readonly slot?: number;
   readonly leaderStats?: Partial<LeaderStats>;
-  /** Adds copies to the nodes' `loads`, as if the allocator had just placed them. */
+  /** A callback that adds planned copies to `loads`, the numbers of copies on each node. */
   readonly planned?: (loads: Loads) => void;
 }
 
@@ -54,10 +54,18 @@ export function nodeQuestion(
   return { ...copyQuestion(cluster, options), node };
 }
 
-/** Returns `yes`, or `verdict code: text (setting) @atMs`. At `atMs`, the decision may change. */
+/**
+ * Checks that a decision is well-formed, and returns it as a text: either "yes", or its fields as
+ * "VERDICT CODE: TEXT (SETTING) @AT_MS". `atMs` is the time at which the decision may change.
+ */
 export function decisionText({ verdict, code, text, setting, atMs }: Decision): string {
   if (verdict === "yes") {
-    expect({ code, text, setting, atMs }).toEqual({ code: "ok", text: "" });
+    expect({ code, text, setting, atMs }).toEqual({
+      code: "ok",
+      text: "",
+      setting: undefined,
+      atMs: undefined,
+    });
     return "yes";
   }
   // The text must name the responsible setting with its value.
@@ -99,6 +107,7 @@ export function setIntent(
   intent: NodeIntentKind,
   overrides: { readonly replacementId?: string; readonly reason?: string } = {},
 ): void {
-  const { replacementId = "", reason = "kernel" } = overrides; // As in "kernel upgrade".
+  // The default reason is a kernel upgrade.
+  const { replacementId = "", reason = "kernel" } = overrides;
   cluster.ok(intentSet(nodeId, { intent, replacementId, owner: "ops", reason }));
 }

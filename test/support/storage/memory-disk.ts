@@ -91,15 +91,15 @@ export class MemoryDisk implements Disk {
 
   constructor() {
     this.background = {
-      open: deferred((...args) => this.open(...args)),
-      close: deferred((...args) => this.close(...args)),
+      open: deferred(() => this.open.bind(this)),
+      close: deferred(() => this.close.bind(this)),
       pread: (file, target, position) => Promise.resolve(this.pread(file, target, position)),
-      pwrite: deferred((...args) => this.pwrite(...args)),
-      fdatasync: deferred((...args) => this.fdatasync(...args)),
-      syncDirectory: deferred((...args) => this.syncDirectory(...args)),
-      rename: deferred((...args) => this.rename(...args)),
-      unlink: deferred((...args) => this.unlink(...args)),
-      remove: deferred((...args) => this.remove(...args)),
+      pwrite: deferred(() => this.pwrite.bind(this)),
+      fdatasync: deferred(() => this.fdatasync.bind(this)),
+      syncDirectory: deferred(() => this.syncDirectory.bind(this)),
+      rename: deferred(() => this.rename.bind(this)),
+      unlink: deferred(() => this.unlink.bind(this)),
+      remove: deferred(() => this.remove.bind(this)),
     };
   }
 
@@ -320,12 +320,13 @@ export class MemoryDisk implements Disk {
 }
 
 /** `call` must look up its method each time, because a test can replace the method. */
+/** Looks up the method at each call, because tests replace methods to inject faults. */
 function deferred<Args extends unknown[], Result>(
-  call: (...args: Args) => Result,
+  methodOf: () => (...args: Args) => Result,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => {
     await Promise.resolve();
-    return call(...args);
+    return methodOf()(...args);
   };
 }
 

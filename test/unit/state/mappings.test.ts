@@ -115,7 +115,7 @@ describe("index mappings", () => {
       `[title] ${conflict} [analyzer] from [english] to [default]`,
     ],
     [
-      "reset the `index` parameter of a field",
+      "make an unindexed field searchable",
       { "author.name": { type: "keyword" } },
       `[author.name] ${conflict} [index] from [false]`,
     ],

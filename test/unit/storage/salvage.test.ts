@@ -69,7 +69,7 @@ describe("salvaging a damaged Raft log", () => {
   const cases: readonly Damaged[] = [
     {
       ...covered,
-      when: "keeps the entries that follow a corrupt entry if some were already applied",
+      when: "keeps all entries after a corrupt one if a later entry was already applied",
       base: [3, 1],
     },
     {

@@ -12,7 +12,7 @@ import type { SimCluster } from "../../cluster/sim-cluster.js";
 export type TakeoverStep =
   | "the copy has no snapshot" // Before the snapshot file gets its final name.
   | "the log is not taken over" // Before the claim, which is its first API write.
-  | "nobody told it that it has the log" // After that write, before its response arrives.
+  | "the response to the takeover is lost" // After that write, before its response arrives.
   | "the cluster is not recorded" // Before it stores the record that bootstraps Raft.
   | "it has not led"; // After it stores that record.
 
@@ -49,7 +49,7 @@ export class TakeoverCrash {
       if (method !== "GET") this.#crashIfAt("the log is not taken over");
       if (this.#hasCrashed) return noResponse;
       const response = await api.call(method, path, options);
-      if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
+      if (method !== "GET") this.#crashIfAt("the response to the takeover is lost");
       return this.hasCrashed ? noResponse : response; // The getter avoids type narrowing.
     });
 

@@ -290,7 +290,7 @@ describe("a member that rejoins with a new ID", () => {
       "the member at h3:1 has ID 6, not 7",
     ],
     [
-      "its new ID was removed earlier",
+      "that ID belongs to a removed member",
       { ...three, directory: { ...three.directory, removed: [7] } },
       back,
       {},

@@ -33,7 +33,7 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("a member never reports itself as a master left over from before a disaster recovery", () => {
+it("after a disaster recovery, a member omits itself from its list of outdated masters", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);

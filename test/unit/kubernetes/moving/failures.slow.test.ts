@@ -133,7 +133,7 @@ describe("a Raft master that imports the cluster state from Kubernetes", () => {
   it.each<[string, TakeoverStep]>([
     ["before saving its first snapshot", "the copy has no snapshot"],
     ["before it claims the state", "the log is not taken over"],
-    ["before its claim to the state is confirmed", "nobody told it that it has the log"],
+    ["before its claim to the state is confirmed", "the response to the takeover is lost"],
     ["before bootstrapping its Raft cluster", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
   ])("completes the import despite a crash just %s", async (_, step) => {

@@ -377,7 +377,7 @@ describe("a master left on Kubernetes storage after a migration to Raft", () => 
   });
 });
 
-describe("the Lease annotation by which Raft masters claim a cluster", () => {
+describe("the annotation that Raft masters write on the Kubernetes Lease", () => {
   it("does not cause runaway state versions over repeated disaster recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);

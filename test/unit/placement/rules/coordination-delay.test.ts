@@ -47,9 +47,9 @@ describe("a newly joined data node", () => {
   });
 
   it.each([
-    ["is not the default target", "", "n3", ""],
-    ["can be named as the target", "n2", "n2", wait],
-  ])("%s when an operator promotes a replica to primary", (...[, nodeId, toNode, text]) => {
+    ["is not chosen automatically", "", "n3", ""],
+    ["can be chosen by name", "n2", "n2", wait],
+  ])("%s if an operator requests a new primary", (...[, nodeId, toNode, text]) => {
     const question = copyQuestion(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
     const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });
