@@ -1,0 +1,65 @@
+/** Seeds that cover a rare event, or that once found a bug. seeds.test.ts runs each mode. */
+import { describe, expect, it } from "vitest";
+
+import { modes } from "../../sim/modes.js";
+
+describe("the simulator", () => {
+  it.each(["move", "disaster"] as const)(
+    "migrates the cluster state from Raft to Kubernetes storage and back (--mode %s)",
+    async (name) => {
+      const seen = new Set<string>();
+      for (const seed of [1, 2, 3, 5, 6, 8]) {
+        const { violation, counts } = await modes[name].simulate(seed, new Set());
+        expect(violation).toBeUndefined();
+        for (const event of counts.keys()) seen.add(event);
+      }
+      expect(seen).toContain("cluster moved to kubernetes");
+      expect(seen).toContain("cluster moved to raft");
+    },
+    60_000,
+  );
+
+  it("covers Helm upgrades that change the masters' storage backend and count", async () => {
+    const seen = new Set<string>();
+    for (const seed of [1, 2, 3, 4]) {
+      const { violation, counts } = await modes.chart.simulate(seed, new Set());
+      expect(violation).toBeUndefined();
+      for (const event of counts.keys()) seen.add(event);
+    }
+    for (const side of ["raft", "kubernetes"]) expect(seen).toContain(`cluster moved to ${side}`);
+    for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
+  }, 60_000);
+
+  it("passes a run in which a node creates a replica that is already marked as failed (seed 410126569)", async () => {
+    expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
+  }, 60_000);
+
+  it("passes a run in which a node creates a replica whose allocation was cancelled (seed 424)", async () => {
+    expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
+  });
+
+  it.each([
+    ["a node creates a shard copy after the index was deleted", "raft", 435269507],
+    ["a rejoined node acts on an outdated shard assignment", "raft", 435269292],
+    ["a leader is re-elected between two health checks of the masters", "lost-masters", 51180654],
+    [
+      "a lagging master rebuilds the stored cluster state after an etcd restore",
+      "disaster",
+      142826166,
+    ],
+    ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
+    ["a master crashes while migrating the cluster state to Kubernetes", "move", 471230514],
+  ] as const)(
+    "passes a run in which %s (--mode %s --seed %i)",
+    async (_, name, seed) => {
+      expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
+    },
+    60_000,
+  );
+
+  // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
+  it.each([971, 983])("passes a run in which masters are lost (seed %i)", async (seed) => {
+    const { violation } = await modes["lost-masters"].simulate(seed, new Set());
+    expect(violation).toBeUndefined();
+  });
+});
