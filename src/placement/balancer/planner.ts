@@ -70,6 +70,9 @@ export class Planner {
       for (const index of model.indices) index.needsCheck = true;
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
+    if (this.#draft.mayBalance) {
+      for (const index of model.indices) index.needsCheck ||= index.awaitsBalancing;
+    }
     this.#phases = allPhases(this.#draft);
     this.#planNo += 1;
     this.#imbalanceBefore = imbalanceOf(this.#draft);
@@ -122,10 +125,14 @@ export class Planner {
 
   /**
    * Marks the indices with planned or postponed steps for another check, and lets later plans skip
-   * all other indices until those change.
+   * all other indices until those change, or until balancing is allowed again.
    */
   #markIndicesToRecheck(draft: PlacementDraft): void {
-    for (const index of this.#model.indices) index.needsCheck = false;
+    const { mayBalance } = draft;
+    for (const index of this.#model.indices) {
+      index.awaitsBalancing = !mayBalance && (index.awaitsBalancing || index.needsCheck);
+      index.needsCheck = false;
+    }
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
     for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;

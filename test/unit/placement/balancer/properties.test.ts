@@ -416,3 +416,19 @@ function nodeOf(cluster: PlannedCluster, nodeId: string): NodeRecord {
 function nameOf({ key, copy }: CopyQuestion): string {
   return `${key}/${String(copy.slot)}`;
 }
+
+it.each(["indices_all_active", "indices_primaries_active"])(
+  "the planner balances all indices once allow_rebalance=%s permits it again",
+  (condition) => {
+    each((seed) => {
+      const random = createRandom(seed);
+      const cluster = uniformCluster(random);
+      cluster.placeAll(random);
+      cluster.settings = { "cluster.routing.allocation.allow_rebalance": condition };
+      // Prevents balancing in the first plan, because its primary is unassigned.
+      cluster.addIndex("late", 1, { replicas: 0 });
+      settle(cluster, plannerOf(cluster));
+      expect(planToEnd(plannerOf(cluster)).moves, `seed ${String(seed)}`).toEqual([]);
+    });
+  },
+);
