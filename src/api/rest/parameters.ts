@@ -105,6 +105,15 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   node_ids: text("Names or IDs of masters"),
   node_names: text("Names or IDs of masters"),
   wait_for_removal: flag(ignored),
+  next_token: text("With `/_list`, the token of the page, from the previous response"),
+  size: text("With `/_list`, the size of a page"),
+  sort: text("With `/_list`, the order of the indices by creation time: asc or desc"),
+  q: text("Masters only accept a query for all documents, such as `*`"),
+  rest_total_hits_as_int: text("With `true`, `hits.total` is a number instead of an object"),
+  threads: text("Number of hot threads to show"),
+  interval: text("Time for which the threads are measured"),
+  type: text("With hot threads, the kind of time to measure"),
+  ignore_idle_threads: text("With `false`, hot threads include the idle ones"),
 };
 
 export function describedParameter(name: string): Parameter {

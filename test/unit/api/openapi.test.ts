@@ -19,6 +19,20 @@ beforeAll(async () => {
   ({ document, responses: answers } = await requestEveryRoute());
 }, 60_000);
 
+/** OpenSearch's query parameters that masters accept, but that do not change a result. */
+const ignoredNames = `
+  _source _source_excludes _source_includes actions allow_partial_search_results analyze_wildcard
+  analyzer batched_reduce_size cancel_after_time_interval cause ccs_minimize_roundtrips
+  default_operator df docvalue_fields force full_id groups ignore_throttled include_all
+  include_named_queries_score include_segment_file_sizes include_unloaded_segments lenient
+  max_concurrent_shard_requests no_delay phase_took pre_filter_shard_size preference repository
+  request_cache search_type seq_no_primary_term shards snapshots stats status stored_fields
+  suggest_field suggest_mode suggest_size suggest_text task_execution_timeout top track_scores
+  track_total_hits typed_keys types verbose verbose_pipeline version wait_for_removal
+  wait_if_ongoing`
+  .trim()
+  .split(/\s+/);
+
 /** Routes whose status is not 200 here. */
 const statuses: ReadonlyMap<string, number> = new Map([
   // Masters have no such features.
@@ -108,6 +122,12 @@ describe("the OpenAPI document", () => {
         [...route.matchAll(/\{(\w+)\}/g)].map(([, name]) => name).sort(),
       );
     }
+  });
+
+  it("describes a parameter as ignored only if it is known to have no effect", () => {
+    const names = JSON.stringify(document).matchAll(/"name":"(\w+)"[^{}]*"Accepted for compat/g);
+    const ignored = [...new Set([...names].map(([, name]) => name))].sort();
+    expect(ignored, "describe new parameters in src/api/rest/parameters.ts").toEqual(ignoredNames);
   });
 
   it("has no reference to a missing component", () => {
