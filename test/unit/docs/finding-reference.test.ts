@@ -44,14 +44,14 @@ it("each cluster problem in docs/findings.md is reported somewhere in src/", () 
   expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
 });
 
-it("each cluster problem in docs/findings.md is named in a test", () => {
+it("each cluster problem in docs/findings.md is named in a test of findings", () => {
   const words = new Set(
     readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".test.ts") && !file.endsWith("finding-reference.test.ts"))
-      .flatMap(
-        (file) =>
-          readFileSync(join(root, "test", file), "utf8").match(/\b[a-z]+(?:_[a-z]+)*\b/g) ?? [],
-      ),
+      .map((file) => `${file}\n${readFileSync(join(root, "test", file), "utf8")}`)
+      // Tests of other subjects use some of the same words.
+      .filter((text) => /finding/i.test(text))
+      .flatMap((text) => text.match(/\b[a-z]+(?:_[a-z]+)*\b/g) ?? []),
   );
   const untested = kinds.filter((kind) => !words.has(kind));
   expect(untested, "add a row to test/unit/api/findings.test.ts").toEqual([]);
