@@ -50,13 +50,12 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ];
   }
   const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
-  // These need more turns. Writes and searches vary most from one process to the next, and the
-  // other two cannot alternate in short steps.
-  const noisy: readonly Chapter["run"][] = [benchWrite, benchSearchReads, benchScale, benchMemory];
+  // The ratios of reads vary least, so they need only half as many turns as the others.
+  const reads: readonly Chapter["run"][] = [benchSearchReads, benchRead];
   return [...clusters, scale, memory].map(({ title, run: benchmark }) => ({
     title,
     run: (part) => compareWithBaseline(benchmark, part, folder),
-    roundsFactor: noisy.includes(benchmark) ? 2 : 1,
+    roundsFactor: reads.includes(benchmark) ? 1 : 2,
   }));
 }
 

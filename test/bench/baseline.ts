@@ -10,6 +10,7 @@ import { Lifetime } from "./lifetime.js";
 import { benchOrders } from "./orders.js";
 import { benchReady } from "./ready/ready.js";
 import { formatTable, type Figure, type Part } from "./report.js";
+import { benchSearchReads } from "./search-reads.js";
 import { marginOfMedian, median } from "./statistics.js";
 import { Turns } from "./turns.js";
 
@@ -33,6 +34,15 @@ const turnRounds = new Map<Benchmark, number>([
   [benchFailover, 10],
 ]);
 
+/** These measure code that is already optimized. The others measure starts or memory. */
+const warmBenchmarks: readonly Benchmark[] = [
+  benchSearchReads,
+  benchWrite,
+  benchRead,
+  benchReady,
+  benchOrders,
+];
+
 /** Runs `run.rounds` turns of the benchmark with this build and with the one in `folder`. */
 export async function compareWithBaseline(
   benchmark: Benchmark,
@@ -49,8 +59,9 @@ export async function compareWithBaseline(
         run.say(`turn ${String(turn)} of ${String(run.rounds)}, ${who}: ${text}`);
       };
       const rounds = turnRounds.get(benchmark) ?? 1;
+      const isReducerOff = warmBenchmarks.includes(benchmark);
       return order.run((giveTurn) =>
-        figuresOf(benchmark, { ...run, rounds, build, say, giveTurn }),
+        figuresOf(benchmark, { ...run, rounds, build, isReducerOff, say, giveTurn }),
       );
     };
     // The build that starts second may find a warmer machine.

@@ -12,6 +12,7 @@ import type { IndexMetadataResponse__Output } from "../../src/generated/quidditc
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
 import { manyClientsCount, type Cluster } from "./contest.js";
 import type { Lifetime } from "./lifetime.js";
+import { withoutMemoryReducer } from "./memory-reducer.js";
 
 const logTailLength = 2000;
 /** A busy machine takes long to compile three programs at once. */
@@ -33,6 +34,8 @@ export interface Start {
   readonly lifetime: Lifetime;
   /** Undefined for this build. */
   readonly build?: string | undefined;
+  /** True if the programs run without V8's memory reducer. */
+  readonly isReducerOff?: boolean;
 }
 
 /** Starts three masters and keeps connections to each. */
@@ -52,13 +55,19 @@ export class BenchMasters implements Cluster<MasterClient> {
 
   /** Starts three masters and waits until they have a leader; see {@link ProcessCluster.create}. */
   static async start(
-    { lifetime, build }: Start,
+    { lifetime, build, isReducerOff = false }: Start,
     { membership, flags, program, security }: MastersOptions = {},
   ): Promise<BenchMasters> {
     const cluster = await ProcessCluster.create(3, undefined, membership);
     if (build !== undefined) {
       cluster.nodeProgram = join(build, "dist/quidditch-devnode");
       for (const master of cluster.masters) master.program = join(build, "dist/quidditch-master");
+    }
+    if (isReducerOff) {
+      cluster.nodeProgram = withoutMemoryReducer(cluster.nodeProgram, cluster.directory);
+      for (const master of cluster.masters) {
+        master.program = withoutMemoryReducer(master.program, cluster.directory);
+      }
     }
     for (const master of cluster.masters) master.program = program ?? master.program;
     const masters = new BenchMasters(cluster, security);

@@ -29,6 +29,8 @@ export interface Run {
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */
   readonly build?: string | undefined;
+  /** True if the programs run without V8's memory reducer. */
+  readonly isReducerOff?: boolean;
   /** Lets the other build run. Only set while two builds are compared. */
   readonly giveTurn?: GiveTurn;
   /** Prints progress, which is not part of the report. */
