@@ -1,8 +1,10 @@
 /** The recoveries of a shard's copies, which for completed ones come from its history. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 
 import { recoveriesOf, type Recovery } from "../../../src/api/opensearch/responses/recoveries.js";
-import { nodeOffline } from "../../support/state/commands.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
+import { HttpHarness } from "../../support/api/http-harness.js";
+import { indexCreate, nodeOffline } from "../../support/state/commands.js";
 import { situations } from "../../support/state/shard-transitions.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
@@ -89,3 +91,26 @@ it.each([
   };
   expect(recoveriesIn("started", swap)).toEqual(texts);
 });
+
+it.each([
+  { reported: 350, shown: 350, percent: "50.0%" },
+  { reported: 900, shown: 700, percent: "100.0%" },
+])(
+  "both recovery routes show $shown of 700 bytes if the target node reports $reported",
+  async ({ reported, shown, percent }) => {
+    const http = new HttpHarness();
+    await http.start();
+    onTestFinished(() => http.stop());
+    const setup = new AllocationSetup(http.controlPlane);
+    setup.commit(indexCreate("logs", { numberOfReplicas: 1 }));
+    setup.startPrimary("logs");
+    setup.assign("logs", 1, "n2");
+    http.deps.leaderQueries.recoveredByCopy.set("n2 logs/0", reported);
+
+    const size = { total_in_bytes: 700, recovered_in_bytes: shown, percent };
+    const { json } = await http.sendJson("GET /_recovery?active_only=true");
+    expect(json).toMatchObject({ logs: { shards: [{ index: { size } }] } });
+    const table = await http.sendJson("GET /_cat/recovery?active_only=true&format=json&h=b,br,bp");
+    expect(table.json).toEqual([{ b: "700", br: String(shown), bp: percent }]);
+  },
+);

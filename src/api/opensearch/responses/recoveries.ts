@@ -19,7 +19,7 @@ import {
   type ShardRecord,
 } from "../../../state/model/model.js";
 import { addressOf } from "../../../state/nodes/node-attributes.js";
-import type { ShardStatsByIndex } from "../../rest/stats.js";
+import { type RecoveredBytes, recoveryKey, type ShardStatsByIndex } from "../../rest/stats.js";
 import { recoverySources } from "./shard-routing.js";
 
 export interface RecoveryNode {
@@ -161,6 +161,13 @@ export function bytesToCopy({ source, bytes = 0 }: Recovery): number {
   return source === undefined ? 0 : bytes;
 }
 
+/** At most {@link bytesToCopy}, because the reported size of the shard can be older or missing. */
+export function copiedBytes(recovery: Recovery, reported: RecoveredBytes): number {
+  const { index, shard, target, isDone } = recovery;
+  const bytes = bytesToCopy(recovery);
+  return isDone ? bytes : Math.min(bytes, reported.get(recoveryKey(index, shard, target.id)) ?? 0);
+}
+
 export function percentText(part: number, whole: number): string {
-  return `${(whole === 0 ? 0 : Math.min(100, (100 * part) / whole)).toFixed(1)}%`;
+  return `${(whole === 0 ? 0 : (100 * part) / whole).toFixed(1)}%`;
 }

@@ -1,15 +1,19 @@
 /** `/_cat/recovery`: running and completed recoveries. */
 import { left, Quantity, tableRoute } from "../responses/cat-table.js";
-import { recoveryKey } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
-import { bytesToCopy, percentText, recoveriesOf, type Recovery } from "../responses/recoveries.js";
+import {
+  bytesToCopy,
+  copiedBytes,
+  percentText,
+  recoveriesOf,
+  type Recovery,
+} from "../responses/recoveries.js";
 import type { ApiRoute } from "../../rest/route.js";
 
 interface RecoveryRow extends Recovery {
-  /** Bytes received so far, as the target node has reported them. */
-  readonly reportedBytes: number;
+  readonly doneBytes: number;
   /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
@@ -42,9 +46,9 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
     left("files_percent fp: percentage of files copied", () => "0.0%"),
     left("files_total tf: number of files", () => 0),
     left("bytes b: bytes to copy", bytesToCopy),
-    left("bytes_recovered br: copied bytes", copiedBytes),
+    left("bytes_recovered br: copied bytes", ({ doneBytes }) => doneBytes),
     left("bytes_percent bp: percentage of bytes copied", (recovery) => {
-      return percentText(copiedBytes(recovery), bytesToCopy(recovery));
+      return percentText(recovery.doneBytes, bytesToCopy(recovery));
     }),
     left("bytes_total tb: size of the shard", bytesToCopy),
     left("translog_ops to: translog operations to replay", ({ isDone }) => (isDone ? 0 : -1)),
@@ -65,16 +69,10 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
       for (const index of indices) {
         for (const recovery of recoveriesOf(index, { state, stats })) {
           if (!includesDone && recovery.isDone) continue;
-          const key = recoveryKey(recovery.index, recovery.shard, recovery.target.id);
-          yield { ...recovery, reportedBytes: reported.get(key) ?? 0, nowMs };
+          yield { ...recovery, doneBytes: copiedBytes(recovery, reported), nowMs };
         }
         yield undefined;
       }
     };
   },
 });
-
-function copiedBytes(recovery: RecoveryRow): number {
-  const bytes = bytesToCopy(recovery);
-  return recovery.isDone ? bytes : Math.min(bytes, recovery.reportedBytes);
-}

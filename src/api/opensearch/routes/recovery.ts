@@ -1,11 +1,12 @@
 /** `/_recovery`: running and completed recoveries of copies. */
-import { recoveryKey, type RecoveredBytes } from "../../rest/stats.js";
+import type { RecoveredBytes } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Step } from "../../rest/lazy-json.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   bytesToCopy,
+  copiedBytes,
   percentText,
   recoveriesOf,
   type Recovery,
@@ -58,11 +59,11 @@ function recoveryBody(
   recovery: Recovery,
   { nowMs, recovered, isDetailed }: RecoveryContext,
 ): object {
-  const { index, shard, source, target, isDone, startMs } = recovery;
+  const { source, target, isDone, startMs } = recovery;
   const stopMs = Math.max(startMs, isDone ? recovery.stopMs : nowMs);
   const totalMs = stopMs - startMs;
   const bytes = bytesToCopy(recovery);
-  const doneBytes = isDone ? bytes : (recovered.get(recoveryKey(index, shard, target.id)) ?? 0);
+  const doneBytes = copiedBytes(recovery, recovered);
   return {
     id: recovery.shard,
     type: recovery.type,
