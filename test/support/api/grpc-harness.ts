@@ -179,7 +179,7 @@ export const noOtherMasters: MemberLink = {
 /** Optional dependencies that the server receives unchanged. */
 type ExtraDeps = Pick<
   ServerDeps,
-  "audit" | "backups" | "logAdmin" | "logLevels" | "ownFindings" | "upgradeAdmin"
+  "audit" | "backups" | "journal" | "logAdmin" | "logLevels" | "ownFindings" | "upgradeAdmin"
 >;
 
 interface HarnessOptions extends ExtraDeps {
