@@ -98,7 +98,10 @@ class Balancer {
   *run(run: Run): Steps<void> {
     const draft = this.#draft;
     const { stage } = run;
-    if (stage === "any" && this.#isFilling) return;
+    if (stage === "any" && this.#isFilling) {
+      draft.hasPostponedBalancing = true;
+      return;
+    }
     if (stage !== "any" && !this.#nodes.some((node) => this.#isTarget(node, stage))) {
       return;
     }
@@ -119,7 +122,8 @@ class Balancer {
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
     const hasPlacedCopies = index.unassignedCount > 0 || index.hasLeavers;
     if (!hasPlacedCopies && (which === "placed" || !this.#mayMoveAny(index))) return false;
-    if (!hasPlacedCopies && !index.needsCheck && gainBound < gainMin) return false;
+    const isMarked = index.needsCheck || index.awaitsBalancing;
+    if (!hasPlacedCopies && !isMarked && gainBound < gainMin) return false;
     if (index.mostHere === Infinity) this.#draft.enter(index);
     const share = this.#draft.shareOf(index);
     // Skips the index if even the best possible move would gain too little.
@@ -288,7 +292,9 @@ class Balancer {
       position = i;
     }
     if (position >= 0) return { position, gain: best };
-    return isHopeless ? "hopeless" : "blocked";
+    if (isHopeless) return "hopeless";
+    draft.blockedIndices.add(index);
+    return "blocked";
   }
 }
 

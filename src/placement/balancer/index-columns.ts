@@ -55,7 +55,7 @@ export class IndexColumns {
    * has changed.
    */
   needsCheck = true;
-  /** True if the last check of this index could not balance it, because of `allow_rebalance`. */
+  /** True if the last check of this index has left its balancing to a later plan. */
   awaitsBalancing = false;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;

@@ -85,6 +85,13 @@ export class PlacementDraft {
   /** Number of copies that must leave their node but cannot move. */
   strandedCount = 0;
   readonly swaps: Swap[] = [];
+  /** True if a phase has left some role changes or moves for balance to the next plan. */
+  hasPostponedBalancing = false;
+  /**
+   * Indices with a move for balance that its target cannot accept. The reason, such as a full disk,
+   * can end without a change of the index.
+   */
+  readonly blockedIndices: Set<IndexColumns> = new Set<IndexColumns>();
   /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
   readonly placedPrimaries: CellRef[] = [];
   readonly placedReplicas: CellRef[] = [];

@@ -70,9 +70,6 @@ export class Planner {
       for (const index of model.indices) index.needsCheck = true;
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
-    if (this.#draft.mayBalance) {
-      for (const index of model.indices) index.needsCheck ||= index.awaitsBalancing;
-    }
     this.#phases = allPhases(this.#draft);
     this.#planNo += 1;
     this.#imbalanceBefore = imbalanceOf(this.#draft);
@@ -125,14 +122,15 @@ export class Planner {
 
   /**
    * Marks the indices with planned or postponed steps for another check, and lets later plans skip
-   * all other indices until those change, or until balancing is allowed again.
+   * all other indices until those change. An index stays marked until a plan has balanced it.
    */
   #markIndicesToRecheck(draft: PlacementDraft): void {
-    const { mayBalance } = draft;
+    const isIncomplete = !draft.mayBalance || draft.hasPostponedBalancing;
     for (const index of this.#model.indices) {
-      index.awaitsBalancing = !mayBalance && (index.awaitsBalancing || index.needsCheck);
+      index.awaitsBalancing = isIncomplete && (index.awaitsBalancing || index.needsCheck);
       index.needsCheck = false;
     }
+    for (const index of draft.blockedIndices) index.awaitsBalancing = true;
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
     for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;

@@ -28,7 +28,10 @@ export function* planSwapping(draft: PlacementDraft): Steps<void> {
   let visitsLeftForTotals = limits.evenTotalsUnitsCountMax;
   for (const index of draft.model.indices) {
     draft.spent += 1;
-    if (draft.swaps.length >= limits.swapsPerPlanCountMax) return;
+    if (draft.swaps.length >= limits.swapsPerPlanCountMax) {
+      draft.hasPostponedBalancing = true;
+      return;
+    }
     if (totals.givers.length > 0 && draft.swaps.length > swapsCount) {
       // Recounts the primaries of all nodes after role changes, because the loop can skip most
       // indices once no node has too many.
@@ -67,7 +70,7 @@ function* handOverByChains(
 function mayImprove(draft: PlacementDraft, index: IndexColumns, totals: Totals): boolean {
   if (!mayHandOver(draft, index)) return false;
   if (totals.givers.length > 0) return true;
-  if (!index.needsCheck) return false;
+  if (!index.needsCheck && !index.awaitsBalancing) return false;
   if (index.mostPrimariesHere === Infinity) draft.enter(index);
   // A role change helps only if two nodes differ by at least two primaries.
   return index.mostPrimariesHere >= 2;

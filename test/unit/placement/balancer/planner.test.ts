@@ -297,6 +297,52 @@ describe("balancing", () => {
   });
 });
 
+describe("an unchanged index is balanced by a later plan", () => {
+  it("if the first plan has reached its limit of role changes", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(2);
+    const shardsCount = 500;
+    // Each index needs role changes for half of its shards, but the totals of the nodes are even.
+    for (let i = 0; i < (2 * limits.swapsPerPlanCountMax) / shardsCount + 2; i += 1) {
+      const nodeIds = i % 2 === 0 ? ["n000", "n001"] : ["n001", "n000"];
+      addIndexOn(cluster, `i${String(100 + i)}`, shardsCount, nodeIds);
+    }
+    settle(cluster, plannerOf(cluster));
+    expect(planToEnd(plannerOf(cluster)).moves.length).toBe(0);
+  });
+
+  it("if the first plan has only filled the nodes with few copies", () => {
+    for (let seed = 1; seed <= 30; seed += 1) {
+      const random = createRandom(seed);
+      const cluster = new PlannedCluster();
+      cluster.addNodes(3 + random.below(4));
+      for (let i = 0; i < 6; i += 1) {
+        const nodeId = `n00${String(random.below(cluster.nodes.size))}`;
+        addIndexOn(cluster, `i${String(i)}`, 1 + random.below(8), [nodeId]);
+      }
+      settle(cluster, plannerOf(cluster));
+      expect(planToEnd(plannerOf(cluster)).moves, `seed ${String(seed)}`).toEqual([]);
+    }
+  });
+
+  it("if the disks had no space during the first plan", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(2);
+    addIndexOn(cluster, "a", 8, ["n000"]);
+    addIndexOn(cluster, "b", 8, ["n001"]);
+    const planner = plannerOf(cluster);
+    const movesAt = (usedBytes: number): DesiredMove[] => {
+      const disk = { totalBytes: 1_000, usedBytes };
+      for (const nodeId of cluster.nodes.keys()) {
+        planner.feed([{ kind: "stats", nodeId, disk, cpuLoad: undefined }]);
+      }
+      return settle(cluster, planner);
+    };
+    expect(movesAt(870)).toEqual([]);
+    expect(movesAt(100)).not.toEqual([]);
+  });
+});
+
 const missing: DesiredMove = {
   indexName: "",
   shard: 0,
@@ -359,9 +405,25 @@ function bytesPerNode(cluster: PlannedCluster): Map<string, number> {
   return bytes;
 }
 
-/** Puts a shard of index a on nodes, the primary first. */
-function put(cluster: PlannedCluster, number: number, nodeIds: readonly string[]): void {
-  const shard = cluster.shard("a", number);
+/** Adds an index whose shards are all on the same nodes, the primary first. */
+function addIndexOn(
+  cluster: PlannedCluster,
+  name: string,
+  shardsCount: number,
+  nodeIds: readonly string[],
+): void {
+  cluster.addIndex(name, shardsCount, { replicas: nodeIds.length - 1 });
+  for (let shard = 0; shard < shardsCount; shard += 1) put(cluster, shard, nodeIds, name);
+}
+
+/** Puts a shard on nodes, the primary first. */
+function put(
+  cluster: PlannedCluster,
+  number: number,
+  nodeIds: readonly string[],
+  name = "a",
+): void {
+  const shard = cluster.shard(name, number);
   const copies = nodeIds.map((nodeId, slot): ShardCopy => {
     const allocationId = `${String(number)}-${nodeId}`;
     return {
@@ -373,7 +435,7 @@ function put(cluster: PlannedCluster, number: number, nodeIds: readonly string[]
     };
   });
   const inSync = copies.map(({ allocationId }) => allocationId);
-  cluster.putShard("a", { ...shard, copies, inSync, everStarted: true });
+  cluster.putShard(name, { ...shard, copies, inSync, everStarted: true });
 }
 
 function place(cluster: PlannedCluster, indexName: string, number: number, nodeId: string): void {
