@@ -111,9 +111,10 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   q: text("Masters only accept a query for all documents, such as `*`"),
   rest_total_hits_as_int: text("With `true`, `hits.total` is a number instead of an object"),
   threads: text("Number of hot threads to show"),
-  interval: text("Time for which the threads are measured"),
-  type: text("With hot threads, the kind of time to measure"),
+  interval: text("Time for which the threads are measured. Longer times than 5 s count as 5 s"),
+  type: text("Only `cpu` lists hot threads; `wait` and `block` are accepted, but list none"),
   ignore_idle_threads: text("With `false`, hot threads include the idle ones"),
+  status: text("Only shards with these statuses, separated by commas: green, yellow, red, all"),
 };
 
 export function describedParameter(name: string): Parameter {

@@ -26,7 +26,7 @@ const ignoredNames = `
   default_operator df docvalue_fields force full_id groups ignore_throttled include_all
   include_named_queries_score include_segment_file_sizes include_unloaded_segments lenient
   max_concurrent_shard_requests no_delay phase_took pre_filter_shard_size preference repository
-  request_cache search_type seq_no_primary_term shards snapshots stats status stored_fields
+  request_cache search_type seq_no_primary_term shards snapshots stats stored_fields
   suggest_field suggest_mode suggest_size suggest_text task_execution_timeout top track_scores
   track_total_hits typed_keys types verbose verbose_pipeline version wait_for_removal
   wait_if_ongoing`
