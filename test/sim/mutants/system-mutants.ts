@@ -215,6 +215,13 @@ const bugs: readonly Bug[] = [
     replace: "",
     foundBy: "liveness",
   },
+  {
+    name: "balancing-never-resumes",
+    file: "placement/balancer/model.ts",
+    find: "this.inactiveCount += sign;",
+    replace: "this.inactiveCount += 1;",
+    foundBy: "liveness",
+  },
 ];
 
 export const systemMutants: readonly Mutant[] = bugs.map((bug) => ({

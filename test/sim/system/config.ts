@@ -16,6 +16,8 @@ export interface SystemConfig {
   /** The first nodes report no disk. */
   readonly disklessNodesCount: number;
   readonly hasZones: boolean;
+  /** Value of `allow_rebalance` until the operator changes it. */
+  readonly allowRebalance: string;
   readonly recoveryMs: number;
   /** Time for which a restarted node reports its copies as initializing. */
   readonly openingMs: number;
@@ -27,6 +29,12 @@ export interface SystemConfig {
 }
 
 const minuteMs = 60_000;
+
+export const allowRebalanceValues: readonly string[] = [
+  "always",
+  "indices_primaries_active",
+  "indices_all_active",
+];
 
 /** Names of steps and of drills. A name that occurs twice is twice as likely. */
 export interface Choices {
@@ -66,6 +74,7 @@ export function drawSystem(
     goNodesCount: Math.min(goNodesCount, nodesCount - libraryNodesCount),
     disklessNodesCount: pick(random, [0, 0, 1]),
     hasZones: chance(random, 0.5),
+    allowRebalance: pick(streamOf(seed, "balance"), ["always", ...allowRebalanceValues]),
     recoveryMs: pick(random, [0, 500, 5000]),
     openingMs: pick(random, [0, 0, 20_000, 45_000]),
     writeEveryMs: isLong ? 5000 : pick(random, hasLibrary ? [700, 2000] : [300, 1500]),

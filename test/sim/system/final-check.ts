@@ -5,6 +5,7 @@ import {
   type NodeRecord,
   type ShardRecord,
 } from "../../../src/state/model/model.js";
+import { unevenPrimaries } from "./balance.js";
 import { protectedDocuments } from "./claims.js";
 import { LibraryMachine } from "./library-machine.js";
 import { rolloutOf } from "./operator.js";
@@ -32,6 +33,7 @@ export function openWork(scene: Scene): string[] {
     ),
     ...leftovers(scene),
     ...unexpandedIndices(scene),
+    ...unevenPrimaries(scene),
   ];
 }
 

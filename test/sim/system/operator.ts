@@ -11,6 +11,8 @@ import { isActive } from "../../../src/state/model/model.js";
 import { SimulatedRollout } from "../../support/cli/simulated-rollout.js";
 import { aliasAdd, aliasRemove, indexAliases, tokenSet } from "../../support/state/commands.js";
 import { chance, pick, wholeBetween } from "../seeded.js";
+import { allowRebalanceKey } from "./balance.js";
+import { allowRebalanceValues } from "./config.js";
 import { restoreBackup } from "./faults.js";
 import { mappingsOf } from "./memory.js";
 import { type Action, indexNames, type Scene, shardsCountOf, type Step } from "./scene.js";
@@ -86,7 +88,10 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
   ListMoves: none,
   GetClusterSettings: none,
   UpdateClusterSettings: (_, { random }) => ({
-    changes: [{ key: "cluster.routing.rebalance.enable", value: pick(random, ["all", "none"]) }],
+    changes: [
+      { key: "cluster.routing.rebalance.enable", value: pick(random, ["all", "none"]) },
+      { key: allowRebalanceKey, value: pick(random, allowRebalanceValues) },
+    ],
   }),
   SetExpiringSettings: (scene, step) => {
     const [key, value] = pick(step.random, [
@@ -102,7 +107,12 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
         ["cluster.max_shards_per_node", "2"],
       ]),
     ]);
-    return { changes: [{ key, value }], expires_in_ms: 1000 + step.random.below(40_000) };
+    const expiresInMs = 1000 + step.random.below(40_000);
+    const changes = [{ key, value }];
+    if (chance(step.random, 0.3)) {
+      changes.push({ key: allowRebalanceKey, value: pick(step.random, allowRebalanceValues) });
+    }
+    return { changes, expires_in_ms: expiresInMs };
   },
   ListSettingsHistory: "claims.ts",
   RevertSettings: "revertSettings",

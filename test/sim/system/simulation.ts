@@ -8,11 +8,13 @@ import { openCluster } from "../controller-run.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { chance, pick, streamOf } from "../seeded.js";
 import { followAdvice, requiredOfAdvice } from "./advice.js";
+import { allowRebalanceKey, requiredOfBalance } from "./balance.js";
 import { claimActions, requiredOfClaims } from "./claims.js";
 import { requiredOfClients, writeUntil } from "./clients.js";
 import { drawSystem, type SystemConfig } from "./config.js";
 import { requiredOfDashboard } from "./dashboard.js";
 import { massLossDelayMs } from "./delays.js";
+import { barBalancing } from "./drills/barred-balancing.js";
 import { drills, libraryDrills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
 import { compareCopies, lostDocuments, openWork } from "./final-check.js";
@@ -68,6 +70,7 @@ export const systemMode: SimMode = {
     ...requiredOfClients,
     ...requiredOfDrills,
     ...requiredOfProtections,
+    ...requiredOfBalance,
     ...requiredOfMemory,
     ...requiredOfKinds,
     ...requiredOfLibraryClients,
@@ -111,6 +114,7 @@ async function openScene(seed: number, config: SystemConfig): Promise<Scene> {
   const changes = {
     "cluster.routing.allocation.mass_loss_delay": `${String(massLossDelayMs)}ms`,
     ...(config.hasZones && { "cluster.routing.allocation.awareness.attributes": "zone" }),
+    ...(config.allowRebalance !== "always" && { [allowRebalanceKey]: config.allowRebalance }),
   };
   await scene.propose({ kind: "cluster.settings", changes });
   for (const nodeId of scene.machines.ids) scene.machines.start(nodeId);
@@ -186,6 +190,7 @@ async function finish(scene: Scene, seed: number): Promise<void> {
     const step = { no: 0, atMs: 0, kind: config.drill, who: seed, amount: 0, lastsMs: 5000 };
     await allDrills[config.drill]?.(scene, stepOf(step));
     await followAdvice(scene, stepOf(step));
+    if (config.allowRebalance !== "always") await barBalancing(scene);
     isDone = true;
   });
   const hasEnded = await scene.pass(drillMsMax, () => isDone);
