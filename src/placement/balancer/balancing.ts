@@ -153,7 +153,7 @@ class Balancer {
 
   *#balanceIndex(index: IndexColumns, { stage, which, isThrifty }: Run): Steps<void> {
     const draft = this.#draft;
-    const targets = this.#targets(index, stage);
+    let targets = this.#targets(index, stage);
     if (targets.length === 0) return;
     const cells = this.#movableCells(index, which);
     if (cells.length === 0) return;
@@ -167,8 +167,8 @@ class Balancer {
       const acceptsMore = int(draft.here, target) < share && this.#isTarget(target, stage);
       const found = acceptsMore ? this.#bestMove(index, { cells, target, stage }) : "blocked";
       yield;
-      if (found === "hopeless") return;
-      if (found === "blocked") targets.splice(targetPosition, 1);
+      if (found === "hopeless") targets = inOtherTiers(draft, targets, target);
+      else if (found === "blocked") targets.splice(targetPosition, 1);
       else this.#move(index, { ...found, target, cells });
     }
   }
@@ -261,7 +261,7 @@ class Balancer {
   /**
    * Returns the position in `cells` of the copy whose move to the target has the highest gain.
    * `blocked`: the rules reject all copies with a gain. `hopeless`: no copy has a gain, so targets
-   * with a higher cost need no check.
+   * of the same tier with a higher cost need no check.
    */
   #bestMove(
     index: IndexColumns,
@@ -325,6 +325,11 @@ function isPlacedByPlan(cells: Int32Array, at: number): boolean {
   const planned = int(cells, at + plannedNodeAt);
   if (planned < 0 || planned === int(cells, at + currentNodeAt)) return false;
   return stateOf(int(cells, at + flagsAt)) !== cellStates.none;
+}
+
+function inOtherTiers({ rules }: PlacementDraft, nodes: readonly number[], than: number): number[] {
+  const tier = int(rules.tierOf, than);
+  return nodes.filter((node) => int(rules.tierOf, node) !== tier);
 }
 
 function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {

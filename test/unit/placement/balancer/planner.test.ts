@@ -295,6 +295,15 @@ describe("balancing", () => {
     expect([...cluster.copiesPerNode().values()]).toEqual([10, 10, 1, 1, 1, 1]);
     expect(planToEnd(plannerOf(cluster)).imbalanceBefore).toBe(0);
   });
+
+  it("spreads an index in its tier, although a node of another tier has fewer copies", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(3, (i) => ({ tier: i < 2 ? "hot" : "cold" }));
+    addIndexOn(cluster, "a", 8, ["n000"]);
+    addIndexOn(cluster, "b", 8, ["n001"]);
+    expect(settle(cluster, plannerOf(cluster))).not.toEqual([]);
+    expect([...cluster.copiesPerNode().values()]).toEqual([8, 8, 0]);
+  });
 });
 
 describe("an unchanged index is balanced by a later plan", () => {
