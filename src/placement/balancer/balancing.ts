@@ -28,11 +28,12 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import { crowding, gainMin } from "./objective.js";
 import type { PlacementDraft } from "./placement-draft.js";
+import type { Shortages } from "./shortages.js";
 
 type Stage = "to_average" | "fill" | "any";
 
-export function* planBalancing(draft: PlacementDraft): Steps<void> {
-  const balancer = new Balancer(draft);
+export function* planBalancing(draft: PlacementDraft, shortages: Shortages): Steps<void> {
+  const balancer = new Balancer(draft, shortages);
   yield* runStages(balancer);
   if (draft.workloads?.hasSparedCopies !== true) return;
   // The first run skipped ("spared") copies with a high workload, so a second run may move them.
@@ -72,13 +73,15 @@ class Balancer {
    */
   #isFilling = false;
   readonly #draft: PlacementDraft;
+  readonly #shortages: Shortages;
   readonly #nodes: readonly number[];
   /** By tier: the average number of copies per node, rounded down and up. */
   readonly #averageFloor: readonly number[];
   readonly #averageCeiling: readonly number[];
 
-  constructor(draft: PlacementDraft) {
+  constructor(draft: PlacementDraft, shortages: Shortages) {
     this.#draft = draft;
+    this.#shortages = shortages;
     const { tierOf, tiersCount, nodesCount } = draft.rules;
     const sums = new Array<number>(tiersCount).fill(0);
     const counts = new Array<number>(tiersCount).fill(0);
@@ -287,14 +290,15 @@ class Balancer {
       if ((int(index.cells, at + flagsAt) & cellBits.primary) !== 0) gain -= tieBreakPenalty;
       if (gain <= best) continue;
       if (draft.workloads?.overloads(index, at, target) === true) continue;
-      if (!draft.isGoodTarget(at, target)) continue;
+      if (!draft.isGoodTarget(at, target)) {
+        this.#shortages.noteRejection(draft, at, target);
+        continue;
+      }
       best = gain;
       position = i;
     }
     if (position >= 0) return { position, gain: best };
-    if (isHopeless) return "hopeless";
-    draft.blockedIndices.add(index);
-    return "blocked";
+    return isHopeless ? "hopeless" : "blocked";
   }
 }
 

@@ -57,6 +57,8 @@ export class IndexColumns {
   needsCheck = true;
   /** True if the last check of this index has left its balancing to a later plan. */
   awaitsBalancing = false;
+  /** True if a node without capacity has rejected a move for balance (see shortages.ts). */
+  awaitsCapacity = false;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;
   mostPrimariesHere: number = Infinity;

@@ -212,6 +212,8 @@ export class Model {
     const index = this.#indices.get(indexName);
     // A reported size may belong to a deleted index.
     if (index === undefined || shard >= index.shardsCount) return;
+    // A smaller copy may fit on a disk that has rejected it.
+    if (index.awaitsCapacity && bytes < index.bytesOf(shard)) index.awaitsBalancing = true;
     this.#countShard(index, shard, -1);
     index.setBytes(shard, bytes);
     this.largestBytes = Math.max(this.largestBytes, bytes);
@@ -375,6 +377,11 @@ class NodeColumns {
 
   find(nodeId: string): NodeEntry | undefined {
     return this.entries[this.numberOf(nodeId)];
+  }
+
+  hasCopies(nodeId: string): boolean {
+    const node = this.numberOf(nodeId);
+    return int(this.held, node) + int(this.copies, node) > 0;
   }
 
   add(nodeId: string): void {

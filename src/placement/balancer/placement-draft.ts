@@ -87,11 +87,6 @@ export class PlacementDraft {
   readonly swaps: Swap[] = [];
   /** True if a phase has left some role changes or moves for balance to the next plan. */
   hasPostponedBalancing = false;
-  /**
-   * Indices with a move for balance that its target cannot accept. The reason, such as a full disk,
-   * can end without a change of the index.
-   */
-  readonly blockedIndices: Set<IndexColumns> = new Set<IndexColumns>();
   /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
   readonly placedPrimaries: CellRef[] = [];
   readonly placedReplicas: CellRef[] = [];
@@ -486,12 +481,15 @@ export class PlacementDraft {
     return new Set([...holders, ...dangling].map((nodeId) => nodes.numberOf(nodeId)));
   }
 
-  #isBelowShardLimits(node: number): boolean {
+  /** True if the node has reached a limit for the copies of all indices together. */
+  isAtCopiesLimit(node: number): boolean {
     const held = int(this.held, node);
     const { maxShards } = this.model.nodes.entries[node]?.record?.attributes ?? noLimit;
-    if (isFull(held, maxShards) || isFull(held, this.rules.settings.totalShardsPerNode)) {
-      return false;
-    }
+    return isFull(held, maxShards) || isFull(held, this.rules.settings.totalShardsPerNode);
+  }
+
+  #isBelowShardLimits(node: number): boolean {
+    if (this.isAtCopiesLimit(node)) return false;
     const { copiesPerNodeMax } = this.indexRules;
     return copiesPerNodeMax <= 0 || !isFull(int(this.#countHeld(), node), copiesPerNodeMax);
   }
@@ -507,16 +505,15 @@ export class PlacementDraft {
   #hasDiskSpace(at: number, node: number): boolean {
     const { disks, index } = this;
     if (!disks.areChecked) return true;
-    const arrivingBytes = num(this.#arrivingBytes, node);
     if (isNewPrimary(int(index.cells, at + flagsAt))) {
-      return arrivingBytes < num(disks.belowHighBytes, node);
+      return num(this.#arrivingBytes, node) < num(disks.belowHighBytes, node);
     }
-    return arrivingBytes + index.bytesOf(index.shardOf(at)) < num(disks.belowLowBytes, node);
+    return this.isBelowLow(node, index.bytesOf(index.shardOf(at)));
   }
 
-  /** Returns true if the disk is below the low watermark, as even an empty replica requires. */
-  isBelowLow(node: number): boolean {
-    return num(this.#arrivingBytes, node) < num(this.disks.belowLowBytes, node);
+  /** Returns true if the disk stays below the low watermark, as even an empty replica requires. */
+  isBelowLow(node: number, addedBytes = 0): boolean {
+    return num(this.#arrivingBytes, node) + addedBytes < num(this.disks.belowLowBytes, node);
   }
 
   #passesReplacements(at: number, node: number): boolean {
@@ -528,10 +525,7 @@ export class PlacementDraft {
       isAssigned: stateOf(int(cells, at + flagsAt)) !== cellStates.unassigned,
     };
     const to = nodes.entry(node).nodeId;
-    const conflict = replaceConflict(this.rules.view, from, to, (nodeId) => {
-      const replaced = nodes.numberOf(nodeId);
-      return int(nodes.held, replaced) + int(nodes.copies, replaced) > 0;
-    });
+    const conflict = replaceConflict(this.rules.view, from, to, (id) => nodes.hasCopies(id));
     return conflict === undefined;
   }
 

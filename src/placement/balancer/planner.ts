@@ -28,6 +28,7 @@ import { planPlacing } from "./placing.js";
 import { CompiledRules } from "./compiled-rules.js";
 import { type Relocation, PlacementDraft } from "./placement-draft.js";
 import { planRelieving } from "./relieving.js";
+import { Shortages } from "./shortages.js";
 import { planSwapping } from "./swapping.js";
 
 /**
@@ -38,6 +39,7 @@ import { planSwapping } from "./swapping.js";
 export class Planner {
   readonly #model = new Model();
   readonly #packer = new Packer();
+  readonly #shortages = new Shortages();
   #rules: CompiledRules | undefined;
   #rulesEra = -1;
   #draft: PlacementDraft | undefined;
@@ -70,7 +72,8 @@ export class Planner {
       for (const index of model.indices) index.needsCheck = true;
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
-    this.#phases = allPhases(this.#draft);
+    this.#shortages.markIndicesIfEnded(this.#draft);
+    this.#phases = allPhases(this.#draft, this.#shortages);
     this.#planNo += 1;
     this.#imbalanceBefore = imbalanceOf(this.#draft);
   }
@@ -130,7 +133,6 @@ export class Planner {
       index.awaitsBalancing = isIncomplete && (index.awaitsBalancing || index.needsCheck);
       index.needsCheck = false;
     }
-    for (const index of draft.blockedIndices) index.awaitsBalancing = true;
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
     for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;
@@ -161,12 +163,12 @@ function resetUnassigned(index: IndexColumns): void {
 }
 
 /** Each phase adds its work to `draft.spent` and yields often, so that the planner can pause it. */
-function* allPhases(draft: PlacementDraft): Steps<void> {
+function* allPhases(draft: PlacementDraft, shortages: Shortages): Steps<void> {
   yield* planPlacing(draft);
   yield* planLeaving(draft);
   yield* planSwapping(draft);
   yield* planRelieving(draft);
-  yield* planBalancing(draft);
+  yield* planBalancing(draft, shortages);
 }
 
 function movesOf(draft: PlacementDraft): DesiredMove[] {
