@@ -184,17 +184,25 @@ async function finish(scene: Scene, seed: number): Promise<void> {
   await settle(scene, 14, seed % 2 === 0 ? victim : "");
   if (findings.isFailed() || machines.ids.every((id) => machines.dead.has(id) || machines.isGo(id)))
     return;
-  scene.note(`the drill ${config.drill} starts`);
-  let isDone = false;
-  scene.run(config.drill, async () => {
+  await runDrill(scene, config.drill, async () => {
     const step = { no: 0, atMs: 0, kind: config.drill, who: seed, amount: 0, lastsMs: 5000 };
     await allDrills[config.drill]?.(scene, stepOf(step));
     await followAdvice(scene, stepOf(step));
-    if (config.allowRebalance !== "always") await barBalancing(scene);
+  });
+  if (findings.isFailed() || config.allowRebalance === "always") return;
+  await runDrill(scene, "barBalancing", () => barBalancing(scene));
+}
+
+/** Each drill has its own final check, because a later drill could repair what it has left. */
+async function runDrill(scene: Scene, name: string, drill: () => Promise<void>): Promise<void> {
+  scene.note(`the drill ${name} starts`);
+  let isDone = false;
+  scene.run(name, async () => {
+    await drill();
     isDone = true;
   });
   const hasEnded = await scene.pass(drillMsMax, () => isDone);
-  findings.expect(hasEnded, "liveness", () => `the drill ${config.drill} does not end`);
+  scene.findings.expect(hasEnded, "liveness", () => `the drill ${name} does not end`);
   await settle(scene, 2, "");
 }
 
