@@ -3,12 +3,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 
 import { methodDefinitions, methodNames } from "../../../src/net/protocol/methods.js";
+import { withoutComments } from "../../support/tooling/without-comments.js";
 
 function testsIn(folder: string): string[] {
   const url = new URL(`../../${folder}/`, import.meta.url);
   return readdirSync(url, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".test.ts"))
-    .map((file) => readFileSync(new URL(file, url), "utf8"));
+    .map((file) => withoutComments(readFileSync(new URL(file, url), "utf8")));
 }
 
 it("each gRPC method is called by name in a unit or contract test", () => {

@@ -11,6 +11,7 @@ import { findingSections } from "../../../src/base/finding-kinds.js";
 import { callOf } from "../../../src/cli/command-line/command.js";
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { findingReference } from "../../support/finding-reference.js";
+import { withoutComments } from "../../support/tooling/without-comments.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 const root = fileURLToPath(new URL("../../..", import.meta.url));
@@ -51,6 +52,7 @@ it("each cluster problem in docs/findings.md is named in a test of findings", ()
       .map((file) => `${file}\n${readFileSync(join(root, "test", file), "utf8")}`)
       // Tests of other subjects use some of the same words.
       .filter((text) => /finding/i.test(text))
+      .map(withoutComments)
       .flatMap((text) => text.match(/\b[a-z]+(?:_[a-z]+)*\b/g) ?? []),
   );
   const untested = kinds.filter((kind) => !words.has(kind));

@@ -1,6 +1,7 @@
 /**
- * Warnings and forecasts do not run the placement rules, so each rule that selects nodes must also
- * be added to them. A rule selects nodes if its `canPlace` reads only an `IndexNodeQuestion`.
+ * Warnings, forecasts and the choice of an engine kind do not run the placement rules, so each rule
+ * that selects nodes must also be added to them. A rule selects nodes if its `canPlace` reads only
+ * an `IndexNodeQuestion`.
  */
 import { beforeAll, describe, expect, it } from "vitest";
 
@@ -22,6 +23,7 @@ import {
   replicaWarnings,
 } from "../../../src/state/indices/allocation-forecast.js";
 import { type IndexRecord, initialState } from "../../../src/state/model/model.js";
+import { engineKindFor } from "../../../src/state/nodes/kind-choice.js";
 import { mixedCluster } from "../../support/placement/random-clusters.js";
 
 /** balancer/properties.test.ts requires that each rule rejects a copy in one of these clusters. */
@@ -111,6 +113,15 @@ function warnsOfExtraReplica({ view, index }: Sample): boolean {
   return hasWarning;
 }
 
+/** True if a new index prefers the engine kind of the node to that of an offline node. */
+function choosesKindOfNode({ view, index, node }: Sample): boolean {
+  // If no node is allowed, the last name wins.
+  const nodes = initialState()
+    .nodes.set(node.nodeId, { ...node, engineKind: "a-1" })
+    .set("offline", { ...node, nodeId: "offline", status: "offline", engineKind: "b-1" });
+  return engineKindFor({ ...view.state, nodes }, { settings: index.settings }) === "a-1";
+}
+
 describe("the placement rules that select nodes", () => {
   it("include those for engine kinds, tiers and filters", () => {
     expect(rulesWith("rejected", () => true)).toEqual(
@@ -148,5 +159,10 @@ describe("the placement rules that select nodes", () => {
       "add these rules to `eligibleNodes` and `hasAllocationRules` in " +
       "src/state/indices/allocation-forecast.ts";
     expect(unknown, advice).toEqual([]);
+  });
+
+  it("apply to the choice of an engine kind for a new index", () => {
+    const advice = "add these rules to `isAllowed` in src/state/nodes/kind-choice.ts";
+    expect(rulesWith("rejectedBySetting", choosesKindOfNode), advice).toEqual([]);
   });
 });
