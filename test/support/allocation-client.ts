@@ -16,6 +16,7 @@ export class AllocationClient {
     this.#client = new wire.AllocationAdmin(address, credentials.createInsecure());
   }
 
+  /** Starts to move all shard copies off a data node. Does not wait for the moves. */
   drain(nodeId: string, reason = "drained by a test"): Promise<unknown> {
     const request = {
       node_id: nodeId,

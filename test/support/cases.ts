@@ -1,6 +1,9 @@
 /** Scales a test's scenarios and random cases to the arguments of `npm test`. */
 
-/** `fast` by default, `all` with `--all`, `named` with file arguments, and `long` with `--long`. */
+/**
+ * Kind of the test run, which `npm test` sets: "fast" without arguments, "all" with `--all`,
+ * "named" with file arguments, and "long" with `--long`. Undefined if Vitest is started directly.
+ */
 const runKind = globalThis.process.env["TEST_PART"];
 
 export const isLongRun: boolean = runKind === "long";
@@ -12,8 +15,8 @@ export const isLongRun: boolean = runKind === "long";
 export const runsSlowScenarios: boolean = runKind !== "fast" && runKind !== "all";
 
 /**
- * Selects the number of random cases: `fast` in `npm test`, `long` with `--long`, and otherwise
- * `all`. Not for tests that fail with too few cases, such as coverage checks.
+ * Returns the number of random cases for this kind of run. `counts.all` applies to each kind that
+ * has no count. Not for tests that fail with too few cases, such as coverage checks.
  */
 export function casesCount(counts: {
   readonly fast?: number;

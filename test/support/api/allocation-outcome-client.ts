@@ -1,4 +1,7 @@
-/** A gRPC client of AllocationAdmin. `ok` expects a call to succeed, and `refused` to fail. */
+/**
+ * A client of the gRPC service AllocationAdmin on a local port. A test states the outcome that it
+ * expects: the method `ok` throws if the call fails, and `refused` throws if the call succeeds.
+ */
 import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
 import { wire } from "../../../src/net/protocol/load.js";

@@ -16,13 +16,15 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** A command with this epoch is valid under any leader. */
+/** The epoch is the leader's Raft term. Shard commands with epoch 0 are valid in any term. */
 const anyEpoch = 0;
+/** Node verdicts require the current epoch, which is 1 in a new `FakeControlPlane`. */
+const initialEpoch = 1;
 
 /** Each method that takes the `name` of an index acts on shard 0 of that index. */
 export class AllocationSetup {
   readonly #controlPlane: FakeControlPlane;
-  #idsCount = 0;
+  #allocationIdsCount = 0;
 
   constructor(controlPlane: FakeControlPlane) {
     this.#controlPlane = controlPlane;
@@ -61,7 +63,7 @@ export class AllocationSetup {
   }
 
   assign(name: string, slot: number, nodeId: string): void {
-    const source = slot === 0 ? "empty" : "peer";
+    const source = slot === 0 ? "empty" : "peer"; // A replica recovers from the primary.
     this.#commitAssignment(name, {
       action: "assign",
       slot,
@@ -109,7 +111,7 @@ export class AllocationSetup {
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
   ): void {
     const { incarnation } = assertDefined(this.#controlPlane.state.nodes.get(nodeId), "a node");
-    this.commit({ kind: "node.verdict", epoch: 1, nodeId, incarnation, ...verdict });
+    this.commit({ kind: "node.verdict", epoch: initialEpoch, nodeId, incarnation, ...verdict });
   }
 
   shard(name: string): ShardRecord {
@@ -146,7 +148,7 @@ export class AllocationSetup {
   }
 
   #newAllocationId(): string {
-    this.#idsCount += 1;
-    return `a${String(this.#idsCount)}`;
+    this.#allocationIdsCount += 1;
+    return `a${String(this.#allocationIdsCount)}`;
   }
 }

@@ -62,7 +62,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
   // This server never stops, and sends large responses without delay.
   const serverState = { stopping: false, largeResponses: { waitToSend: () => undefined } };
   const encodedRecords = new Fragments();
-  const reader = new Reader(deps, () => {
+  const stateReader = new Reader(deps, () => {
     deps.metrics.staleRead();
   });
   const heartbeatForwarder = {
@@ -75,7 +75,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
     },
   };
   const handlerDeps = {
-    ...withSharedCalls({ ...deps, reader }, leaderLinkOf(deps)),
+    ...withSharedCalls({ ...deps, reader: stateReader }, leaderLinkOf(deps)),
     fragments: encodedRecords,
     forwarder: heartbeatForwarder,
     lateCapabilities: new LateCapabilities(),
@@ -86,6 +86,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
   const drains = new DrainWatches(handlerDeps, serverState);
   const handlers = serviceImplementation({ ...handlerDeps, drains }, serverState);
   return (method, request, caller) => {
+    // Encodes and decodes the request, as gRPC would. The same happens to the response below.
     const received = receivedRequest(methodDefinitions, method, request);
     const handler = handlers[method] as Handler;
     return new Promise((resolve, reject) => {
@@ -110,14 +111,15 @@ function leaderLinkOf(deps: DirectServiceDeps): LeaderLink {
       address: string,
       { method, request, context }: ForwardedCall<Request, Response>,
     ) => {
-      const deadlineMs = Math.max(0, context.deadlineMs - deps.clock.monotonicMs());
-      const call = { method, request: request as object, deadlineMs, signal: context.signal };
+      const remainingMs = Math.max(0, context.deadlineMs - deps.clock.monotonicMs());
+      const { signal } = context;
+      const call = { method, request: request as object, deadlineMs: remainingMs, signal };
       return new Promise<Response>((resolve, reject) => {
         const fail = (thrown: unknown): void => {
           timer.cancel();
           reject(fromStatus(asServiceError(thrown), address));
         };
-        const timer = deps.clock.after(deadlineMs, () => {
+        const timer = deps.clock.after(remainingMs, () => {
           fail(new CallError(status.DEADLINE_EXCEEDED, "no answer in time"));
         });
         deps.forwardToLeader(call, address).then((response) => {

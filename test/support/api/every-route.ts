@@ -53,12 +53,12 @@ const parameterValues: Readonly<Record<string, string>> = {
   block: "write",
   alias: "all",
   id: "all",
-  fields: "at",
+  fields: "at", // The only field in `mapping`.
   thread_pool_patterns: "all",
 };
 
 /** Paths for the GET routes that need other values than `parameterValues`. */
-const readPaths: Readonly<Record<string, string>> = {
+const pathOverrides: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
   "/_template/{name}": "/_template/old",
@@ -72,7 +72,7 @@ const readPaths: Readonly<Record<string, string>> = {
 const mapping = { properties: { at: { type: "date" } } };
 const actions = [{ add: { index: "logs", alias: "more" } }, { remove_index: { index: "gone" } }];
 
-/** All requests except GET. Order matters: later ones use what earlier ones have created. */
+/** Requests for all methods but GET. Later ones use or delete what earlier ones have created. */
 const writes: readonly (readonly [route: string, path: string, body?: object])[] = [
   ["PUT /{index}", "/gone?wait_for_active_shards=0", { mappings: mapping }],
   ["POST /_aliases", "/_aliases", { actions }],
@@ -197,20 +197,20 @@ export async function requestEveryRoute(): Promise<{
     await send("PUT ", "/_component_template/part", { template: { settings: {} } });
     await send("PUT ", "/_index_template/t1", template);
     await send("PUT ", "/_template/old", { index_patterns: ["y*"] });
-    const index = {
+    const logsBody = {
       settings: { number_of_shards: 2, number_of_replicas: 1 },
       aliases: { all: {} },
     };
-    await send("PUT ", "/logs?wait_for_active_shards=0", { ...index, mappings: mapping });
+    await send("PUT ", "/logs?wait_for_active_shards=0", { ...logsBody, mappings: mapping });
     const setup = new AllocationSetup(server.controlPlane);
     setup.startPrimary("logs");
-    setup.assign("logs", 1, "n2");
+    setup.assign("logs", 1, "n2"); // The replica of shard 0, which stays in recovery.
     const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
     const responses: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {
       if (document.paths[path]?.["get"] === undefined) continue;
       const filledPath =
-        readPaths[path] ??
+        pathOverrides[path] ??
         path.replace(/\{(\w+)\}/g, (_, name: string) => parameterValues[name] ?? "");
       responses.push(await send(`GET ${path}`, `${filledPath}${queryFor(path)}`));
     }
@@ -225,6 +225,7 @@ export async function requestEveryRoute(): Promise<{
   }
 }
 
+/** Selects JSON for the `_cat` tables, and a short sampling time for the hot threads routes. */
 function queryFor(path: string): string {
   if (path.startsWith("/_cat/")) return "?format=json";
   return /hot_?threads$/.test(path) ? "?interval=1ms" : "";

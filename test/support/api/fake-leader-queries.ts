@@ -25,7 +25,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;
-  /** `view` returns undefined for this many more calls, as on a newly elected leader. */
+  /** Number of upcoming calls of `view` that return undefined, as on a newly elected leader. */
   missingViewsCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
@@ -43,6 +43,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return isLeader ? new ClusterView(this.#controlPlane.state, 0) : undefined;
   }
 
+  /** Predicts no move for any shard copy. `plannedMoves` affects only `pendingMoves`. */
   moves(): UpcomingMoves {
     return { upcoming: () => undefined };
   }

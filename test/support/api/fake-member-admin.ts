@@ -46,7 +46,7 @@ export class FakeMemberAdmin implements MemberAdmin {
       memberView(102, "m2"),
       memberView(103, "m3", { lagEntriesCount: 12, lastContactMs: undefined }),
     ],
-    isJoint: false,
+    isJoint: false, // True during a change of the voters (joint consensus).
     removed: [99], // IDs of former members.
   };
   /** Thrown by the next calls of `members` or `administer`, oldest first. */
@@ -58,7 +58,7 @@ export class FakeMemberAdmin implements MemberAdmin {
   isInCluster = true;
   /** Number of calls of `members` so far. */
   listedCount = 0;
-  /** Called before `members` returns its result, so that a test can advance the time. */
+  /** Hook that runs before `members` returns, so that a test can advance the time. */
   onList: () => void = () => undefined;
   #nextMemberId = 201;
 
@@ -105,6 +105,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members, removed: [...this.view.removed, memberId] };
   }
 
+  /** Returns the ID of the member that the operation adds or affects. */
   #apply(operation: MemberOperation): number {
     switch (operation.kind) {
       case "add":

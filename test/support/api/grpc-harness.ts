@@ -53,6 +53,7 @@ export interface Outcome<T> {
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly registrationChecks: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
+  /** Wall-clock time in ms of the last contact, by node ID. Only tests set it, not `heartbeat`. */
   readonly lastSeen: Map<string, number> = new Map<string, number>();
   allowsRegistration: boolean = true;
   readonly respondingNodes: Set<string> = new Set<string>();
@@ -116,7 +117,7 @@ export function testDeps(
   } {
   const metrics = createMetrics();
   let idsCount = 0;
-  const fakeStatus = (): RaftStatus => ({
+  const fakeRaftStatus = (): RaftStatus => ({
     isLeader: controlPlane.leaderView.isSelf,
     term: controlPlane.leaderView.epoch,
     commitIndex: 12,
@@ -133,6 +134,7 @@ export function testDeps(
     droppedMessages: 0,
     isSuspect: false,
     waitsBecause: undefined,
+    // A healthy disk, but dropped appends, a member with a different state and a lagging member.
     selfCheck: healthySelfCheck({
       droppedAppendsCount: 4,
       differingMembersCount: 1,
@@ -160,16 +162,17 @@ export function testDeps(
       idsCount += 1;
       return `allocation-${String(idsCount)}`;
     },
-    memberStatus: fakeStatus,
-    raftStatus: fakeStatus,
+    memberStatus: fakeRaftStatus,
+    raftStatus: fakeRaftStatus,
     reader: new Reader({ controlPlane, clock }, () => {
       metrics.staleRead();
     }),
   };
+  // Adds the client for calls to the leader, and the monitor that computes findings (problems).
   return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
-/** Fakes other masters that report no findings (problems that `status` prints). */
+/** Fakes other masters with no findings (problems that `quidditch-admin status` prints). */
 export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
@@ -191,7 +194,7 @@ interface HarnessOptions extends ExtraDeps {
   readonly memberAdmin?: MemberAdmin | undefined;
   readonly moveAdmin?: MoveAdmin | undefined;
   readonly security?: ConnectionSecurity | undefined;
-  /** Result of the master's check of its disk and peers. The default reports problems. */
+  /** Result of the master's check of its disk and peers. Default: the one in `testDeps`. */
   readonly selfCheck?: SelfCheckStats;
 }
 
@@ -215,6 +218,7 @@ export class GrpcHarness {
       ...(memberAdmin && { memberAdmin }),
       ...(moveAdmin && { moveAdmin }),
     };
+    // Unlike `testDeps`, requests the findings of other masters over real gRPC.
     this.deps = withFindings(deps, new GrpcMemberLink(systemClock, security));
     const listener = { host: "127.0.0.1", port: 0, advertiseHost, localSocket, security };
     const serverOptions = { ...listener, networkClock: systemClock, descriptorSetFile };
@@ -312,6 +316,7 @@ export interface ReceivedEvent {
   readonly change: ClusterStateChange__Output;
 }
 
+/** Records the events of a `WatchClusterState` stream. Only one caller can wait at a time. */
 export class TestWatch {
   readonly events: ReceivedEvent[] = [];
   endError: ServiceError | undefined;

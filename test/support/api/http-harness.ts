@@ -1,4 +1,4 @@
-/** A master's real HTTP server on loopback, without Raft. Registers data nodes n1 and n2. */
+/** A master's real HTTP server on loopback, with the data nodes n1 and n2, but without Raft. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Writer } from "../../../src/api/operations/indices.js";
@@ -23,7 +23,7 @@ export class HttpHarness {
   readonly #server: HttpServer;
   port = 0;
 
-  /** `admission` decides the role of each caller. By default, all callers are administrators. */
+  /** By default, all callers are administrators. Pass `admission` to give them other roles. */
   constructor(
     access: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
@@ -34,7 +34,7 @@ export class HttpHarness {
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness: access }, deps);
   }
 
-  /** Listens, and upgrades the cluster to `featureVersion`. 0 means no upgrade. */
+  /** Listens, upgrades the cluster to `featureVersion` (0: no upgrade), and adds the nodes. */
   async start(featureVersion: number = featureVersionMax): Promise<void> {
     this.port = await this.#server.bind();
     this.controlPlane.accept({ kind: "cluster.upgrade", featureVersion });
@@ -64,8 +64,8 @@ export class HttpHarness {
     body?: unknown,
     headers?: Record<string, string>,
   ): Promise<JsonResponse> {
-    const json = body === undefined ? undefined : JSON.stringify(body);
-    const { text, ...response } = await this.send(request, json, headers);
+    const bodyText = body === undefined ? undefined : JSON.stringify(body);
+    const { text, ...response } = await this.send(request, bodyText, headers);
     return { ...response, json: text === "" ? undefined : JSON.parse(text) };
   }
 

@@ -5,14 +5,14 @@ import { checkLosses } from "../../../src/placement/explain/loss-check.js";
 import { planRebalance, planWhatIf } from "../../../src/placement/explain/what-if.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 
-const nowMs = 0;
+const fixedNowMs = 0;
 
 export const inlineWhatIf: WhatIfRunner = {
   plan: ({ state, leaderStats, hypothetical }) => {
-    const view = new ClusterView(state, nowMs);
+    const view = new ClusterView(state, fixedNowMs);
     return Promise.resolve(planWhatIf(view, leaderStats, hypothetical, () => new Planner()));
   },
   losses: ({ state, leaderStats, history }) =>
-    Promise.resolve(checkLosses(new ClusterView(state, nowMs), leaderStats, history)),
+    Promise.resolve(checkLosses(new ClusterView(state, fixedNowMs), leaderStats, history)),
   rebalance: ({ state, indexNames }) => Promise.resolve(planRebalance(state, indexNames)),
 };

@@ -17,17 +17,17 @@ export interface StateSize {
 }
 
 /** Returns a node ID that is as long as a typical host name. */
-function nodeIdOf(ordinal: number): string {
-  return `data-node-${String(ordinal).padStart(4, "0")}`;
+function nodeIdOf(nodeNumber: number): string {
+  return `data-node-${String(nodeNumber).padStart(4, "0")}`;
 }
 
-export function indexNameOf(ordinal: number): string {
-  return `logs-${String(ordinal).padStart(6, "0")}`;
+export function indexNameOf(indexNumber: number): string {
+  return `logs-${String(indexNumber).padStart(6, "0")}`;
 }
 
 export function largeState(size: StateSize): ClusterState {
-  const records = Array.from({ length: size.indices }, (_, number): [string, IndexRecord] => {
-    const record = indexRecord(number, size);
+  const records = Array.from({ length: size.indices }, (_, position): [string, IndexRecord] => {
+    const record = indexRecord(position, size);
     return [record.name, record];
   });
   return {
@@ -44,7 +44,7 @@ export function withMovedShard(state: ClusterState, indexNumber: number): Cluste
   const name = indexNameOf(indexNumber);
   const record = state.indices.get(name);
   if (record === undefined) throw new Error(`no index ${name}`);
-  const moved = shardRecord(0, nodeIdOf(state.version % 1_000)); // Varies with each move.
+  const moved = shardRecord(0, nodeIdOf(state.version % 1_000)); // A new node for each move.
   const changedIndex = { ...record, shards: record.shards.with(0, moved) };
   const indices = state.indices.set(name, changedIndex);
   const next = { ...state, version: state.version + 1, indices };
@@ -54,10 +54,10 @@ export function withMovedShard(state: ClusterState, indexNumber: number): Cluste
   return next;
 }
 
-function indexRecord(number: number, size: StateSize): IndexRecord {
+function indexRecord(indexNumber: number, size: StateSize): IndexRecord {
   return {
-    name: indexNameOf(number),
-    uuid: `uuid-of-index-${String(number).padStart(8, "0")}`,
+    name: indexNameOf(indexNumber),
+    uuid: `uuid-of-index-${String(indexNumber).padStart(8, "0")}`,
     version: 1_000_000,
     settings: indexSettings({ numberOfShards: size.shardsPerIndex, refreshInterval: "" }),
     mappings: {},
@@ -65,15 +65,15 @@ function indexRecord(number: number, size: StateSize): IndexRecord {
     state: "open",
     createdAtMs: 1_700_000_000_000,
     shards: Array.from({ length: size.shardsPerIndex }, (_, shard) =>
-      shardRecord(shard, nodeIdOf((number + shard) % size.nodes)),
+      shardRecord(shard, nodeIdOf((indexNumber + shard) % size.nodes)),
     ),
   };
 }
 
-function shardRecord(number: number, nodeId: string): ShardRecord {
-  const allocationId = `allocation-${String(number)}`;
+function shardRecord(shardNumber: number, nodeId: string): ShardRecord {
+  const allocationId = `allocation-${String(shardNumber)}`;
   return {
-    number,
+    number: shardNumber,
     version: 1_000_000,
     primaryTerm: 1,
     inSync: [allocationId],

@@ -12,7 +12,7 @@ interface Master {
   readonly promotes: boolean;
 }
 
-/** Returns the texts that describe the impact of each problem. Assumes there is a leader. */
+/** Returns the texts that describe the impact of each finding (problem). Assumes a leader. */
 export function consequencesOf(masters: readonly Master[]): string[] {
   // All inputs except `masters` describe a cluster without problems.
   const findings = masterFindings({
@@ -33,12 +33,12 @@ export function consequencesOf(masters: readonly Master[]): string[] {
       isVoter,
       isResponding,
       isSpare: spare && !promotes,
-      silence: "",
+      silence: "", // Reason why the API of the master does not respond.
       hasSilentApi: false,
       isPlaceholder: false,
       lagEntriesCount: 0,
       disk: "ok",
-      own: [],
+      own: [], // Findings that the master reports about itself.
     })),
   });
   return findings.flatMap(({ consequences }) => consequences);

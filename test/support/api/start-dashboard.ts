@@ -17,7 +17,7 @@ export interface RunningDashboard {
   readonly setup: AllocationSetup;
   readonly journal: EventJournal;
   readonly deps: ReturnType<typeof testDeps>;
-  /** `path` is relative to `/_dashboard/`. */
+  /** Sends a GET request for a path relative to `/_dashboard/`. */
   readonly request: (path: string) => Promise<Response>;
   /** Like `request`, but requires success and returns the body. */
   readonly get: <Body>(path: string) => Promise<Body>;
@@ -28,8 +28,8 @@ export async function startDashboard(): Promise<RunningDashboard> {
   const controlPlane = new FakeControlPlane(clock);
   const setup = new AllocationSetup(controlPlane);
   setup.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  const runId = "run";
-  const journal = new EventJournal(runId);
+  const cursorPrefix = "run";
+  const journal = new EventJournal(cursorPrefix);
   const deps = { ...testDeps(controlPlane, clock), journal };
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
   const port = await server.bind();

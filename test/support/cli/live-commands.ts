@@ -3,6 +3,7 @@
  * cluster with the masters m1 to m3 and the data nodes n1 to n3. Before test/e2e/cli.test.ts runs
  * a command, it fills in {peerN} (Raft address of master N), {data} (m1's data directory),
  * {scratch} (a temporary directory), {plan} (the last plan's ID) and {nobody} (an unused address).
+ * The masters m4 and m5 run, and wait to be added. m9, n8, n9 and "nope" never exist.
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
@@ -10,7 +11,7 @@ import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/ba
 export interface LiveCommand {
   readonly line: string;
   readonly output: RegExp;
-  readonly exit?: ExitCode;
+  readonly exit?: ExitCode; // Default: success.
   /** Command line for the JSON run, if `line` cannot run twice. The test adds `--json`. */
   readonly json?: string;
 }
@@ -30,6 +31,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "member replace m9 {peer5}", output: /there is no member m9/, exit: refused },
   { line: "upgrade finish", output: /feature version \d+/ },
   { line: "index create a --replicas 1", output: /^created index a/, json: "index create b" },
+  // Columns: name, health, state, shards, replicas.
   { line: "index list", output: /^a +(green|yellow) +open +1 +1/m },
   { line: "index show a", output: /^ +0 +primary +started +n\d/m },
   { line: "index settings a", output: /index\.number_of_replicas +1/ },
@@ -42,6 +44,7 @@ export const liveCommands: readonly LiveCommand[] = [
     exit: refused,
   },
   { line: "node list", output: /^3 data nodes/ },
+  // `--future` accepts a node that has not registered yet.
   { line: "node drain n9 --future", output: /n9.*not registered now/ },
   { line: "node intents", output: /^n9 \(absent\) +drain/m },
   { line: "node undrain n9", output: /^(cancelled for n9: drain|nothing to cancel)/ },
@@ -72,13 +75,15 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "plan apply {plan}", output: /^plan \w+: / },
   { line: "settings get cluster.routing", output: /cluster\.routing\.allocation\.enable +all/ },
   { line: "settings set cluster.routing.allocation.enable=all", output: /enable +all/ },
+  // Columns: setting, value, default, and "-" for "not set".
   { line: "settings unset cluster.routing.allocation.enable", output: /enable +all +all +-/ },
   { line: "settings set my.note=1 --expires 1h", output: /EXPIRES\nmy\.note .* 1 / },
+  // Columns: version, time, action, setting, old value, new value, expiry time.
   { line: "settings history my.", output: /^\d+ +\S+Z +set +my\.note +- +1 +\S+Z/m },
   { line: "settings revert 1", output: /no change of settings with version 1;/, exit: refused },
   {
     line: "token create ci --role reader",
-    output: /^qm_/,
+    output: /^qm_/, // Prefix of the secret of a token.
     json: "token create ci2 --role reader",
   },
   { line: "token list", output: /^ci +reader/m },
@@ -102,7 +107,7 @@ export const liveCommands: readonly LiveCommand[] = [
     exit: exitCode.temporary,
   },
   { line: "index delete a --yes", output: /^deleted index a/, json: "index delete b" },
-  { line: "index deleted", output: /^a +\S{22} +1 /m },
+  { line: "index deleted", output: /^a +\S{22} +1 /m }, // Columns: name, UUID, shards.
   { line: "index undelete a", output: /^restored index a/, json: "index undelete b" },
   { line: "index purge a", output: /an index with this name exists/, exit: refused },
   { line: "debug bundle {scratch}/bundle.gz", output: /^\S+bundle\.gz$/m },
@@ -130,7 +135,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "api get /_cluster/health", output: /"status":"green"/ },
 ];
 
-/** Commands that are refused, mostly because of an unknown name, and their errors. */
+/** Command lines that are refused, mostly because of an unknown name, and their errors. */
 export const unknownNames: readonly (readonly [line: string, output: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
     (args) => [`index ${args}`, /^refused: index not found: nope; .*index list' shows/] as const,

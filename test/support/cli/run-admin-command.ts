@@ -13,7 +13,7 @@ interface RunOptions {
   readonly variables?: ConnectionVariables;
 }
 
-/** The user name is always `eve`. @throws FatalError if the command fails */
+/** Runs the command as the user `eve`. @throws FatalError if the command fails */
 export async function runAdminCommand(
   args: readonly string[],
   options: RunOptions,

@@ -5,7 +5,7 @@ import { RecordedTerminal } from "./recorded-terminal.js";
 
 export async function runStatus(
   port: number,
-  flags = "",
+  flags = "", // Separated by spaces.
 ): Promise<{ readonly text: string; readonly exit: number }> {
   const line = `status --endpoint 127.0.0.1:${String(port)} ${flags}`;
   const terminal = new RecordedTerminal();

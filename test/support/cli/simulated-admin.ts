@@ -50,9 +50,9 @@ export async function runSimulatedAdmin(
 /** Returns a client for the CLI that calls only this leader. Streams are not supported. */
 export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
   const { clock, plane } = leader;
-  const service = serviceOf(leader);
+  const callHandler = serviceOf(leader);
   const simulateNetworkHop = async (): Promise<void> => {
-    await pause(clock, 2);
+    await pause(clock, 2); // Latency in ms.
     if (isKilled?.() === true) await new Promise(() => undefined); // Hangs forever.
     if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
   };
@@ -60,9 +60,10 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
     await beforeCall?.(method);
     await simulateNetworkHop();
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
-    const response = await service(method, request, caller).catch((thrown: unknown) => {
+    const response = await callHandler(method, request, caller).catch((thrown: unknown) => {
       const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
       const error = { code, details: message, metadata } as ServiceError;
+      // Converts the gRPC error as the real client does after a failed change.
       throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
     });
     await simulateNetworkHop();
@@ -81,6 +82,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
   } as Partial<MasterClient> as MasterClient;
 }
 
+/** Returns a function that calls the leader's real gRPC handlers, without a network. */
 export function serviceOf(
   { clock, plane, controller }: Leader,
   overrides: Pick<ServerDeps, "capacities"> = {},

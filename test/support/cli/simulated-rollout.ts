@@ -14,25 +14,25 @@ import { anyTier, indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 import { clientOf, type Leader } from "./simulated-admin.js";
 
-/** Fakes the shell command that restarts a node. On failure, resolves with an error text. */
+/** Fakes the shell command that restarts a node. Resolves with undefined, or an error text. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
 
 /** One simulated process of quidditch-admin. The constructor starts it. */
 export class SimulatedRollout {
   readonly terminal: RecordedTerminal = new RecordedTerminal();
-  /** IDs of the nodes for which the restart command was started. */
+  /** One entry for each start of the restart command: the ID of the node to restart. */
   readonly commands: string[] = [];
   /** Exit status. Undefined while the rollout runs, and -1 after an unexpected error. */
   exit: number | undefined;
   /** Message of the error that ended the rollout, or empty. */
   error = "";
-  /** Runs before each gRPC call to the leader. */
+  /** Hook that a test can replace. Runs before each gRPC call to the leader. */
   beforeCall: (method: string) => Promise<void> | void = () => undefined;
   #isKilled = false;
 
   /**
    * @param line Arguments after `node rollout`. A restart command must end with the node ID.
-   * @param restart Runs in place of that command. The default always fails.
+   * @param restart Runs in place of the restart command. The default fails with "is wrong".
    */
   constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
@@ -126,7 +126,7 @@ export class RolloutFixture {
       await fixture.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
     }
     await fixture.settle();
-    fixture.#recordSideEffects();
+    fixture.#trackRedShardsAndStrayCopies();
     return fixture;
   }
 
@@ -145,10 +145,11 @@ export class RolloutFixture {
 
   /** Waits until the cluster is green, and its state has not changed for 5 s. */
   async settle(): Promise<void> {
-    let previous = -1;
+    let previousVersion = -1;
     for (let attempt = 0; attempt < 100; attempt += 1) {
-      if (previous === this.state.version && clusterHealth(this.state).status === "GREEN") return;
-      previous = this.state.version;
+      const isUnchanged = previousVersion === this.state.version;
+      if (isUnchanged && clusterHealth(this.state).status === "GREEN") return;
+      previousVersion = this.state.version;
       await this.cluster.clock.advance(5_000);
     }
     throw new Error("the cluster does not settle");
@@ -168,7 +169,8 @@ export class RolloutFixture {
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
     this.stopped.push(nodeId);
-    if (Number(nodeId.slice(1)) % 2 === 0) await node.stop();
+    const nodeNumber = Number(nodeId.slice(1)); // "n12" has the number 12.
+    if (nodeNumber % 2 === 0) await node.stop();
     else node.crash();
   }
 
@@ -181,6 +183,7 @@ export class RolloutFixture {
     plane.setLeading(true);
   }
 
+  /** Starts a rollout. `line` has the arguments after `node rollout`. */
   start(line: string, restart?: Restart): SimulatedRollout {
     return new SimulatedRollout(this.cluster, line, restart);
   }
@@ -190,13 +193,14 @@ export class RolloutFixture {
     if (!(await this.cluster.clock.advanceUntil(isDone, hourMs))) throw new Error("timed out");
   }
 
+  /** Like `start`, but advances the time until the rollout has ended. */
   async run(line: string, restart?: Restart): Promise<SimulatedRollout> {
     const rollout = this.start(line, restart);
     await this.until(() => rollout.exit !== undefined);
     return rollout;
   }
 
-  #recordSideEffects(): void {
+  #trackRedShardsAndStrayCopies(): void {
     const initialIndices = this.state.indices;
     this.cluster.plane.watch(undefined, {
       onDelta: ({ after, changes }) => {

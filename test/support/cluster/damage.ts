@@ -52,7 +52,7 @@ export function tearTail(paths: DataPaths): void {
     disk,
     directory: wal,
     identity: { memberId, clusterUuid },
-    witnesses: [], // Requires no particular log entries.
+    witnesses: [], // Log positions that must exist, according to other files.
     segmentBytes: statSync(file).size,
     snapshot: undefined,
   });
@@ -87,14 +87,14 @@ export function flipBit(path: string, offset: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Marks the state store (the cluster state on disk) as left open before a reboot. */
+/** Makes the state store (the cluster state on disk) appear unclosed, from an earlier boot. */
 export function simulateUncleanReboot(paths: DataPaths): void {
   const disk = createDisk();
-  const fileKind = { name: "state session", version: 1, remedy: "none" };
+  const sessionFormat = { name: "state session", version: 1, remedy: "none" };
   const path = join(paths.state, "session");
-  const session = readSmallFile(disk, path, fileKind);
+  const session = readSmallFile(disk, path, sessionFormat);
   assert(isRecord(session), "the state store has a session file");
-  writeSmallFile(disk, path, fileKind, { ...session, bootId: "another", clean: false });
+  writeSmallFile(disk, path, sessionFormat, { ...session, bootId: "another", clean: false });
 }
 
 /** Copies a directory. The returned function resets the directory to that copy. */
@@ -108,7 +108,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Makes the stored state diverge from the log by applying a command. The hash stays valid. */
+/** Applies a command to the stored state, but not to the log. Stores the matching state hash. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);
@@ -121,8 +121,8 @@ export async function alterStoredState(paths: DataPaths, command: Command): Prom
   const loaded = await loadItems(store, (items) => hashItems(items, hashText));
   assert(loaded.kind === "loaded", "the store of a stopped member is intact");
   const meta = assertDefined(decodeMeta(loaded.applied.meta, []), "the metadata is intact");
-  const noYield = (): Promise<void> => Promise.resolve();
-  const collected = await collectState({ pages: () => [[...loaded.items]] }, noYield);
+  const neverPause = (): Promise<void> => Promise.resolve();
+  const collected = await collectState({ pages: () => [[...loaded.items]] }, neverPause);
   const restored = buildMachineState(loaded.applied, meta, collected);
   assert(typeof restored !== "string", "the items decode to a state, not to an error message");
   const context = { nowMs: restored.timeMs, uuid: "a".repeat(22), epoch: restored.leader.epoch };

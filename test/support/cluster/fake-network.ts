@@ -9,7 +9,7 @@ import type { MemberId, Message } from "../../../src/raft/types.js";
 import type { ClusterPeers, ForwardRequest } from "../../../src/net/peers/types.js";
 
 /** The part of a transport that the network uses. */
-interface Endpoint<Peer> {
+interface NetworkPeer<Peer> {
   readonly options: { readonly peerAddress: string };
   readonly loop: { readonly clock: Clock; readonly hasEnded: boolean };
   onGone(closed: Peer): void;
@@ -32,15 +32,16 @@ export interface NetworkOptions {
   readonly encodesCalls: boolean;
 }
 
-export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
+export abstract class FakeNetwork<Peer extends NetworkPeer<Peer>> {
   readonly options: NetworkOptions;
   /** Fake DNS: maps `name:port` to `ip:port`. */
   readonly names: Map<string, string> = new Map<string, string>();
   readonly #transports = new Map<string, Peer>();
+  /** Called when a transport joins a cluster. Tests can replace this hook and those below. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
   /** Called when a hello (a connection's first message), a probe or a probe response arrives. */
   onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
-  /** Called when machine `observerIndex` gets a connection reset from `member`. */
+  /** Called when the machine with the number `observerIndex` sees `member` reset a connection. */
   onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
   onSnapshotOpened: () => void = () => undefined;
   /** Returns true if a forwarded proposal must fail after the leader has handled it. */
@@ -64,7 +65,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   /** Called when a follower forwards a proposal to the leader. */
   abstract onForward(request: ForwardRequest): void;
 
-  /** Returns true if the sender of a frame learns that the receiver is down. */
+  /** Returns true if a frame to an address without a listener is refused, false if it is lost. */
   abstract refusesFrame(): boolean;
 
   /** Returns true if a call to an address without a listener is refused, false if it times out. */
@@ -82,7 +83,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
     this.#transports.set(transport.options.peerAddress, transport);
   }
 
-  /** Peers notice the removal only with `resetsConnections`. A power loss passes false. */
+  /** Removes a listener. Peers notice this only if `resetsConnections`: not after a power loss. */
   remove(transport: Peer, resetsConnections: boolean): void {
     const address = transport.options.peerAddress;
     if (this.#transports.get(address) !== transport) return;

@@ -57,6 +57,7 @@ export class FakeTransport implements Transport {
   readonly options: GrpcTransportOptions;
   readonly handlers: PeerHandlers;
   readonly loop: HostLoop;
+  /** Zero-based number of the simulated machine that runs this master. */
   readonly machineIndex: number;
   readonly #network: FakeNetwork<FakeTransport>;
   /** Peers whose hello (the first message on a connection) this transport has accepted. */
@@ -128,7 +129,7 @@ export class FakeTransport implements Transport {
 
   sendReport(report: StateReport): void {
     for (const memberId of this.#peerIds) {
-      const received = this.#encodeAndDecode(report, reportThroughWire);
+      const received = this.#maybeThroughWire(report, reportThroughWire);
       this.#sendToPeer(memberId, (other) => {
         other.handlers.onReport(this.options.memberId, received);
       });
@@ -147,7 +148,7 @@ export class FakeTransport implements Transport {
       timeoutMs,
       noResponseError: leaderLost,
       serve: (other) => {
-        const response = respondToForward(this.#clusterUuid, request, other.#receiver);
+        const response = respondToForward(this.#clusterUuid, request, other.#asReceiver);
         if (!this.#network.breaksForward(request, other)) return response;
         return response.then(() => Promise.reject(leaderLost()));
       },
@@ -161,9 +162,9 @@ export class FakeTransport implements Transport {
       timeoutMs: call.budgetMs + administerGraceMs,
       noResponseError: () => new MasterError("leader_lost", `no answer from ${address}`),
       serve: (other) =>
-        respondToAdminister(this.#encodeAndDecode(call, callThroughWire), other.#receiver),
+        respondToAdminister(this.#maybeThroughWire(call, callThroughWire), other.#asReceiver),
     });
-    return this.#encodeAndDecode(result, resultThroughWire);
+    return this.#maybeThroughWire(result, resultThroughWire);
   }
 
   async probe(
@@ -171,20 +172,21 @@ export class FakeTransport implements Transport {
     timeoutMs: number,
     notice: ProbeNotice = {},
   ): Promise<PeerProbeResponse> {
+    const senderHasCluster = notice.sender !== undefined;
     const { peer, response } = await this.#network.call(this, {
       kind: "probe",
       address,
       timeoutMs,
       noResponseError: () => new MasterError("internal", `no answer from ${address}`),
       serve: (other) => {
-        // `sender` is absent while this member has no cluster.
-        if (notice.sender !== undefined) this.#network.onContact(other, this);
-        return Promise.resolve({ peer: other, response: respondToProbe(notice, other.#receiver) });
+        if (senderHasCluster) this.#network.onContact(other, this);
+        const probeResponse = respondToProbe(notice, other.#asReceiver);
+        return Promise.resolve({ peer: other, response: probeResponse });
       },
     });
-    if (notice.sender !== undefined && response.members.length > 0)
-      this.#network.onContact(this, peer);
-    return this.#encodeAndDecode(response, probeThroughWire);
+    const peerHasCluster = response.members.length > 0;
+    if (senderHasCluster && peerHasCluster) this.#network.onContact(this, peer);
+    return this.#maybeThroughWire(response, probeThroughWire);
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -196,7 +198,7 @@ export class FakeTransport implements Transport {
       ...call,
       kind: "openSnapshot",
       serve: (other) => {
-        const opened = respondToFetchSnapshot(this.#clusterUuid, snapshot, other.#receiver);
+        const opened = respondToFetchSnapshot(this.#clusterUuid, snapshot, other.#asReceiver);
         if (opened === undefined) throw new MasterError("internal", "no such snapshot");
         return Promise.resolve(opened[Symbol.asyncIterator]());
       },
@@ -301,7 +303,8 @@ export class FakeTransport implements Transport {
     });
   }
 
-  #encodeAndDecode<T>(value: T, throughWire: (value: T) => T): T {
+  /** Encodes and decodes a value, as a real connection does, if the network has `encodesCalls`. */
+  #maybeThroughWire<T>(value: T, throughWire: (value: T) => T): T {
     return this.#network.options.encodesCalls ? throughWire(value) : value;
   }
 
@@ -314,7 +317,8 @@ export class FakeTransport implements Transport {
     return this.#cluster?.clusterUuid ?? "";
   }
 
-  get #receiver(): Receiver {
+  /** The state of this transport, in the form that the functions of greeting.ts take. */
+  get #asReceiver(): Receiver {
     const { memberId: selfId } = this.options;
     return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.handlers };
   }
@@ -329,7 +333,7 @@ export class FakeTransport implements Transport {
       seenAddress: "",
     };
     if (this.#cluster !== undefined) this.#network.onContact(this, from);
-    const refusal = rejectHello(hello, this.#receiver);
+    const refusal = rejectHello(hello, this.#asReceiver);
     if (refusal?.code === "superseded") from.#rejectedBy.add(this);
     if (refusal !== undefined) return refusal;
     const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;

@@ -1,4 +1,7 @@
-/** Test steps on a `SimCluster`. `at` is a member's zero-based position. */
+/**
+ * Steps and queries for tests with a `SimCluster` (Raft members in virtual time).
+ * The parameter `at` selects a member by its zero-based position, which is not its member ID.
+ */
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";
@@ -39,8 +42,8 @@ export async function untilAllVote(
   await cluster.until("all vote", () =>
     positions.every((at) => {
       const voters = votersAt(cluster, at);
-      const hasAll = positions.every((other) => voters.includes(cluster.idOf(other)));
-      return hasAll && voters.length === positions.length;
+      const allAreVoters = positions.every((other) => voters.includes(cluster.idOf(other)));
+      return allAreVoters && voters.length === positions.length;
     }),
   );
   await cluster.waitForAgreement(positions);
