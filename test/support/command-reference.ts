@@ -20,7 +20,7 @@ const connectionFlags: readonly FlagName[] = [
   "timeout",
 ];
 
-/** Regenerates `page` from the heading "Connection flags" to its end. Throws without it. */
+/** Regenerates `page` from the heading "Connection flags" on. Throws if the heading is missing. */
 export async function commandReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Connection flags",
@@ -32,7 +32,7 @@ export async function commandReference(page: string): Promise<string> {
   ]);
 }
 
-/** A command without a name is called by its group alone, as in `quidditch-admin status`. */
+/** Builds a row of the table "Groups". A command without a name shows the name of its group. */
 function groupRow(group: GroupName): string[] {
   const anchorOf = (command: Command): string => callOf(command).replaceAll(" ", "-");
   const linkTo = (command: Command): string => `[${command.name || group}](#${anchorOf(command)})`;
@@ -40,16 +40,19 @@ function groupRow(group: GroupName): string[] {
   return [`\`${group}\``, markdownOf(groupSummaries[group]), links.join(", ")];
 }
 
+/** Returns the Markdown section of one command, as a list of headings, paragraphs and tables. */
 function commandBlocks(command: Command): string[] {
   const { summary, details, flags, forms: outputFormats, exitStatusText } = command;
   const [usage = ""] = helpText(command).split("\n", 1);
-  // An empty line in `details` ends a paragraph. "\n" marks that place.
+  // Joins the lines. An empty line ends a paragraph, and becomes "\n" for the `split` below.
   const detailsText = details.map((line) => line || "\n").join(" ");
   const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
   // A command's table omits `--json` and the connection flags, unless it overrides their help.
+  const hasDefaultHelp = (name: FlagName): boolean =>
+    flagRow(name, command).join() === flagRow(name).join();
   const isShared = (name: FlagName): boolean =>
     (name === "json" || (hasConnectionFlags && connectionFlags.includes(name))) &&
-    flagRow(name, command).join() === flagRow(name).join();
+    hasDefaultHelp(name);
   const specificFlags = flags.filter((name) => !isShared(name));
   const notes = [
     ...(hasConnectionFlags ? ["Accepts the [connection flags](#connection-flags)."] : []),
@@ -73,6 +76,7 @@ function flagTable(names: readonly FlagName[], command?: Command): string {
 }
 
 function flagRow(name: FlagName, command?: Command): string[] {
-  const { value, text: help } = flagOf(name, command);
-  return [value === undefined ? `\`--${name}\`` : `\`--${name} ${value}\``, markdownOf(help)];
+  const { value: placeholder, text: help } = flagOf(name, command);
+  const usage = placeholder === undefined ? `--${name}` : `--${name} ${placeholder}`;
+  return [`\`${usage}\``, markdownOf(help)];
 }

@@ -1,13 +1,13 @@
 /**
- * Adds the builds of tools for other platforms to package-lock.json. `npm install` omits these
+ * Adds the binary packages of other platforms to package-lock.json. `npm install` omits these
  * optional packages if its registry lacks them, and `npm ci` then rejects the file. The new entries
  * need no checksum: their versions are exact, and no supported platform installs them.
  * With `--check`, the script writes nothing, and fails if a package is missing.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 
-const path = new URL("../../package-lock.json", import.meta.url);
-const lock = JSON.parse(readFileSync(path, "utf8"));
+const lockUrl = new URL("../../package-lock.json", import.meta.url);
+const lock = JSON.parse(readFileSync(lockUrl, "utf8"));
 const osNames = ["android", "darwin", "freebsd", "linux", "openharmony", "win32"];
 const cpuAliases = { armv7: "arm", aarch64: "arm64" };
 const cpuNames = ["arm64", "arm", "x64", "ia32", "ppc64", "riscv64", "s390x", "wasm32"];
@@ -29,7 +29,8 @@ function platformEntry(name, version, dev) {
   const cpu = words
     .map((word) => cpuAliases[word] ?? word)
     .filter((word) => cpuNames.includes(word));
-  if (!/^\d+\.\d+\.\d+\S*$/.test(version) || os.length !== 1) {
+  const isExactVersion = /^\d+\.\d+\.\d+\S*$/.test(version);
+  if (!isExactVersion || os.length !== 1) {
     throw new Error(`${name}@${version} is not the build of a tool for one platform`);
   }
   return {
@@ -49,5 +50,5 @@ if (missing.size > 0) {
   const packages = Object.entries({ ...lock.packages, ...Object.fromEntries(missing) });
   packages.sort(([a], [b]) => (a < b ? -1 : 1));
   lock.packages = Object.fromEntries(packages);
-  writeFileSync(path, `${JSON.stringify(lock, null, 2)}\n`);
+  writeFileSync(lockUrl, `${JSON.stringify(lock, null, 2)}\n`);
 }

@@ -1,6 +1,6 @@
 /**
- * Generates documentation from the definitions of the settings. A setting's `without` describes
- * its default in words. In `keys` and `env`, the first name is the main one.
+ * Generates the tables of docs/configuration.md, and the sample files config/master.yml and
+ * config/node.yml, from the definitions of the settings.
  */
 import { format } from "prettier";
 
@@ -21,7 +21,7 @@ export async function configurationPage(page: string): Promise<string> {
   ]);
   let result = page;
   for (const [title, table] of tables) {
-    // Captures the heading and the prose below it, then matches the rows of the old table.
+    // Captures the heading and the lines without a leading `|` or `#`, then matches the old table.
     const pattern = new RegExp(`(\n## ${title}\n(?:(?!\\||#).*\n)*)(?:\\|.*\n)+`);
     if (!pattern.test(result)) throw new Error(`docs/configuration.md: no table under [${title}]`);
     result = result.replace(pattern, (_, before: string) => `${before}${table}\n`);
@@ -32,13 +32,13 @@ export async function configurationPage(page: string): Promise<string> {
 /** Keeps the first paragraph of config/master.yml, and generates the rest. */
 export function masterSampleFile(oldText: string): string {
   const [head = ""] = oldText.split("\n\n", 1);
-  return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;
+  return `${[head, ...topics.map(topicYaml)].join("\n\n")}\n`;
 }
 
 /** Keeps the first paragraph of config/node.yml, and generates the rest. */
 export function nodeSampleFile(oldText: string): string {
   const [head = ""] = oldText.split("\n\n", 1);
-  return `${[head, ...nodeSettings.map(settingLines)].join("\n\n")}\n`;
+  return `${[head, ...nodeSettings.map(settingYaml)].join("\n\n")}\n`;
 }
 
 const settingColumns = ["setting", "meaning", "takes", "default"];
@@ -49,17 +49,19 @@ function topicTable({ settings }: Topic): string {
 }
 
 function settingCells(setting: AnySetting): readonly string[] {
-  const { flag, env, parse } = setting;
-  const names = [labelOf(setting), ...(flag === undefined ? [] : [`--${flag}`]), env[0] ?? ""];
+  const { flag, env: envNames, parse: parser, without: defaultInWords } = setting;
+  const mainEnvName = envNames[0] ?? "";
+  const names = [labelOf(setting), ...(flag === undefined ? [] : [`--${flag}`]), mainEnvName];
   const defaultValue = defaultText(setting);
   return [
     names.map((name) => `\`${name}\``).join("<br>"),
     descriptionOf(setting),
-    parse.allowed,
-    defaultValue === undefined ? (setting.without ?? "-") : `\`${defaultValue}\``,
+    parser.allowed,
+    defaultValue === undefined ? (defaultInWords ?? "-") : `\`${defaultValue}\``,
   ];
 }
 
+/** Lists the aliases of each setting: all its keys and environment variables except the first. */
 function otherNamesTable(): string {
   const all = topics.flatMap(({ settings }) => settings);
   const rows = all.flatMap((setting) => {
@@ -75,14 +77,16 @@ function keysWithoutEffectTable(): string {
   return tableOf(["key", "why"], rows);
 }
 
-function topicLines({ title, settings }: Topic): string {
-  return [`# == ${title} ==`, ...settings.map(settingLines)].join("\n\n");
+function topicYaml({ title, settings }: Topic): string {
+  return [`# == ${title} ==`, ...settings.map(settingYaml)].join("\n\n");
 }
 
-function settingLines(setting: AnySetting): string {
-  const { without: ifUnset } = setting;
-  const defaultNote = ifUnset === "required" ? " Required." : ` Default: ${ifUnset ?? ""}.`;
-  const text = `${descriptionOf(setting)}${ifUnset === undefined ? "" : defaultNote}`;
+/** Returns the description as a YAML comment, and then the setting, commented out. */
+function settingYaml(setting: AnySetting): string {
+  const { without: defaultInWords } = setting;
+  const defaultNote =
+    defaultInWords === "required" ? " Required." : ` Default: ${defaultInWords ?? ""}.`;
+  const text = `${descriptionOf(setting)}${defaultInWords === undefined ? "" : defaultNote}`;
   const value = setting.example ?? defaultText(setting) ?? "";
   return `${yamlCommentOf(text)}\n#${labelOf(setting)}: ${value}`;
 }

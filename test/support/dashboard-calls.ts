@@ -6,12 +6,13 @@
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
 /** Expected types by dotted path in the response. `*` matches every key or list item. */
-type Fields = Readonly<Record<string, FieldType>>;
+type FieldTypes = Readonly<Record<string, FieldType>>;
 
 interface DashboardCall {
+  /** Method and path, such as `GET /_nodes`. */
   readonly request: string;
   readonly body?: object;
-  readonly fields?: Fields;
+  readonly fields?: FieldTypes;
   /** Default: 200. */
   readonly status?: number;
 }
@@ -20,10 +21,10 @@ interface DashboardCall {
 const indexColumns = "index,health,status,uuid,pri,rep,docs.count,store.size,sc,cd";
 const shardColumns = "index,shard,prirep,state,node,docs,store,ip,unassigned.reason";
 const nodeColumns =
-  "ip,id,name,heap.percent,heap.current,heap.max,ram.percent,ram.current,ram.max,node.role,master," +
-  "cpu,load_1m,load_5m,load_15m,disk.used_percent,disk.used,disk.total";
-const newIndex = { settings: { number_of_shards: "1", number_of_replicas: "1" } };
-const acknowledged: Fields = { acknowledged: "boolean" };
+  "ip,id,name,heap.percent,heap.current,heap.max,ram.percent,ram.current,ram.max,node.role," +
+  "master,cpu,load_1m,load_5m,load_15m,disk.used_percent,disk.used,disk.total";
+const createIndexBody = { settings: { number_of_shards: "1", number_of_replicas: "1" } };
+const acknowledged: FieldTypes = { acknowledged: "boolean" };
 
 const elasticvue: readonly DashboardCall[] = [
   { request: "GET /", fields: { "version.number": "string", cluster_name: "string" } },
@@ -47,7 +48,7 @@ const elasticvue: readonly DashboardCall[] = [
       "indices.store.size_in_bytes": "number",
     },
   },
-  { request: "PUT /made", body: newIndex, fields: acknowledged },
+  { request: "PUT /made", body: createIndexBody, fields: acknowledged },
   {
     request: `GET /_cat/indices/?h=${indexColumns}&bytes=b`,
     fields: { "*.index": "string", "*.pri": "string", "*.cd": "string", "*.sc": "string or null" },
@@ -92,7 +93,7 @@ const elasticvue: readonly DashboardCall[] = [
   { request: "DELETE /made", fields: acknowledged },
 ];
 
-const nodeStats: Fields = {
+const nodeStatsFields: FieldTypes = {
   "nodes.*.name": "string",
   "nodes.*.host": "string",
   "nodes.*.jvm.mem.heap_used_in_bytes": "number",
@@ -109,7 +110,7 @@ const nodeStats: Fields = {
 };
 
 const cerebro: readonly DashboardCall[] = [
-  { request: "PUT /made", body: newIndex, fields: acknowledged },
+  { request: "PUT /made", body: createIndexBody, fields: acknowledged },
   {
     request: "GET /_cluster/state/master_node,routing_table,blocks",
     fields: {
@@ -119,7 +120,7 @@ const cerebro: readonly DashboardCall[] = [
       blocks: "object",
     },
   },
-  { request: "GET /_nodes/stats/jvm,fs,os,process?human=true", fields: nodeStats },
+  { request: "GET /_nodes/stats/jvm,fs,os,process?human=true", fields: nodeStatsFields },
   {
     request: "GET /_stats/docs,store?ignore_unavailable=true",
     fields: {
@@ -231,9 +232,11 @@ function hasType(value: unknown, type: FieldType): boolean {
 /** Splits a path at its dots. The `_cat` column `node.role` is one key that contains a dot. */
 function partsOf(field: string): readonly string[] {
   const [first = "", ...others] = field.split(".");
-  return field.startsWith("*.node.") ? [first, others.join(".")] : [first, ...others];
+  const isCatNodeColumn = field.startsWith("*.node.");
+  return isCatNodeColumn ? [first, others.join(".")] : [first, ...others];
 }
 
+/** Returns each value that the path matches. A missing field gives `undefined`. */
 function valuesAt(value: unknown, [name, ...others]: readonly string[]): readonly unknown[] {
   if (name === undefined) return [value];
   if (typeof value !== "object" || value === null) return [undefined];

@@ -8,7 +8,7 @@ export interface MemberSummary {
   readonly isAway: boolean;
   /** True if the machine was reinstalled, and so has a new member ID. */
   readonly isNew: boolean;
-  /** True for a standby learner. If it also `promotes`, it is a former voter that was demoted. */
+  /** True for a spare: a standby learner. A spare with `promotes` is a demoted voter. */
   readonly spare?: boolean | undefined;
   /** True if the member becomes a voter once it has caught up. */
   readonly promotes: boolean;
@@ -19,8 +19,10 @@ export interface MemberSummary {
  * and 4, and three learners: 3 is away (x), 5 is a demoted voter (d), and 6 has a new ID (').
  */
 export function membersText(members: readonly MemberSummary[]): string {
-  const label = ({ machine, spare, promotes, isNew, isAway }: MemberSummary): string =>
-    `${spare && promotes ? "d" : ""}${String(machine)}${isNew ? "'" : ""}${isAway ? "x" : ""}`;
+  const label = ({ machine, spare, promotes, isNew, isAway }: MemberSummary): string => {
+    const isDemoted = spare && promotes;
+    return `${isDemoted ? "d" : ""}${String(machine)}${isNew ? "'" : ""}${isAway ? "x" : ""}`;
+  };
   const sorted = [...members].sort(
     (a, b) => a.machine - b.machine || Number(a.isNew) - Number(b.isNew),
   );

@@ -15,6 +15,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   forwardFault: (() => "none" | "loseRequest" | "loseAnswer" | "repeat") | undefined;
   /** Called for each chunk of a snapshot. Returns true if the connection breaks there. */
   breaksSnapshot: (() => boolean) | undefined;
+  /** Number of proposals that followers have forwarded to the leader. */
   forwardedCount = 0;
   snapshotFetchCount = 0;
 
@@ -35,7 +36,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     if (this.#areConnected(from, to)) to.loop.soon(onArrival);
   }
 
-  /** Probes and snapshots have no timeout here, because the real disk may be slow. */
+  /** Serves probes and snapshots directly, with no timeout, because the real disk may be slow. */
   override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);
@@ -60,6 +61,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     this.forwardedCount += 1;
   }
 
+  /** False here and in `refusesCall`: an address without a listener is silent. */
   refusesFrame(): boolean {
     return false;
   }
@@ -68,7 +70,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     return false;
   }
 
-  protected reset(_: FakeTransport, peer: FakeTransport, onReset: () => void): void {
+  protected reset(_closed: FakeTransport, peer: FakeTransport, onReset: () => void): void {
     peer.loop.soon(onReset);
   }
 

@@ -3,7 +3,7 @@ import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-/** Sends that hello to the member with index `at`. Returns the refusal code, if there is one. */
+/** Sends the hello of the given peer to the member with index `at`. Returns any refusal code. */
 export function greetAsOlderRelease(
   cluster: SimCluster,
   at: number,
@@ -12,7 +12,7 @@ export function greetAsOlderRelease(
   const { handlers } = cluster.transport(at);
   const { memberId: selfId, members, removed } = handlers.describe();
   const { clusterUuid } = cluster.member(at);
-  // Lacks the newer field `incarnation`, the ID of the last restore or `cluster revive`.
+  // Lacks the newer field `lineage`, which identifies the last restore or `cluster revive`.
   const hello = {
     clusterUuid,
     memberId,
@@ -22,7 +22,7 @@ export function greetAsOlderRelease(
     grpcAddress: "",
     seenAddress: "",
     boot: { count: 2, nonces: [2, 1] }, // Second start; one random ID per start.
-    featureVersion: 10,
+    featureVersion: 10, // The highest version that release 0.5 supports.
   };
   const membership = { clusterUuid, members, removed };
   return rejectHello(hello, { selfId, cluster: membership, guests: new Set(), handlers })?.code;

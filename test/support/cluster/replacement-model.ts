@@ -36,10 +36,11 @@ import type {
 } from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";
 import { majorityCount } from "../../../src/raft/quorum.js";
-import type { MembershipChange } from "../../../src/raft/types.js";
+import { type MembershipChange, noMember } from "../../../src/raft/types.js";
 import { membersText } from "./members-text.js";
 
 export interface ModelOptions {
+  /** Member IDs, from 1 to 9. */
   readonly voters: readonly number[];
   /** Standby learners, which can replace lost voters. */
   readonly spares?: readonly number[];
@@ -54,7 +55,7 @@ const newIdOffset = 10;
 export class ReplacementModel {
   /** The membership, with a record for each member. */
   directory: Directory;
-  /** Automatic changes so far. `rule` is the number of the rule in replacement.ts. */
+  /** Automatic changes so far. `rule` is the number of the rule that `nextChange` applied. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
   /** Software release of each member, by member ID. The default is "1". */
   readonly release: Map<number, string> = new Map<number, string>();
@@ -65,7 +66,7 @@ export class ReplacementModel {
   readonly slow: Set<number> = new Set<number>();
   /** Bootstrap decisions of reinstalled machines, oldest first. */
   readonly bootstrapSteps: BootstrapStep[] = [];
-  /** The leader's latest decision on an automatic change. */
+  /** The latest result of `nextChange`, with which the leader decides on an automatic change. */
   decision: Decision = { kind: "none" };
   /** Spares need at least feature version 9. */
   featureVersion = 9;
@@ -74,8 +75,10 @@ export class ReplacementModel {
   lostAfterChecks: number;
   #second = 0;
   readonly #stopped = new Set<number>();
+  /** Index of the last log entry of each member, by member ID. */
   readonly #matchIndexes = new Map<number, number>();
   #leader: number | undefined;
+  /** Counts for how many checks each member was unreachable or behind. Each leader starts anew. */
   #memberWatch = new MemberWatch();
   readonly #bootstrapRecord: BootstrapRecord;
   readonly #awaitingRejoin = new Set<PeerAddress>();
@@ -84,11 +87,11 @@ export class ReplacementModel {
     this.lostAfterChecks = lostAfterChecks;
     const records = [...voters, ...spares].map((memberId) => {
       const zone = zones[memberId];
-      const [record] = foundingDirectory([peer(memberId)]).members;
+      const [record] = foundingDirectory([peerOf(memberId)]).members;
       const spare = spares.includes(memberId) ? { spare: true } : {};
       return { ...assertDefined(record, "one record"), ...spare, ...(zone && { zone }) };
     });
-    this.#bootstrapRecord = { clusterUuid: "c", members: voters.map(peer) };
+    this.#bootstrapRecord = { clusterUuid: "c", members: voters.map(peerOf) };
     const { membership } = foundingDirectory(this.#bootstrapRecord.members);
     this.directory = {
       membership: { ...membership, learners: spares },
@@ -131,7 +134,7 @@ export class ReplacementModel {
   reinstall(...machines: readonly number[]): void {
     this.stop(...machines);
     for (const machine of machines) {
-      this.#awaitingRejoin.add({ ...peer(machine), memberId: machine + newIdOffset });
+      this.#awaitingRejoin.add({ ...peerOf(machine), memberId: machine + newIdOffset });
     }
   }
 
@@ -162,18 +165,18 @@ export class ReplacementModel {
     for (const rejoiner of this.#awaitingRejoin) this.#tryRejoin(rejoiner, this.#leader);
   }
 
-  /** Probes from a reinstalled machine, and replaces its old member ID if the rules allow. */
+  /** Lets a reinstalled machine probe its peers. Replaces its old member ID if the rules allow. */
   #tryRejoin(rejoiner: PeerAddress, leader: number): void {
     const { memberId: newMemberId, nodeId, address } = rejoiner;
     const probe = (member: PeerAddress): ProbedAddress => ({
       address: member.address,
-      response: this.#probe(member.address),
+      response: this.#probeResponseAt(member.address),
     });
     const { members: founders } = this.#bootstrapRecord;
     const peers = founders.map((member) => member.address);
     const self = {
       ...rejoiner,
-      nonce: newMemberId,
+      nonce: newMemberId, // Identifies the process in probe responses.
       peers,
       joining: false,
       clusterUuid: undefined,
@@ -195,18 +198,18 @@ export class ReplacementModel {
     const { awayChecks = 0 } = this.#memberWatch.members.get(memberId) ?? {};
     const absence = { awayChecks, lostAfterChecks: this.lostAfterChecks };
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
-    const newcomer = assertDefined(this.#probe(address), "the process responds");
+    const newcomer = assertDefined(this.#probeResponseAt(address), "the process responds");
     this.commitPlan(planRejoin(view, newcomer, request, !this.isStopped(memberId)));
     this.#awaitingRejoin.delete(rejoiner);
   }
 
   /** Returns the probe response of the process at `address`, or undefined if none runs there. */
-  #probe(address: string): PeerProbeResponse | undefined {
-    const { members, removed } = this.directory;
+  #probeResponseAt(address: string): PeerProbeResponse | undefined {
+    const { members: records, removed } = this.directory;
     const rejoiner = [...this.#awaitingRejoin].find((member) => member.address === address);
     const running =
       rejoiner ??
-      members.find((member) => member.address === address && !this.isStopped(member.memberId));
+      records.find((member) => member.address === address && !this.isStopped(member.memberId));
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
     const emptyDiskResponse = {
@@ -225,9 +228,10 @@ export class ReplacementModel {
       peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
     if (rejoiner !== undefined) return emptyDiskResponse;
-    const withSuffrage = currentMembers(this.directory);
-    const cluster = { bootstrapRecord: this.#bootstrapRecord, members: withSuffrage, removed };
-    return { ...emptyDiskResponse, ...cluster, takesEmptyDisks: true };
+    const members = currentMembers(this.directory);
+    const clusterFields = { bootstrapRecord: this.#bootstrapRecord, members, removed };
+    // With `takesEmptyDisks`, a reinstalled machine may replace its old member ID automatically.
+    return { ...emptyDiskResponse, ...clusterFields, takesEmptyDisks: true };
   }
 
   #viewOf(selfId: number): PlanView {
@@ -253,14 +257,14 @@ export class ReplacementModel {
     const { voters } = this.directory.membership;
     const reachable = voters.filter((voter) => !this.#stopped.has(voter));
     const candidate = reachable.length >= majorityCount(voters.length) ? reachable[0] : undefined;
-    const keepsLeading = candidate !== undefined && reachable.includes(this.#leader ?? 0);
+    const keepsLeading = candidate !== undefined && reachable.includes(this.#leader ?? noMember);
     if (keepsLeading) return;
     this.#leader = candidate;
     this.#memberWatch = new MemberWatch();
   }
 
-  /** Replicates one new entry of the leader `selfId`, and returns the input of `nextChange`. */
-  #replicateAndObserve(selfId: number): ReplacementInput {
+  /** Replicates one new log entry, checks the members, and returns the input of `nextChange`. */
+  #replicateAndObserve(leader: number): ReplacementInput {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;
     for (const { memberId: id } of records) {
@@ -285,7 +289,7 @@ export class ReplacementModel {
       return [id, { ...counts, isDiskLow: this.diskLow.has(id), release }] as const;
     });
     return {
-      view: this.#viewOf(selfId),
+      view: this.#viewOf(leader),
       lostAfterChecks: this.lostAfterChecks,
       isBusy: this.isBusy,
       checksSinceChange: this.#memberWatch.checksSinceChange,
@@ -294,6 +298,6 @@ export class ReplacementModel {
   }
 }
 
-function peer(memberId: number): PeerAddress {
+function peerOf(memberId: number): PeerAddress {
   return { memberId, nodeId: `m${String(memberId)}`, address: `h${String(memberId)}:1` };
 }

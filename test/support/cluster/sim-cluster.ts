@@ -39,7 +39,7 @@ export interface SimClusterOptions {
   readonly seed?: number;
   readonly snapshot?: SnapshotPolicy;
   readonly walSegmentBytes?: number;
-  /** If true, members have host names as `peers`, but advertise their IP addresses. */
+  /** If true, members list their peers by host name, but advertise their own IP addresses. */
   readonly named?: boolean;
   /** A folder that {@link SimCluster.copyDataTo} wrote. The members start with a copy of it. */
   readonly from?: string;
@@ -67,12 +67,13 @@ export class SimCluster {
   readonly fatal: unknown[] = [];
   /** Fields of all logger output, oldest first. The field `at` is the index of the member. */
   readonly events: LogFields[] = [];
-  readonly #directory: string;
+  readonly #rootDirectory: string;
   readonly #options: SimClusterOptions;
   readonly #random: Random;
+  /** By member index. Undefined for a member that is stopped. */
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Serializes the restarts of members that other masters invite to found a cluster. */
+  /** Runs restarts one at a time. A member restarts when others invite it to found a cluster. */
   #invitedRestarts: Promise<void> = Promise.resolve();
   #lastStepRealMs = performance.now();
   /** Virtual time by which `#step` may still advance the clock. Grows as real time passes. */
@@ -81,9 +82,9 @@ export class SimCluster {
   private constructor(options: SimClusterOptions) {
     this.#options = options;
     this.#random = createRandom(options.seed ?? 1);
-    this.#directory = mkdtempSync(join(fastDirectory(), "quidditch-members-"));
+    this.#rootDirectory = mkdtempSync(join(fastTempDirectory(), "quidditch-members-"));
     for (const at of this.members) this.network.names.set(this.nameOf(at), this.addressOf(at));
-    if (options.from !== undefined) cpSync(options.from, this.#directory, { recursive: true });
+    if (options.from !== undefined) cpSync(options.from, this.#rootDirectory, { recursive: true });
   }
 
   /** Creates the cluster without starting a member. */
@@ -93,7 +94,7 @@ export class SimCluster {
 
   /** Copies the data directories to a new folder. All members must be stopped. */
   copyDataTo(folder: string): void {
-    cpSync(this.#directory, folder, { recursive: true });
+    cpSync(this.#rootDirectory, folder, { recursive: true });
   }
 
   /** Starts all members without waiting for a leader. */
@@ -144,6 +145,7 @@ export class SimCluster {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
+  /** Returns the indexes of the members that are not stopped, including paused ones. */
   running(): number[] {
     return [...this.#running.keys()].filter((at) => this.#running[at] !== undefined);
   }
@@ -161,6 +163,7 @@ export class SimCluster {
     return this.#running[at]?.transport.handlers.describe();
   }
 
+  /** Returns the Raft member ID, which is random and unrelated to the index. */
   idOf(at: number): number {
     return this.transport(at).options.memberId;
   }
@@ -186,12 +189,13 @@ export class SimCluster {
 
   /** Waits until one of the given members is the leader, and returns its index. */
   async leader(indexes: readonly number[] = this.members): Promise<number> {
-    const find = (): number =>
+    const leaderIndex = (): number =>
       indexes.find((at) => this.#running[at]?.member.controlPlane.leader().isSelf === true) ?? -1;
-    await this.until("there is a leader", () => find() >= 0);
-    return find();
+    await this.until("there is a leader", () => leaderIndex() >= 0);
+    return leaderIndex();
   }
 
+  /** Returns the indexes of the founding members, except `at`. */
   others(at: number): number[] {
     return this.members.filter((other) => other !== at);
   }
@@ -332,7 +336,7 @@ export class SimCluster {
       running.loop.resume();
       await this.stop(at);
     }
-    rmSync(this.#directory, { recursive: true, force: true });
+    rmSync(this.#rootDirectory, { recursive: true, force: true });
     if (this.fatal.length > 0)
       throw new Error("a member's process would have ended", {
         cause: this.fatal[0],
@@ -361,7 +365,7 @@ export class SimCluster {
   }
 
   #dataDir(at: number): string {
-    return join(this.#directory, `m${String(at + 1)}`);
+    return join(this.#rootDirectory, `m${String(at + 1)}`);
   }
 
   #memberOptions(at: number): MemberOptions {
@@ -387,7 +391,7 @@ export class SimCluster {
 }
 
 /** Prefers a file system in memory, where fsync is fast. */
-function fastDirectory(): string {
+function fastTempDirectory(): string {
   const exists = statSync("/dev/shm", { throwIfNoEntry: false })?.isDirectory() === true;
   return exists ? "/dev/shm" : tmpdir();
 }

@@ -1,7 +1,7 @@
 /**
  * Runs the leader's shard allocation synchronously on a cluster state in memory, without nodes or
- * timers. First, `computeMoves` computes the moves that would balance the cluster. Then `plan`
- * decides which copies to assign or move now. Each applied decision is recorded in `steps`.
+ * timers. Allocation has two stages. `computeMoves` runs the balancer, whose result is a list of
+ * desired moves. `plan` then decides which copies to assign or move now.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -20,9 +20,10 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { planToEnd } from "../placement/random-clusters.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
+/** One applied decision: the assignment or move of one shard copy. */
 export interface AllocationStep {
   readonly assignment: Assignment;
-  /** The `plan` field of the command: an ID for the history of the shard. */
+  /** The `plan` field of the `shard.assign` command, which the history of the shard shows. */
   readonly plan: string;
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
@@ -43,10 +44,11 @@ export class AllocationDriver {
   readonly cluster: StateFixture;
   readonly view: ClusterView;
   readonly moves: DesiredMoves = new DesiredMoves();
+  /** All applied decisions, oldest first. */
   readonly steps: AllocationStep[] = [];
   nowMs = 1_000;
   #statsOverrides: Partial<LeaderStats> = {};
-  #planNo = 0;
+  #balancerResultNo = 0;
 
   constructor(cluster: StateFixture) {
     this.cluster = cluster;
@@ -70,12 +72,12 @@ export class AllocationDriver {
     return applied;
   }
 
-  /** Sets the moves that `plan` works towards. */
+  /** Sets the desired moves, as if the balancer had computed them. */
   setDesiredMoves(moves: readonly DesiredMove[]): void {
-    this.#planNo += 1;
+    this.#balancerResultNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
     const result = {
-      planNo: this.#planNo,
+      planNo: this.#balancerResultNo,
       version: state.version,
       isFinal: true,
       moves,
@@ -83,11 +85,11 @@ export class AllocationDriver {
       imbalanceBefore: 0,
       imbalanceAfter: 0,
     };
-    // The ID of a plan is `p<leader epoch>-<number>`.
-    this.moves.adopt(result, `p1-${String(this.#planNo)}`, { topologyNo, indicesNo });
+    // The second argument is the plan ID, in the form `p<leader epoch>-<number>`.
+    this.moves.adopt(result, `p1-${String(this.#balancerResultNo)}`, { topologyNo, indicesNo });
   }
 
-  /** Runs the planner to completion, and adopts its result as the desired moves. */
+  /** Runs the balancer (`Planner`) to completion, and adopts its result as the desired moves. */
   computeMoves(): PlanResult {
     const planner = new Planner();
     const { leaderStats, view } = this;
@@ -133,7 +135,7 @@ export class AllocationDriver {
     return steps;
   }
 
-  /** Repeats {@link planAndApply} until nothing is left to decide. Completes no recovery. */
+  /** Repeats {@link planAndApply} until nothing is left to decide. New copies stay initializing. */
   planAndApplyAll(): readonly AllocationStep[] {
     const all: AllocationStep[] = [];
     for (let round = 0; round < 1_000; round += 1) {
@@ -169,7 +171,7 @@ export class AllocationDriver {
   /** Alternates {@link settle} and {@link computeMoves} until no copy must move. */
   converge(): void {
     for (let round = 0; round < 200; round += 1) {
-      this.nowMs += 1_000; // Lets the wait for lost nodes expire.
+      this.nowMs += 1_000; // Lets the delay expire before copies of lost nodes are replaced.
       this.settle();
       const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;
@@ -191,17 +193,18 @@ export class AllocationDriver {
   }
 }
 
-class StrictDriver extends AllocationDriver {
+/** Throws if the state machine rejects a command, or one item of a command. */
+class ThrowingDriver extends AllocationDriver {
   override apply(command: Command): Applied {
     const applied = super.apply(command);
     const { result } = applied;
-    const refused = result.ok ? result.items.find((item) => !item.ok) : result;
-    if (refused !== undefined) throw new Error(`rejected: ${refused.message}`);
+    const rejection = result.ok ? result.items.find((item) => !item.ok) : result;
+    if (rejection !== undefined) throw new Error(`rejected: ${rejection.message}`);
     return applied;
   }
 }
 
 /** Assigns and starts all copies that some node may take. Throws if an assignment is rejected. */
 export function settleCopies(cluster: StateFixture): void {
-  new StrictDriver(cluster).settle();
+  new ThrowingDriver(cluster).settle();
 }

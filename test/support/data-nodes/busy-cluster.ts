@@ -23,7 +23,7 @@ export class BusyCluster {
   readonly #random: Random;
   readonly #bytesByShard = new Map<string, number>();
   readonly #nodeIds: string[] = [];
-  /** Sequence number of the last move before `ageTwoHours` returned. */
+  /** Sequence number of the last move before `endSetup` returned. */
   #lastSetupMoveSeq = 0;
 
   private constructor(leader: LeaderFixture, seed: number) {
@@ -46,8 +46,9 @@ export class BusyCluster {
     { isMeasuring = true }: { isMeasuring?: boolean } = {},
   ): Promise<void> {
     const leader = this.leader;
+    const hasAllFeatures = true;
     for (let added = 0; added < count; added += 1) {
-      const node = leader.addNode(`n${String(this.#nodeIds.length + 1)}`, true);
+      const node = leader.addNode(`n${String(this.#nodeIds.length + 1)}`, hasAllFeatures);
       this.#nodeIds.push(node.nodeId);
       node.bytesOf = (shard) => this.#bytesByShard.get(keyOf(shard)) ?? 0;
       node.onRecovery = (shard) => {
@@ -62,7 +63,7 @@ export class BusyCluster {
       }
       await leader.join(node);
     }
-    await this.advance(200);
+    await this.advance(200); // Runs the first health checks.
   }
 
   /** Creates an index and returns its shard keys. With `hasData`, each shard has 5 to 15 GiB. */
@@ -75,7 +76,7 @@ export class BusyCluster {
     return keys;
   }
 
-  /** Ends the setup: lets its moves finish, and skips two hours so that they are not recent. */
+  /** Lets the moves of the setup finish, then skips two hours, so that no move counts as recent. */
   async ageTwoHours(): Promise<void> {
     await this.advance(10_000);
     this.leader.clock.wallOffsetMs += 2 * hourMs;
@@ -83,8 +84,8 @@ export class BusyCluster {
   }
 
   /**
-   * Sets workloads so that 5 % of the shards (hot) have 80 % of the total, and the others (cold)
-   * have 20 %. Within each group, shards differ by up to ±50 %.
+   * Sets workloads so that a random 5 % of the shards (hot) have 80 % of the total, and the others
+   * (cold) have 20 %. Within each group, shards differ by up to ±50 %.
    */
   skew(keys: readonly string[], meanWorkloadPerNode: number): void {
     const cold = [...keys];
@@ -96,10 +97,11 @@ export class BusyCluster {
     this.#distribute(cold, total * 0.2);
   }
 
-  #distribute(keys: readonly string[], workload: number): void {
+  /** Divides the `total` workload among the shards, in random shares. */
+  #distribute(keys: readonly string[], total: number): void {
     const weights = keys.map(() => this.#randomNear(1, 0.5));
     const sum = weights.reduce((one, other) => one + other);
-    keys.forEach((key, at) => this.workloads.set(key, (workload * (weights[at] ?? 0)) / sum));
+    keys.forEach((key, at) => this.workloads.set(key, (total * (weights[at] ?? 0)) / sum));
   }
 
   /** Returns a random number within `value` ± `ratio` × `value`. */
@@ -112,6 +114,7 @@ export class BusyCluster {
     return this.leader.clock.advance(ms);
   }
 
+  /** Imitates an election: the same master loses the leadership, and regains it 500 ms later. */
   async changeLeader(): Promise<void> {
     this.leader.plane.setLeading(false);
     await this.advance(500);
@@ -138,7 +141,7 @@ export class BusyCluster {
     return (Math.max(...sums) * sums.length) / sums.reduce((one, other) => one + other);
   }
 
-  /** Returns a record for each move that began after {@link ageTwoHours}, oldest first. */
+  /** Returns a record for each move that began after {@link endSetup}, oldest first. */
   moves(): MoveRecord[] {
     return [...this.leader.plane.fixture.state.moves.values()]
       .filter((move) => move.event === "relocating" && move.seq > this.#lastSetupMoveSeq)
@@ -147,16 +150,16 @@ export class BusyCluster {
 
   /** Returns the key of each shard that began a move less than an hour after its previous one. */
   movedTwice(): string[] {
-    const lastMs = new Map<string, number>();
+    const lastMoveMsByShard = new Map<string, number>();
     return this.moves().flatMap((move) => {
       const key = keyOf(move);
-      const isRepeat = move.atMs - (lastMs.get(key) ?? -Infinity) < hourMs;
-      lastMs.set(key, move.atMs);
+      const isRepeat = move.atMs - (lastMoveMsByShard.get(key) ?? -Infinity) < hourMs;
+      lastMoveMsByShard.set(key, move.atMs);
       return isRepeat ? [key] : [];
     });
   }
 
-  /** Like {@link movedTwice}, but only if the same copy of the shard moved both times. */
+  /** Like {@link shardsMovedTwice}, but only if the same copy of the shard moved both times. */
   copiesMovedTwice(): string[] {
     const arrivedMs = new Map<string, number>();
     return this.moves().flatMap((move) => {

@@ -23,7 +23,7 @@ import type {
 
 /**
  * Reaction to a call: "up" responds, "dead" refuses the connection, "silent" causes a timeout
- * immediately, and "hung" causes it after `deadlineMs`, which is a duration.
+ * immediately, and "hung" causes a timeout only when the time limit of the call has passed.
  */
 export type NodeCondition = "up" | "dead" | "silent" | "hung";
 
@@ -45,12 +45,13 @@ export class FakeDataNode {
   coordinationCallAgeMs: number | undefined;
   disk: DiskStats | undefined;
   cpuLoad: NodeCpuLoad | undefined;
+  /** Returns the size that the node reports for a shard. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
   /** Shard limit of the Go data node, or 0 for no limit. */
   maxShards = 0;
-  /** Error messages for the next shard requests (create, update, delete), oldest first. */
+  /** The next shard requests (create, update, delete) fail with these messages, one each. */
   readonly failures: string[] = [];
   /** Number of upcoming shard requests that are lost, and so time out. */
   requestsToLoseCount = 0;
@@ -92,7 +93,7 @@ export class FakeDataNode {
 
   /** Adds a shard that no master requested. */
   addUnrequestedShard(indexName: string, shard: number): void {
-    this.#store(basicReportOf({ indexName, shard }));
+    this.#storeAndLoad(goReportOf({ indexName, shard }));
   }
 
   kill(): void {
@@ -118,10 +119,10 @@ export class FakeDataNode {
 
   completeRecovery(key: string): void {
     const shard = this.#loadedShards.get(key);
-    if (shard !== undefined) this.#store({ ...shard, phase: "started" });
+    if (shard !== undefined) this.#storeAndLoad({ ...shard, phase: "started" });
   }
 
-  /** Returns a client for the leader. After its first probe, `kill` calls `onDisconnect`. */
+  /** Returns a client for the leader. Once it has probed the node, `kill` calls `onDisconnect`. */
   client(onDisconnect?: () => void): DataNodeClient {
     return {
       getNodeStats: ({ includeShards, includeWorkloads = false, leader }, limits) => {
@@ -144,29 +145,31 @@ export class FakeDataNode {
           return this.#respond(limits, () => this.#execute(request, authority));
         }
         this.requestsToLoseCount -= 1;
-        return this.wait(limits.deadlineMs).then(timeout);
+        return this.wait(limits.deadlineMs).then(timedOutCall);
       },
       close: () => undefined,
     };
   }
 
+  /** Calls `handle` unless the call fails. `limits.deadlineMs` is a duration, not a time. */
   async #respond<T>(limits: CallLimits, handle: () => CallResult<T>): Promise<CallResult<T>> {
     await Promise.resolve(); // A response is never synchronous.
     if (this.condition === "hung") {
       await this.wait(limits.deadlineMs);
-      return timeout();
+      return timedOutCall();
     }
     if (this.responseDelayMs > 0)
       await this.wait(Math.min(this.responseDelayMs, limits.deadlineMs));
-    if (this.responseDelayMs > limits.deadlineMs) return timeout();
-    if (this.condition === "dead") return failure("unreachable", grpcStatus.unavailable, "refused");
-    if (this.condition === "silent") return timeout();
+    if (this.responseDelayMs > limits.deadlineMs) return timedOutCall();
+    if (this.condition === "dead")
+      return failedCall("unreachable", grpcStatus.unavailable, "refused");
+    if (this.condition === "silent") return timedOutCall();
     return handle();
   }
 
   #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeResponse> {
     const shards = [...this.#loadedShards.values()].map((shard) =>
-      this.capable ? shard : basicReportOf(shard),
+      this.capable ? shard : goReportOf(shard),
     );
     const value: NodeResponse = {
       nodeId: this.reportedNodeId,
@@ -232,11 +235,11 @@ export class FakeDataNode {
         }
         if (request.shardVersion >= existing.shardVersion) {
           const { primaryTerm, shardVersion, primary: isPrimary, writeBlocked } = request;
-          this.#store({ ...existing, primaryTerm, shardVersion, isPrimary, writeBlocked });
+          this.#storeAndLoad({ ...existing, primaryTerm, shardVersion, isPrimary, writeBlocked });
         }
         return success;
       case "delete":
-        if (existing?.allocationId === request.allocationId) this.#drop(key);
+        if (existing?.allocationId === request.allocationId) this.#deleteShard(key);
         return success;
     }
   }
@@ -248,21 +251,21 @@ export class FakeDataNode {
     if (phase === "initializing" && this.forgetsRecoveries) return success;
     const { indexUuid, allocationId, primaryTerm, primary: isPrimary } = request;
     const copy = { indexUuid, allocationId, primaryTerm, isPrimary };
-    const created: ReportedShard = { ...basicReportOf(request), ...copy, phase, shardVersion: 0 };
-    this.#store(created);
+    const created: ReportedShard = { ...goReportOf(request), ...copy, phase, shardVersion: 0 };
+    this.#storeAndLoad(created);
     if (phase === "initializing") this.onRecovery(created);
     return success;
   }
 
   #executeAsGo(request: ShardRequest): CallResult<void> {
-    const name = `${request.indexName}:${String(request.shard)}`;
+    const shardName = `${request.indexName}:${String(request.shard)}`;
     const key = keyOf(request);
     switch (request.kind) {
       case "create":
         if (this.#loadedShards.has(key)) {
           return errorResponse(
             grpcStatus.internal,
-            `failed to create shard: shard ${name} already exists`,
+            `failed to create shard: shard ${shardName} already exists`,
           );
         }
         if (this.maxShards > 0 && this.#loadedShards.size >= this.maxShards) {
@@ -272,25 +275,25 @@ export class FakeDataNode {
           const text = "failed to create Diagon shard: shard at path /x already exists";
           return errorResponse(grpcStatus.internal, text);
         }
-        this.#store(basicReportOf(request));
+        this.#storeAndLoad(goReportOf(request));
         return success;
       case "update":
-        return failure("unimplemented", grpcStatus.internal, "unknown method UpdateShard");
+        return failedCall("unimplemented", grpcStatus.internal, "unknown method UpdateShard");
       case "delete":
         // Like the Go data node, this only closes the shard, and leaves its files on the disk.
         if (!this.#loadedShards.delete(key)) {
-          return errorResponse(grpcStatus.internal, `shard ${name} not found`);
+          return errorResponse(grpcStatus.internal, `shard ${shardName} not found`);
         }
         return success;
     }
   }
 
-  #store(shard: ReportedShard): void {
+  #storeAndLoad(shard: ReportedShard): void {
     this.#storedShards.set(keyOf(shard), shard);
     this.#loadedShards.set(keyOf(shard), shard);
   }
 
-  #drop(key: string): void {
+  #deleteShard(key: string): void {
     this.#storedShards.delete(key);
     this.#loadedShards.delete(key);
   }
@@ -300,20 +303,20 @@ type FailedCall = Extract<CallResult<unknown>, { ok: false }>;
 
 const success: CallResult<void> = { ok: true, value: undefined };
 
-function timeout(): FailedCall {
-  return failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
+function timedOutCall(): FailedCall {
+  return failedCall("timeout", grpcStatus.deadlineExceeded, "no answer in time");
 }
 
 function errorResponse(code: number, message: string): FailedCall {
-  return failure("answered", code, message);
+  return failedCall("answered", code, message);
 }
 
-function failure(kind: CallFailure["kind"], code: number, message: string): FailedCall {
+function failedCall(kind: CallFailure["kind"], code: number, message: string): FailedCall {
   return { ok: false, failure: { kind, code, message } };
 }
 
 /** Builds a shard report as the Go data node sends it, without an allocation ID or a term. */
-function basicReportOf({
+function goReportOf({
   indexName,
   shard,
 }: Pick<ReportedShard, "indexName" | "shard">): ReportedShard {

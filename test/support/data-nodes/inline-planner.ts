@@ -23,6 +23,7 @@ export class InlinePlanner implements PlannerPort {
   #requestNo = 0;
   #onResult: ((result: PlanResult) => void) | undefined;
   #slicesCount = 0;
+  /** Value of `#slicesCount` at which the caller next gets an interim plan: the best so far. */
   #nextInterimAtSlice = 0;
   #isSliceScheduled = false;
   #isClosed = false;
@@ -72,13 +73,13 @@ export class InlinePlanner implements PlannerPort {
   /** Delivers the plan if it is final. Until then, delivers interim plans at growing intervals. */
   #runSlice(): void {
     this.#slicesCount += 1;
-    let latest: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
+    let plan: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
     if (this.#runner.hasWork) {
       this.#scheduleSlice();
       if (this.#slicesCount < this.#nextInterimAtSlice) return;
       this.#nextInterimAtSlice = this.#slicesCount * limits.interimGrowthRatio;
-      latest = this.#runner.interim();
+      plan = this.#runner.interim();
     }
-    if (latest?.requestNo === this.#requestNo) this.#onResult?.(latest.result);
+    if (plan?.requestNo === this.#requestNo) this.#onResult?.(plan.result);
   }
 }

@@ -30,11 +30,13 @@ import { FakeDataNode, keyOf } from "./fake-data-node.js";
 
 export class LeaderFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
+  /** Applies each proposal at once. `plane.fixture.state` is the cluster state. */
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();
-  /** Number of empty replicas that were cancelled because their primary started before them. */
+  /** Number of replicas that were to start empty, but were cancelled: the primary started first. */
   lateReplicasCount = 0;
+  /** Time that a data node needs to recover a copy. */
   recoveryMs = 50;
   /** If true, the leader postpones its health checks, as during a major garbage collection. */
   isCollectingGarbage = false;
@@ -106,7 +108,7 @@ export class LeaderFixture {
     return fixture;
   }
 
-  /** Creates a node without registering it. */
+  /** Creates a node without registering it. A `capable` node has all optional features. */
   addNode(nodeId: string, capable: boolean): FakeDataNode {
     const node = new FakeDataNode(nodeId, 9_400 + this.#nodes.size, capable);
     this.#nodes.set(nodeId, node);
@@ -168,7 +170,7 @@ export class LeaderFixture {
     return this.#countStartedPerNode(this.copies(name));
   }
 
-  /** Like {@link perNode}, but counts only primaries. */
+  /** Like {@link startedPerNode}, but counts only primaries. */
   primariesPerNode(name: string): number[] {
     const shards = this.plane.fixture.index(name).shards;
     return this.#countStartedPerNode(shards.map(primaryOf).filter((copy) => copy !== undefined));

@@ -1,7 +1,7 @@
 /**
- * Runs the leader's code that brings data nodes in line with the cluster state, without timers. A
- * new report or state change marks the affected shards for a check. A test decides when reports
- * are requested, when they arrive, and when marked shards are checked.
+ * Runs the leader's code that makes the shards on data nodes match the cluster state, without
+ * timers. A new report or state change marks the affected shards for a check. A test decides when
+ * reports are requested, when they arrive, and when marked shards are checked.
  */
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -30,8 +30,8 @@ export class ManualLeader {
   readonly #clock: VirtualClock;
   readonly #abort = new AbortController();
   readonly #session: Session;
-  readonly #driver: ShardRequestDriver;
-  readonly #events: ShardEvents;
+  readonly #requestDriver: ShardRequestDriver;
+  readonly #shardEvents: ShardEvents;
 
   constructor(deps: ManualLeaderDeps) {
     const { clock, plane } = deps;
@@ -40,11 +40,10 @@ export class ManualLeader {
     const scan = new InitialScan(plane.fixture.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
-    // `maybeRequested` guards against pending requests of an earlier leader.
+    // `maybeRequested` has the allocation IDs of copies that an earlier leader may have requested.
     const { view, maybeRequested } = scanned;
     const { signal } = this.#abort;
-    // Marks the shards with unfinished work, on all nodes.
-    const recheck = (): void => {
+    const markUnfinishedShards = (): void => {
       for (const tracker of this.trackers) tracker.markOpen();
     };
     const sessionDeps = {
@@ -57,12 +56,12 @@ export class ManualLeader {
       newId: () => plane.fixture.freshId(),
       // A process pause longer than `gapMs` would suspend the requests to nodes.
       gapMs: Infinity,
-      onConfirmed: recheck,
+      onConfirmed: markUnfinishedShards,
       wake: () => undefined,
     };
     this.#session = createSession(sessionDeps, scanned);
-    this.#events = new ShardEvents(this.#session, recheck);
-    this.#driver = new ShardRequestDriver(this.#session, this.#events, maybeRequested, {
+    this.#shardEvents = new ShardEvents(this.#session, markUnfinishedShards);
+    this.#requestDriver = new ShardRequestDriver(this.#session, this.#shardEvents, maybeRequested, {
       electionTimeoutMs: 1_000,
     });
     const roster = new NodeRoster(this.#session);
@@ -70,7 +69,7 @@ export class ManualLeader {
       onDelta: (delta) => {
         view.apply(delta, clock.nowMs);
         for (const change of delta.changes) {
-          this.#driver.note(change, delta.after.version);
+          this.#requestDriver.note(change, delta.after.version);
           roster.note(change, delta.after.version);
         }
       },
@@ -82,13 +81,14 @@ export class ManualLeader {
     });
   }
 
+  /** One tracker per data node: the leader's record of the node's health and reported shards. */
   get trackers(): readonly NodeTracker[] {
     return [...this.#session.trackers.values()];
   }
 
   close(): void {
     this.#abort.abort();
-    this.#driver.close();
+    this.#requestDriver.close();
   }
 
   /** Requests a full report from a node. Calling the returned function delivers the response. */
@@ -102,7 +102,8 @@ export class ManualLeader {
       { deadlineMs: 1_000, signal: this.#abort.signal },
     );
     return () => {
-      if (!response.ok || trackers.get(nodeId) !== tracker) return;
+      const isTrackerCurrent = trackers.get(nodeId) === tracker;
+      if (!response.ok || !isTrackerCurrent) return;
       // A binding report stays valid, because the node rejects leaders of a lower epoch (term).
       const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
       const report = { shards: response.value.shards, requestedAtVersion, isBinding };
@@ -114,17 +115,18 @@ export class ManualLeader {
   /** Checks the marked shards and applies the results, until nothing changes. */
   async settle(): Promise<void> {
     const { agenda, fence } = this.#session;
-    fence.tick();
-    this.#driver.tick(this.#clock.nowMs);
+    fence.tick(); // Without a regular tick, the fence assumes that the process was paused.
+    this.#requestDriver.tick(this.#clock.nowMs);
     for (let round = 0; round < 100; round += 1) {
-      this.#driver.run();
-      this.#events.flush();
+      this.#requestDriver.run();
+      this.#shardEvents.flush();
       await this.#clock.settle();
       if (agenda.marked.size === 0) return;
     }
     throw new Error("checks of shards do not end");
   }
 
+  /** Runs shard allocation once, and commits its decisions. */
   async assignCopies(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
     const stats = leaderStats(this.#clock.nowMs);
@@ -136,7 +138,7 @@ export class ManualLeader {
   /** Lists the shards that need action but are not marked for a check, such as `n1 logs/0`. */
   overlooked(): string[] {
     return this.trackers.flatMap((tracker) =>
-      this.#driver.overlookedOn(tracker).map((key) => `${tracker.nodeId} ${key}`),
+      this.#requestDriver.overlookedOn(tracker).map((key) => `${tracker.nodeId} ${key}`),
     );
   }
 }

@@ -11,7 +11,7 @@ import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 
-/** `address` is the node's `host:port`. Calls never reject: a failure is part of the result. */
+/** Creates a client for the node at `host:port`. Calls return failures, and never reject. */
 export function createNetworkDataNodeClient(
   address: string,
   deps: { readonly network: Pick<NodeNetwork, "callNode">; readonly clock: Clock },
@@ -25,7 +25,7 @@ export function createNetworkDataNodeClient(
     ) => {
       try {
         const received = await callNode(address, method, request, limits);
-        // The real transport parses this one response directly into a `NodeResponse`.
+        // Only GetNodeStats needs a conversion, which the real transport does while it parses.
         const response =
           method === "GetNodeStats" ? nodeResponseOf(received as DataNodeStats__Output) : received;
         return { ok: true, value: response as DataNodeExchanges[M]["response"] };

@@ -69,7 +69,7 @@ export function shardReport(
   return { ...emptyReport, indexName, shard, ...overrides };
 }
 
-/** Builds a report that matches the cluster state. `slot` identifies a copy within shard 0. */
+/** Builds the report of copy number `slot` of shard 0, with the values in the cluster state. */
 export function reportedCopy(
   cluster: StateFixture,
   name: string,
@@ -108,13 +108,14 @@ export function nodeContextOf(
   const { state } = cluster;
   const node = state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
-  const held = new HeldShards();
+  const heldShards = new HeldShards();
   const requestedAtVersion = state.version - (options.versionsBehind ?? 0);
-  held.applyReport({ shards, requestedAtVersion, isBinding: false });
+  // A binding report would stay valid for later versions of the state.
+  heldShards.applyReport({ shards, requestedAtVersion, isBinding: false });
   return {
     state,
     node,
-    held,
+    held: heldShards,
     tombstonesOf: (name) =>
       state.tombstones
         .sortedValues()
