@@ -16,12 +16,13 @@ export async function debianPackages(): Promise<readonly DebianPackage[]> {
   const { stdout } = await promisify(execFile)("apt-cache", ["dumpavail"], {
     maxBuffer: 512 * 1024 * 1024,
   }).catch(() => ({ stdout: "" }));
-  const packages = stdout.split("\n\n").map(packageOf);
+  const packages = stdout.split("\n\n").map(parsePackage);
   const byName = new Map(packages.map((entry) => [entry.name, entry]));
   return [...byName.values()].filter(({ name }) => name !== "");
 }
 
-function packageOf(paragraph: string): DebianPackage {
+/** Parses the `Field: value` lines of one package. An indented line continues the description. */
+function parsePackage(paragraph: string): DebianPackage {
   const field = (pattern: RegExp): string => pattern.exec(paragraph)?.[1] ?? "";
   return {
     name: field(/^Package: (.*)/m),

@@ -9,28 +9,28 @@ import { channelOptions, unary } from "./master-client.js";
 export class DocumentClient {
   readonly #client: DocumentServiceClient;
 
-  /** `node` is `host:port`, or a port on 127.0.0.1. Without `security`, TLS is off. */
-  constructor(node: number | string, security?: OutgoingSecurity) {
-    const address = typeof node === "string" ? node : `127.0.0.1:${String(node)}`;
+  /** Connects to `host:port`, or to a port on 127.0.0.1. Without `security`, TLS is off. */
+  constructor(target: number | string, security?: OutgoingSecurity) {
+    const address = typeof target === "string" ? target : `127.0.0.1:${String(target)}`;
     this.#client = new wire.DocumentService(address, credentialsOf(security), channelOptions);
   }
 
   put(
-    index: string,
+    indexName: string,
     shard: number,
     id: string,
     timeoutMs?: number,
   ): Promise<PutDocumentResponse__Output> {
     const body = Buffer.from(`body of ${id}`);
-    const request = { index_name: index, shard_id: shard, document_id: id, body };
+    const request = { index_name: indexName, shard_id: shard, document_id: id, body };
     return unary<PutDocumentResponse__Output>((deadline, callback) => {
       this.#client.PutDocument(request, { deadline }, callback);
     }, timeoutMs);
   }
 
   /** Returns the IDs of the documents in a shard. */
-  async list(index: string, shard: number): Promise<string[]> {
-    const request = { index_name: index, shard_id: shard };
+  async list(indexName: string, shard: number): Promise<string[]> {
+    const request = { index_name: indexName, shard_id: shard };
     const response = await unary<ListDocumentsResponse__Output>((deadline, callback) => {
       this.#client.ListDocuments(request, { deadline }, callback);
     });

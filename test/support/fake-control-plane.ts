@@ -24,6 +24,7 @@ import type { ClusterState } from "../../src/state/model/model.js";
 import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {
+  /** Holds the cluster state. */
   fixture: StateFixture = new StateFixture();
   leaderView: LeaderView = {
     epoch: 1,
@@ -38,7 +39,7 @@ export class FakeControlPlane implements ControlPlane {
   fallsBehind = false;
   /** If false, `confirmLeadership` returns false, as if the leader had lost its quorum. */
   confirmsLeadership = true;
-  /** Thrown by the next proposals, oldest first. */
+  /** Errors that a test injects. Each proposal removes the first one and throws it. */
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
@@ -52,10 +53,10 @@ export class FakeControlPlane implements ControlPlane {
   readonly #watchers = new Set<WatchSink>();
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   readonly #waitingListeners: (() => void)[] = [];
-  /** Undefined after {@link withInvariantChecks}. `fixture` then applies the commands. */
+  /** Undefined only in an instance from {@link withInvariantChecks}. */
   readonly #clock: Clock | undefined;
-  #clusterTime: ClusterTime | undefined;
-  #completionHook: ((command: Command) => Command) | undefined;
+  #clusterTime: ClusterTime | undefined; // Set by `useClock`.
+  #rewriteHook: ((command: Command) => Command) | undefined;
   #areMembersLost = false;
   #commandsCount = 0;
 
@@ -88,6 +89,7 @@ export class FakeControlPlane implements ControlPlane {
 
   /** Takes the timestamps of later commands from `clock`, as a real leader does. */
   useClock(clock: Clock): void {
+    // `ClusterTime` reads the timestamp of the latest command from `state.timeMs`.
     const lastStampMs = (): number => this.fixture.nowMs;
     const liveState = {
       get timeMs() {
@@ -100,7 +102,7 @@ export class FakeControlPlane implements ControlPlane {
   /** Applies a command and notifies the watchers. Unlike `propose`, ignores injected failures. */
   commit(command: Command): CommandResult {
     const before = this.state;
-    const { state, changes, result } = this.#apply(command);
+    const { state, changes, result } = this.#applyToState(command);
     this.#clusterTime?.update();
     if (state !== before) {
       const delta = { before, after: state, changes };
@@ -110,7 +112,7 @@ export class FakeControlPlane implements ControlPlane {
     return result;
   }
 
-  /** Like {@link commit}, but throws if the command or an item of a batch is rejected. */
+  /** Like {@link commit}, but throws if the command or any item in it is rejected. */
   accept(command: Command): void {
     const result = this.commit(command);
     if (!result.ok) throw new Error(result.message);
@@ -169,16 +171,16 @@ export class FakeControlPlane implements ControlPlane {
   /** Makes this member the leader in a new epoch (Raft term) if `isSelf`, or else a follower. */
   setLeading(isSelf: boolean): void {
     const epoch = this.fixture.epoch + (isSelf ? 1 : 0);
-    const nodeId = isSelf ? "m1" : "m2";
+    const nodeId = isSelf ? "m1" : "m2"; // The leader: this member, or an imaginary other one.
     this.setLeader({ epoch, nodeId, grpcAddress: "127.0.0.1:9301", electedAtMs: 0, isSelf });
   }
 
   /** Registers a hook that can rewrite each proposal while this member is the leader. */
   completeCommands(complete: (command: Command) => Command): Subscription {
-    this.#completionHook = complete;
+    this.#rewriteHook = complete;
     return {
       close: () => {
-        if (this.#completionHook === complete) this.#completionHook = undefined;
+        if (this.#rewriteHook === complete) this.#rewriteHook = undefined;
       },
     };
   }
@@ -190,8 +192,8 @@ export class FakeControlPlane implements ControlPlane {
     if (failure !== undefined) throw failure;
     if (!this.hasLeader) await this.#waitAndFail(options);
     // Yields first, so that the caller's own watch does not fire before `propose` has returned.
-    if (this.#clock === undefined) await Promise.resolve();
-    const rewritten = this.leaderView.isSelf ? this.#completionHook?.(original) : undefined;
+    if (this.#checksInvariants) await Promise.resolve();
+    const rewritten = this.leaderView.isSelf ? this.#rewriteHook?.(original) : undefined;
     const command = rewritten ?? original;
     if (this.#areMembersLost) throw new MasterError("no_leader", "all members are lost");
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
@@ -214,7 +216,9 @@ export class FakeControlPlane implements ControlPlane {
 
   watch(fromVersion: number | undefined, sink: WatchSink): Subscription {
     const from = fromVersion ?? this.state.version;
-    if (fromVersion !== undefined && (from === 0 || from < this.historyStartVersion)) {
+    const needsSnapshot =
+      fromVersion !== undefined && (from === 0 || from < this.historyStartVersion);
+    if (needsSnapshot) {
       sink.onSnapshot(this.state);
     } else {
       for (const delta of this.#history) if (delta.after.version > from) sink.onDelta(delta);
@@ -252,15 +256,20 @@ export class FakeControlPlane implements ControlPlane {
     return this.leaderView.isSelf && epoch === this.leaderView.epoch;
   }
 
-  #apply(command: Command): Applied {
-    if (this.#clock === undefined) {
+  get #checksInvariants(): boolean {
+    return this.#clock === undefined;
+  }
+
+  /** Changes the state without notifying watchers. Only `fixture.apply` checks the invariants. */
+  #applyToState(command: Command): Applied {
+    if (this.#checksInvariants) {
       this.fixture.nowMs = this.nowMs();
       return this.fixture.apply(command);
     }
     this.#commandsCount += 1;
-    const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`; // 22 characters.
+    const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`; // As long as a real one.
     const context = {
-      nowMs: 1_700_000_000_000 + this.#commandsCount,
+      nowMs: 1_700_000_000_000 + this.#commandsCount, // A fixed date, plus 1 ms per command.
       uuid,
       epoch: this.leaderView.epoch,
     };

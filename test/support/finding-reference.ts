@@ -4,7 +4,7 @@ import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.j
 import { headingOf } from "../../src/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
-/** Regenerates `page` from the heading "Kinds" to the end. Throws without that heading. */
+/** Regenerates the text of the page from the heading "Kinds" on. Throws without that heading. */
 export async function findingReference(page: string): Promise<string> {
   const sections = Object.entries(findingSections).map(([title, section]) => ({
     title,
@@ -21,6 +21,7 @@ export async function findingReference(page: string): Promise<string> {
   ]);
 }
 
+/** Returns the Markdown heading and list that describe one kind of problem. */
 function kindBlocks([kind, { severities, cause, remedy }]: [string, KindFacts]): string[] {
   const items = [
     `- **Severity:** ${severities.map(severityText).join(" or ")}`,

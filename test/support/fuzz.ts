@@ -10,12 +10,14 @@ import fc from "fast-check";
 import { expect } from "vitest";
 
 const { DECODER_RUNS: requestedRuns = "" } = globalThis.process.env;
-/** The edit "repeat" stops at this size, so that the next two limits suit every input. */
+/** Size at which the edit "repeat" stops, so that fixed resource limits suit every input. */
 const inputBytesMax: number = 64 * 1024;
+/** Maximum CPU time and memory growth while one input is decoded. */
 const cpuMsMax = 400;
 const memoryBytesMax: number = 96 * 1024 * 1024;
 
 interface Edit {
+  /** "cut" removes the rest, "drop" up to 16 bytes. "number" overwrites a 32-bit integer. */
   readonly kind: "cut" | "byte" | "bit" | "number" | "insert" | "repeat" | "drop";
   /** Position of the edit, as a fraction of the input's length. */
   readonly position: number;
@@ -25,7 +27,7 @@ interface Edit {
   readonly noise: Uint8Array;
 }
 
-const edit: fc.Arbitrary<Edit> = fc.record({
+const anyEdit: fc.Arbitrary<Edit> = fc.record({
   kind: fc.constantFrom("cut", "byte", "bit", "number", "insert", "repeat", "drop"),
   position: fc.double({ min: 0, max: 1, noNaN: true }),
   value: fc.oneof(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff, 0x7fffffff, 0xffffffff), fc.nat()),
@@ -34,15 +36,15 @@ const edit: fc.Arbitrary<Edit> = fc.record({
 
 /** Generates edited samples (5/8), intact ones, splices of two, and noise (1/8 each). */
 export function corrupted(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
-  const changed = fc
-    .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
+  const edited = fc
+    .tuple(samples, fc.array(anyEdit, { minLength: 1, maxLength: 5 }))
     .map(([sample, edits]) => edits.reduce(applyEdit, Buffer.from(sample)));
   const spliced = fc
-    .tuple(changed, changed)
+    .tuple(edited, edited)
     .map(([a, b]) => Buffer.concat([a.subarray(0, a.length / 2), b.subarray(b.length / 2)]));
   return fc.oneof(
     samples.map((sample) => Buffer.from(sample)),
-    { weight: 5, arbitrary: changed },
+    { weight: 5, arbitrary: edited },
     spliced,
     fc.uint8Array({ maxLength: 100 }).map((noise) => Buffer.from(noise)),
   );
@@ -102,10 +104,12 @@ export function corruptedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unkn
   );
 }
 
+/** Like `JSON.stringify`, but returns an empty string for a removed (undefined) value. */
 export function jsonText(value: unknown): string {
   return value === undefined ? "" : JSON.stringify(value);
 }
 
+/** Keys from the root to a value. The empty path is the root. */
 type JsonPath = readonly string[];
 
 /** Lists the paths to a value and its descendants, with at most 30 children for each value. */
@@ -127,13 +131,14 @@ function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown
   return Array.isArray(value) ? entries.map(([, child]) => child) : Object.fromEntries(entries);
 }
 
-/** A decoder under test. `read` returns to accept an input, and throws to reject it. */
+/** A decoder under test, with the generator of its inputs. */
 export interface Decoder<T> {
   readonly inputs: fc.Arbitrary<T>;
+  /** Decodes an input. Returns to accept it, and throws to reject it. */
   readonly read: (input: T) => unknown;
   /** Returns true for an error that rejects an input. Any other error fails the test. */
   readonly isExpectedError: (thrown: unknown) => boolean;
-  /** Number of inputs without DECODER_RUNS. Default: 300. */
+  /** Number of inputs to test unless DECODER_RUNS is set. Default: 300. */
   readonly runsCount?: number;
 }
 
@@ -155,6 +160,7 @@ export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
       expect(after.cpuMs - before.cpuMs).toBeLessThan(cpuMsMax);
       expect(after.memoryBytes - before.memoryBytes).toBeLessThan(memoryBytesMax);
     }),
+    // The fixed seed is arbitrary. It makes the default run repeatable.
     requestedRuns === "" ? { seed: 15, numRuns: runsCount } : { numRuns: Number(requestedRuns) },
   );
   // Both outcomes must occur. Otherwise, the inputs are all valid or all noise.

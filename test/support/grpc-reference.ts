@@ -17,12 +17,12 @@ const declarations = ["master.proto", "allocation.proto", "admin.proto"].flatMap
   return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));
 });
 const services = declarations.filter(({ kind }) => kind === "service");
-const types = declarations
+const messagesAndEnums = declarations
   .filter(({ kind }) => kind !== "service")
   .sort((a, b) => a.name.localeCompare(b.name, "en"));
-const typeNames = new Set(types.map(({ name }) => name));
+const typeNames = new Set(messagesAndEnums.map(({ name }) => name));
 
-/** The column "repeated by" names the senders that retry a call whose outcome is unknown. */
+/** Texts of the column "repeated by": the senders that retry a call whose outcome is unknown. */
 const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   always: "client, master",
   "by-client": "client",
@@ -30,7 +30,7 @@ const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   never: "neither",
 };
 
-/** Regenerates `page` from the heading "Services" to the end. Throws without that heading. */
+/** Regenerates the text of the page from the heading "Services" on. Throws if it is missing. */
 export async function grpcReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Services",
@@ -40,10 +40,11 @@ export async function grpcReference(page: string): Promise<string> {
     ),
     ...services.flatMap(serviceBlocks),
     "## Messages and enums",
-    ...types.flatMap(typeBlocks),
+    ...messagesAndEnums.flatMap(typeBlocks),
   ]);
 }
 
+/** Like the other `…Blocks` functions, returns Markdown headings, paragraphs and tables. */
 function serviceBlocks({ name, comment, methods }: ProtoDeclaration): string[] {
   return [
     `## ${name}`,
@@ -56,6 +57,7 @@ function serviceBlocks({ name, comment, methods }: ProtoDeclaration): string[] {
 function methodRow({ name }: ProtoMethod): string[] {
   if (!isMethodName(name)) throw new Error(`methodFacts has no entry for ${name}`);
   const { permission, runsOn, retry, audit } = methodFacts[name];
+  // Lists each role that alone is enough to call the method.
   const roles = accessRoles.filter((role) => isAllowed(plainCaller([role]), permission));
   return [linkTo(name), roles.join(", "), runsOn, retryTexts[retry], audit];
 }
@@ -70,7 +72,7 @@ function methodBlocks({ name, comment, request, response, isStream }: ProtoMetho
 
 function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[] {
   const isEnum = kind === "enum";
-  const head = isEnum ? ["value", "number", "meaning"] : ["field", "number", "type", "meaning"];
+  const header = isEnum ? ["value", "number", "meaning"] : ["field", "number", "type", "meaning"];
   const rows = fields.map((field) => [
     `\`${field.name}\``,
     String(field.number),
@@ -80,7 +82,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
   return [
     `### ${name}`,
     ...paragraphsOf(comment),
-    rows.length === 0 ? "No fields." : tableOf(head, rows),
+    rows.length === 0 ? "No fields." : tableOf(header, rows),
   ];
 }
 

@@ -3,7 +3,7 @@ import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
 interface CrashPoint {
-  /** Position of the call, from 1, among the calls that change the disk. */
+  /** Number of the call, from 1. Only `open`, syncs and calls that change the disk count. */
   readonly at: number;
   readonly kind: CrashKind;
   /** True to crash after the call has taken effect, false to crash before it. */
@@ -12,7 +12,7 @@ interface CrashPoint {
 
 /**
  * Runs `work` until the chosen disk call. That call never returns, so `work` stops there. Returns
- * false if the work ended before that call.
+ * true after the crash, or false if the work ended before that call.
  */
 export async function crashAtCall(
   disk: MemoryFiles,
@@ -36,7 +36,7 @@ export async function crashAtCall(
     sync: () => callOrCrash(() => file.sync()),
     close: file.close,
   });
-  const run = work({
+  const workDone = work({
     makeDirectory: (path) => callOrCrash(() => files.makeDirectory(path)),
     makeFolder: (path) => callOrCrash(() => files.makeFolder(path)),
     list: (path) => files.list(path),
@@ -47,5 +47,5 @@ export async function crashAtCall(
     remove: (path) => callOrCrash(() => files.remove(path)),
     syncDirectory: (path) => callOrCrash(() => files.syncDirectory(path)),
   });
-  return Promise.race([run.then(() => false), crashed.promise]);
+  return Promise.race([workDone.then(() => false), crashed.promise]);
 }

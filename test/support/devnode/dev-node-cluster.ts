@@ -73,14 +73,14 @@ export class DevNodeCluster {
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
-  /** Other data node implementations on the same network, such as `LibraryNode`. */
+  /** Data nodes of other implementations, which a test adds to the network. */
   readonly otherNodes: ReachableNode[] = [];
   /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
   readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
-  /** Bodies sent since the last acknowledged write of a document, by the same key. */
-  readonly #uncertainBodies = new Map<string, Set<string>>();
+  /** Bodies sent since the last acknowledged write of a document, by `indexUuid/shard/id`. */
+  readonly #unacknowledgedBodies = new Map<string, Set<string>>();
   /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
   /** Reasons for which {@link restore} had to wait, oldest first. */
@@ -97,7 +97,7 @@ export class DevNodeCluster {
       return `id${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
     };
     const network = this.networkOf("master");
-    const leaderClock = this.clock.pausable;
+    const leaderClock = this.clock.pausable; // `pauseLeader` delays only the timers of this clock.
     const defer = (callback: () => void): void => {
       leaderClock.after(0, callback);
     };
@@ -136,8 +136,8 @@ export class DevNodeCluster {
   /** Starts a leader and `count` registered data nodes: n1, n2, … */
   static async withNodes(seed: number, count: number): Promise<DevNodeCluster> {
     const cluster = new DevNodeCluster(seed);
-    const uuid = "cluster-uuid-----------";
-    await cluster.propose({ kind: "cluster.init", clusterUuid: uuid, clusterName: "test" });
+    const clusterUuid = "cluster-uuid-----------";
+    await cluster.propose({ kind: "cluster.init", clusterUuid, clusterName: "test" });
     cluster.plane.setLeading(true);
     const starts: Promise<void>[] = [];
     for (let n = 1; n <= count; n += 1) starts.push(cluster.addNode(`n${String(n)}`).start());
@@ -148,16 +148,16 @@ export class DevNodeCluster {
 
   /** Adds a node without starting it. */
   addNode(nodeId: string, machine: SimulatedMachine = {}): SimulatedNode {
-    const number = this.nodes.size + 1;
-    const random = createRandom(number * 1_000 + this.random.below(1_000));
-    const syncMs = (): number => random.below(40) / 10; // 0 to 3.9 ms
-    const files = new MemoryFiles({ clock: this.clock, random, syncMs });
+    const nodeNumber = this.nodes.size + 1;
+    const diskRandom = createRandom(nodeNumber * 1_000 + this.random.below(1_000));
+    const syncMs = (): number => diskRandom.below(40) / 10; // 0 to 3.9 ms
+    const files = new MemoryFiles({ clock: this.clock, random: diskRandom, syncMs });
     const node = createSimulatedNode({
       nodeId,
-      address: `10.0.1.${String(number)}:9303`,
+      address: `10.0.1.${String(nodeNumber)}:9303`,
       masters: [masterAddress],
       clock: this.clock,
-      random: createRandom(number),
+      random: createRandom(nodeNumber),
       files,
       network: this.networkOf(nodeId),
       ...machine,
@@ -181,18 +181,19 @@ export class DevNodeCluster {
         numberOfShards: shards,
         numberOfReplicas: replicas,
         tiering: anyTier,
-        delayedTimeoutMs: 5_000,
+        delayedTimeoutMs: 5_000, // Wait for a lost node before its copies are rebuilt elsewhere.
       }),
     );
   }
 
-  /** Assigns or moves a copy, as an operator would. Throws if the command is rejected. */
+  /** Assigns or moves a copy of shard 0, as an operator would. Throws on a rejection. */
   async applyAssignment(indexName: string, decision: PartialAssignment): Promise<void> {
     // Epoch 0 marks an operator's command, which is valid under any leader.
     const command = { ...this.plane.fixture.assignCommand(indexName, decision, 0), epoch: 0 };
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
-    const item = result.ok ? result.items[0] : result;
-    if (item?.ok === false) throw new Error(item.message);
+    // The state can reject either the whole command or its only item.
+    const outcome = result.ok ? result.items[0] : result;
+    if (outcome?.ok === false) throw new Error(outcome.message);
   }
 
   async setCustomSettings(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
@@ -204,8 +205,8 @@ export class DevNodeCluster {
   }
 
   /**
-   * Simulates the loss of all masters, and restores one from a backup. Returns its first epoch and
-   * state version. Unless `initial` sets them, they are far above all earlier ones.
+   * Simulates the loss of all masters, and restores one from a backup. Returns the first epoch and
+   * state version of the restored master: `initial`, or by default values far above all old ones.
    */
   async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
@@ -254,7 +255,7 @@ export class DevNodeCluster {
     return shards?.every(({ copies }) => copies.every(({ state }) => state === "STARTED")) ?? false;
   }
 
-  /** Waits until all copies are started and all primaries accept writes. False on a timeout. */
+  /** Advances the time until all copies are started and writes are accepted. False on a timeout. */
   untilComplete(name: string, atMostMs = 60_000): Promise<boolean> {
     return this.clock.advanceUntil(() => {
       if (!this.isComplete(name)) return false;
@@ -278,16 +279,16 @@ export class DevNodeCluster {
     document: { id: string; body: string },
   ): Promise<boolean> {
     const index = this.plane.fixture.state.indices.get(indexName);
-    const record = index?.shards[shard];
-    const primary = record === undefined ? undefined : primaryOf(record);
+    const shardRecord = index?.shards[shard];
+    const primary = shardRecord === undefined ? undefined : primaryOf(shardRecord);
     const node = this.nodes.get(primary?.nodeId ?? "");
     if (index === undefined || primary === undefined || !isActive(primary) || node === undefined) {
       return false;
     }
     const { id, body } = document;
     const key = `${index.uuid}/${String(shard)}/${id}`;
-    const uncertain = this.#uncertainBodies.get(key) ?? new Set<string>();
-    this.#uncertainBodies.set(key, uncertain.add(body));
+    const bodies = this.#unacknowledgedBodies.get(key) ?? new Set<string>();
+    this.#unacknowledgedBodies.set(key, bodies.add(body));
     const request: PutDocumentRequest = {
       index_name: indexName,
       index_uuid: index.uuid,
@@ -306,7 +307,7 @@ export class DevNodeCluster {
       this.pendingWritesCount -= 1;
     }
     this.acknowledged.set(key, { indexUuid: index.uuid, shard, id, body });
-    this.#uncertainBodies.delete(key);
+    this.#unacknowledgedBodies.delete(key);
     return true;
   }
 
@@ -318,7 +319,7 @@ export class DevNodeCluster {
       if (write.indexUuid !== index.uuid) continue;
       for (const copy of index.shards[write.shard]?.copies ?? []) {
         if (!isActive(copy)) continue;
-        const body = bodyOn(this.node(copy.nodeId), write);
+        const body = storedBody(this.node(copy.nodeId), write);
         if (this.#isAcceptableBody(key, body)) continue;
         lost.push(`${copy.nodeId} (${copy.role}) has ${key} as ${String(body)}, not ${write.body}`);
       }
@@ -332,9 +333,9 @@ export class DevNodeCluster {
     const missing: string[] = [];
     for (const [key, write] of this.acknowledged) {
       if (write.indexUuid !== uuid) continue;
-      const bodies = [...this.nodes.values()].map((node) => bodyOn(node, write));
-      const isHeld = bodies.some((body) => this.#isAcceptableBody(key, body));
-      if (!isHeld) missing.push(`no node has ${key} as ${write.body}`);
+      const bodies = [...this.nodes.values()].map((node) => storedBody(node, write));
+      const isStored = bodies.some((body) => this.#isAcceptableBody(key, body));
+      if (!isStored) missing.push(`no node has ${key} as ${write.body}`);
     }
     return missing;
   }
@@ -343,21 +344,21 @@ export class DevNodeCluster {
   #isAcceptableBody(key: string, body: string | undefined): boolean {
     if (body === undefined) return false;
     if (body === this.acknowledged.get(key)?.body) return true;
-    return this.#uncertainBodies.get(key)?.has(body) === true;
+    return this.#unacknowledgedBodies.get(key)?.has(body) === true;
   }
 
   /** Lists the shards in which two copies accept writes as primary in the same term. */
   duplicatePrimaries(): string[] {
-    const primaryIds = new Map<string, string>();
+    const allocationIdsByTerm = new Map<string, string>();
     const violations: string[] = [];
     for (const node of this.nodes.values()) {
       for (const held of node.heldShards()) {
         // `actingTerm` is the term in which the copy accepts writes as primary.
         if (held.actingTerm === undefined) continue;
         const key = `${held.indexUuid}/${String(held.shard)} in term ${String(held.actingTerm)}`;
-        const other = primaryIds.get(key);
+        const other = allocationIdsByTerm.get(key);
         if (other !== undefined) violations.push(`${key}: ${other} and ${held.allocationId}`);
-        primaryIds.set(key, held.allocationId);
+        allocationIdsByTerm.set(key, held.allocationId);
       }
     }
     return violations;
@@ -379,7 +380,7 @@ export class DevNodeCluster {
       callMaster: (call) =>
         this.#roundTrip({ from, to: "master" }, () =>
           this.#masterApi(call.method, call.request, {
-            peerAddress: `${from}:1`,
+            peerAddress: `${from}:1`, // The port is arbitrary.
             signal: call.signal,
             deadlineMs: call.deadlineMs,
           }),
@@ -422,17 +423,19 @@ export class DevNodeCluster {
     await pause(this.clock, delayMs);
     const isLost = this.random.below(1000) < lostOf1000;
     if (isLost || this.cuts.has(direction)) await new Promise<never>(() => undefined);
-    if (this.clock.isPaused && direction.endsWith(" master")) await this.clock.untilResumed();
+    const isForPausedLeader = this.clock.isPaused && direction.endsWith(" master");
+    if (isForPausedLeader) await this.clock.untilResumed();
   }
 
-  /** Throws if the command is rejected. */
+  /** Applies a command to the cluster state. Throws if the command is rejected. */
   async propose(command: Command): Promise<void> {
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     if (!result.ok) throw new Error(result.message);
   }
 }
 
-function bodyOn(
+/** Returns the body that `node` stores for the document of a write, if any. */
+function storedBody(
   node: SimulatedNode,
   { indexUuid, shard, id }: AcknowledgedWrite,
 ): string | undefined {

@@ -18,19 +18,18 @@ import type { ReportShardStartedRequest__Output } from "../../../src/generated/q
 import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidditch/master/UnregisterNodeRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
-/** OK, OK with `acknowledged: false`, or the number of a gRPC error status. */
+/** A reply with `acknowledged: true`, one with `acknowledged: false`, or a gRPC error status. */
 export type FakeResponse = "ok" | "not-acknowledged" | status;
 
 export class FakeMaster {
   readonly registrations: RegisterNodeRequest__Output[] = [];
-  /** Node ID of each heartbeat. */
   readonly heartbeats: string[] = [];
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
   /** Reports of started and of failed shard copies. */
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
-  /** Tests can change these responses. `UnregisterNode` always succeeds. */
+  /** Response to each kind of call. Tests can change them. `UnregisterNode` always succeeds. */
   responses = {
     register: "ok" as FakeResponse,
     heartbeat: "ok" as FakeResponse,
@@ -39,7 +38,7 @@ export class FakeMaster {
   };
   readonly #events = new EventEmitter();
   #server: Server | undefined;
-  #port = 0;
+  #port = 0; // 0 until the first `start`, so that the system chooses a port.
 
   /** Listens on a free loopback port. After `stop`, listens on the same port again. */
   async start(): Promise<void> {
@@ -59,7 +58,6 @@ export class FakeMaster {
     this.#server = undefined;
   }
 
-  /** IDs of the nodes that have unregistered. */
   get unregistered(): string[] {
     return this.unregistrations.map((request) => request.node_id);
   }
@@ -97,7 +95,8 @@ export class FakeMaster {
     return ({ request }, reply) => {
       record(request);
       const response = key === undefined ? "ok" : this.responses[key];
-      if (typeof response === "number") reply({ code: response, details: "as the test says" });
+      const isErrorStatus = typeof response === "number";
+      if (isErrorStatus) reply({ code: response, details: "as the test says" });
       else reply(null, { acknowledged: response === "ok", cluster_version: 1 });
       this.#events.emit("call");
     };

@@ -1,6 +1,6 @@
 /**
  * Runs data nodes (src/devnode) in this process, with real sockets, real files and a fake master.
- * A test sends them the shard requests of a leading master, with the clients and builders here.
+ * A test acts as the leader: it builds shard requests here, and sends them with `DevNodeClient`.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,22 +23,24 @@ import { type ClientMethod, unaryCall } from "../../../src/net/protocol/grpc-cli
 import { wire } from "../../../src/net/protocol/load.js";
 import { FakeMaster } from "./fake-master.js";
 
-/** Default index and cluster of shard requests. */
+/** Default index and cluster of shard requests (calls that create, update or delete a copy). */
 export const indexUuid = "AAAAAAAAAAAAAAAAAAAAAA";
 const clusterUuid = "cluster-one";
 /** The shard that all documents and shard requests address. */
 const testShard = { index_name: "books", shard_id: 0 };
 
-const deadlineMs = 15_000;
+const callTimeoutMs = 15_000;
 
+// The gRPC method definitions of the three services of a data node.
 const data: typeof wire.DataService.service = wire.DataService.service;
 const documents: typeof wire.DocumentService.service = wire.DocumentService.service;
 const faults: typeof wire.FaultService.service = wire.FaultService.service;
 
-type Codec = Record<"requestSerialize" | "responseDeserialize", (value: never) => unknown>;
-type RequestOf<Method extends Codec> = Parameters<Method["requestSerialize"]>[0];
-type ResponseOf<Method extends Codec> = Promise<ReturnType<Method["responseDeserialize"]>>;
+type GrpcMethod = Record<"requestSerialize" | "responseDeserialize", (value: never) => unknown>;
+type RequestOf<Method extends GrpcMethod> = Parameters<Method["requestSerialize"]>[0];
+type ResponseOf<Method extends GrpcMethod> = Promise<ReturnType<Method["responseDeserialize"]>>;
 
+/** Calls one data node. `create`, `update` and `remove` act on a shard copy, not on a document. */
 export class DevNodeClient {
   readonly #client: Client;
 
@@ -62,7 +64,7 @@ export class DevNodeClient {
     return this.#call(data.GetShardInfo, { index_name: indexName, shard_id: 0 });
   }
 
-  /** With `cluster_uuid` and `epoch` (Raft term), the call appears to come from a leader. */
+  /** Returns the node's statistics. To imitate a leader, pass `cluster_uuid` and `epoch`. */
   stats(overrides: GetNodeStatsRequest = {}): ResponseOf<typeof data.GetNodeStats> {
     return this.#call(data.GetNodeStats, { include_shards: true, ...overrides });
   }
@@ -88,6 +90,7 @@ export class DevNodeClient {
     return (await this.#call(documents.ListDocuments, testShard)).document_ids.sort();
   }
 
+  /** Sends a write to a replica, as a primary does. */
   replicate(request: RequestOf<typeof documents.ReplicateDocument>): Promise<unknown> {
     return this.#call(documents.ReplicateDocument, request);
   }
@@ -101,7 +104,7 @@ export class DevNodeClient {
   }
 
   #call<Req, Res>(method: ClientMethod<Req, Res>, request: NoInfer<Req>): Promise<Res> {
-    return unaryCall(this.#client, method, { request, deadline: Date.now() + deadlineMs });
+    return unaryCall(this.#client, method, { request, deadline: Date.now() + callTimeoutMs });
   }
 }
 
@@ -139,12 +142,12 @@ export class LocalDevNodes {
         maxShards: 0, // No limit.
         labels: {},
         version: "1.0.0",
-        mode: "reference", // The full protocol.
+        mode: "reference", // Implements the full protocol, unlike the mode "go".
         ...options,
         equipment: { ...plainEquipment, ...options.equipment },
       },
       {
-        logger: createJsonLog(() => undefined, "error"),
+        logger: createJsonLog(() => undefined, "error"), // Discards all output.
         times: {
           heartbeatIntervalMs: 5,
           registerRetryMs: 5,
@@ -177,7 +180,7 @@ export class LocalDevNodes {
 export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,
-    epoch: 1,
+    epoch: 1, // Raft term of the leader.
     index_uuid: indexUuid,
     allocation_id: allocationId,
     primary_term: 1,
@@ -205,6 +208,7 @@ export function stalePrimaryRequest(
   return { ...emptyPrimaryRequest(allocationId, overrides), source: "RECOVERY_SOURCE_STALE" };
 }
 
+/** Builds the request that creates a replica, which copies its documents from `primary`. */
 export function replicaRequest(
   allocationId: string,
   primary: DevNodeHandle,

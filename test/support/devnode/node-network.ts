@@ -38,7 +38,7 @@ export interface StreamPart {
   readonly chunk: RecoverChunk__Output | undefined;
 }
 
-/** Name of the simulation-only method that returns the next part of a `Recover` stream. */
+/** The network has no streams, so `Recover` returns the first part, and this method the others. */
 export const nextPartMethod = "RecoverNext";
 
 /** Calls a method of the data node at `to`, with a deadline and cancellation. */
@@ -66,7 +66,7 @@ export function masterLinkOver(network: NodeNetwork, clock: Clock, to: string): 
         const call = { to, method, request, deadlineMs: limits.deadlineMs, signal };
         return (await network.callMaster(call)) as never; // Fits any response type.
       }),
-    // A simulated partition shows only in calls that fail.
+    // Always true: a simulated partition loses calls, but never closes the connection.
     reachable: () => Promise.resolve(true),
     close: () => undefined,
   };
@@ -77,7 +77,7 @@ export function peerLinksOver(network: NodeNetwork, clock: Clock): PeerLinks {
   const call = nodeCallerOver(network, clock);
   return {
     replicate: async (address, request, limits) =>
-      (await call(address, "ReplicateDocument", request, limits)) as never,
+      (await call(address, "ReplicateDocument", request, limits)) as never, // Fits any type.
     async *recover(address, request, signal) {
       const limits = { deadlineMs: Infinity, signal };
       let reply = (await call(address, "Recover", request, limits)) as StreamPart;

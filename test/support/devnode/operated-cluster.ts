@@ -1,4 +1,4 @@
-/** An operator's actions on a simulated cluster. Most of them advance the virtual time. */
+/** Adds a human operator's actions to `DevNodeCluster`. Most of them advance the virtual time. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
@@ -19,7 +19,7 @@ export class OperatedCluster {
     this.cluster = cluster;
   }
 
-  /** Starts a leader and the data nodes n1, n2, … */
+  /** Starts a leader and the data nodes n1, n2, … By default, all features are enabled. */
   static async start(
     nodesCount: number,
     machine: SimulatedMachine = {},
@@ -29,7 +29,7 @@ export class OperatedCluster {
     // Starts without nodes, so that they register after the feature version is set.
     const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
-    // Rounds the date down, because the cluster state stores only whole milliseconds.
+    // Counts from a fixed date, in whole milliseconds, because the state stores no fractions.
     cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
     cluster.plane.useClock(cluster.clock);
     await operated.propose({ kind: "cluster.upgrade", featureVersion });
@@ -49,7 +49,7 @@ export class OperatedCluster {
     return this.cluster.plane.fixture.state;
   }
 
-  /** Starts a stopped node. It reports its copies as initializing for `openingMs`. */
+  /** Starts a stopped node, which reports its shard copies as initializing for `openingMs`. */
   async startNode(nodeId: string, openingMs = 0): Promise<void> {
     const { clock } = this.cluster;
     const node = this.cluster.node(nodeId);
@@ -63,6 +63,7 @@ export class OperatedCluster {
     return this.finish(this.cluster.node(nodeId).stop());
   }
 
+  /** Writes a document to shard 0. Throws unless the write is acknowledged. */
   async write(indexName: string, id: string): Promise<void> {
     const write = this.cluster.write(indexName, 0, { id, body: id });
     const isAcknowledged = await this.finish(write);
@@ -75,9 +76,9 @@ export class OperatedCluster {
     await this.cluster.clock.advance(15_000);
   }
 
-  /** Runs the command-line tool quidditch-admin with the arguments in `line`. */
-  admin(line: string): ReturnType<typeof runSimulatedAdmin> {
-    return this.finish(runSimulatedAdmin(this.cluster, line));
+  /** Runs the command-line tool quidditch-admin against this cluster. */
+  admin(argumentsText: string): ReturnType<typeof runSimulatedAdmin> {
+    return this.finish(runSimulatedAdmin(this.cluster, argumentsText));
   }
 
   propose(command: Command): Promise<void> {
@@ -89,12 +90,13 @@ export class OperatedCluster {
     return this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
   }
 
+  /** Creates an index, and advances the time until all its copies are started. */
   async createIndex(name: string, shardsCount: number, replicasCount: number): Promise<void> {
     await this.requestIndex(name, shardsCount, replicasCount);
     if (!(await this.cluster.untilComplete(name))) throw new Error(`${name} does not start`);
   }
 
-  /** Records an intent for a node, such as a drain, by the operator eve. 0 means no expiry. */
+  /** Announces a planned action, such as a drain, as user "eve". It never expires by default. */
   setIntent(intent: NodeIntent["kind"], nodeId: string, expiresAtMs = 0): Promise<void> {
     const details = { replacementId: "", owner: "eve", reason: "", expiresAtMs };
     return this.propose({ kind: "node.intent", nodeId, intent, ...details });
@@ -120,8 +122,8 @@ export class OperatedCluster {
 
   /** Advances the virtual time until `work` settles, and returns its result. */
   async finish<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
-    const isInTime = await this.cluster.clock.advanceUntil(settledProbe(work), atMostMs);
-    if (!isInTime) throw new Error(`the work did not end within ${atMostMs} ms`);
+    const hasSettled = await this.cluster.clock.advanceUntil(settledProbe(work), atMostMs);
+    if (!hasSettled) throw new Error(`the work did not end within ${atMostMs} ms`);
     return work;
   }
 }

@@ -16,11 +16,11 @@ export class ProcessLifetime {
   readonly #pendingRejects = new Set<(error: Error) => void>();
   #hasEnded = false;
 
-  constructor(clock: Clock) {
+  constructor(baseClock: Clock) {
     this.clock = {
-      wallMs: () => clock.wallMs(),
-      monotonicMs: () => clock.monotonicMs(),
-      after: (delayMs, callback) => this.#after(clock, delayMs, callback),
+      wallMs: () => baseClock.wallMs(),
+      monotonicMs: () => baseClock.monotonicMs(),
+      after: (delayMs, callback) => this.#after(baseClock, delayMs, callback),
     };
   }
 
@@ -63,14 +63,14 @@ export class ProcessLifetime {
 
   #after(baseClock: Clock, delayMs: number, callback: () => void): TimerHandle {
     if (this.#hasEnded) return { cancel: () => undefined };
-    const timer = baseClock.after(delayMs, () => {
+    const baseTimer = baseClock.after(delayMs, () => {
       this.#timers.delete(handle);
       callback();
     });
     const handle = {
       cancel: () => {
         this.#timers.delete(handle);
-        timer.cancel();
+        baseTimer.cancel();
       },
     };
     this.#timers.add(handle);

@@ -24,6 +24,7 @@ export interface ChaosOptions {
 }
 
 export interface ChaosReport {
+  /** Number of documents with at least one acknowledged write. */
   readonly acknowledgedCount: number;
   /** Number of times that each action (a fault, or its repair) ran, by the action's name. */
   readonly actionCounts: Readonly<Record<string, number>>;
@@ -35,20 +36,22 @@ export interface ChaosReport {
 }
 
 const indexName = "books";
+/** Maximum virtual time for the restore, and again for the recovery after the faults. */
 const settleMsMax = 400_000;
 const documentsPerShardCount = 60;
-/** Crash points while a node creates, recovers or deletes a copy. */
-const crashPoints = crashSteps.filter((step) => step !== "now");
+/** Steps of creating, recovering or deleting a copy at which a node can be made to crash. */
+const laterCrashSteps = crashSteps.filter((step) => step !== "now");
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const cluster = await DevNodeCluster.withNodes(options.seed, options.nodesCount);
-  await cluster.createIndex(indexName, options.shardsCount, 1);
+  const replicasCount = 1;
+  await cluster.createIndex(indexName, options.shardsCount, replicasCount);
   await cluster.untilComplete(indexName);
   const injector = new FaultInjector(cluster, options);
   injector.begin();
   const { backupAtMs, faultsMs } = options;
   await cluster.clock.advance(backupAtMs ?? 0);
-  const backup = cluster.plane.fixture.state;
+  const backup = cluster.plane.fixture.state; // The state is immutable, so no copy is needed.
   await cluster.clock.advance(faultsMs - (backupAtMs ?? 0));
   injector.end();
   if (backupAtMs !== undefined) {
@@ -57,7 +60,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     await restoring;
   }
   // After a restore, shards that need an operator's decision may stay unassigned.
-  const mayStayUnassigned = backupAtMs === undefined ? (): boolean => false : isUndecided;
+  const mayStayUnassigned = backupAtMs === undefined ? (): boolean => false : needsOperator;
   const hasSettled = await cluster.clock.advanceUntil(
     () => isSettled(cluster, mayStayUnassigned),
     settleMsMax,
@@ -74,7 +77,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     actionCounts: Object.fromEntries(injector.actionCounts),
     violations,
     copies: describeCopies(cluster),
-    undecidedCount: cluster.plane.fixture.index(indexName).shards.filter(isUndecided).length,
+    undecidedCount: cluster.plane.fixture.index(indexName).shards.filter(needsOperator).length,
   };
 }
 
@@ -94,8 +97,8 @@ function isSettled(
   return index.shards.every((shard) => mayStayUnassigned(shard) || hasRecovered(shard));
 }
 
-/** True if the primary's files are missing, so that an operator must choose a copy. */
-function isUndecided(shard: ShardRecord): boolean {
+/** True if the primary's files are missing, so that an operator must choose a new primary. */
+function needsOperator(shard: ShardRecord): boolean {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" && primary.reason === "copy_missing";
 }
@@ -108,14 +111,14 @@ class FaultInjector {
   readonly #options: ChaosOptions;
   readonly #random: Random;
   /** Documents with a pending write, as `shard/id`. */
-  readonly #writing = new Set<string>();
+  readonly #pendingDocuments = new Set<string>();
   #isRunning = false;
   #writesCount = 0;
 
   constructor(cluster: DevNodeCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    // Any offset will do: the numbers must only differ from the cluster's.
+    // 77 is arbitrary: the seed must only differ from that of the cluster.
     this.#random = createRandom(options.seed + 77);
   }
 
@@ -129,11 +132,11 @@ class FaultInjector {
   end(): void {
     this.#isRunning = false;
     const { nodes, plane } = this.#cluster;
-    this.#heal();
+    this.#healNetwork();
     if (!plane.leader().isSelf) plane.setLeading(true);
     for (const node of nodes.values()) {
       if (node.isUp) node.setFaults({}); // Clears the faults.
-      this.#start(node);
+      this.#startIfDown(node);
     }
   }
 
@@ -151,21 +154,21 @@ class FaultInjector {
   #scheduleWrite(): void {
     this.#cluster.clock.after(1 + this.#random.below(40), () => {
       if (!this.#isRunning) return;
-      this.#write();
+      this.#writeRandomDocument();
       this.#scheduleWrite();
     });
   }
 
-  /** Writes a random document, unless a write to it is pending: either one could win. */
-  #write(): void {
+  /** Writes a random document, unless a write to it is pending: two writes have no known order. */
+  #writeRandomDocument(): void {
     const shard = this.#random.below(this.#options.shardsCount);
     const id = `d${String(this.#random.below(documentsPerShardCount))}`;
     const key = `${String(shard)}/${id}`;
-    if (this.#writing.has(key)) return;
-    this.#writing.add(key);
+    if (this.#pendingDocuments.has(key)) return;
+    this.#pendingDocuments.add(key);
     this.#writesCount += 1;
     const done = (): void => {
-      this.#writing.delete(key);
+      this.#pendingDocuments.delete(key);
     };
     this.#cluster.write(indexName, shard, { id, body: String(this.#writesCount) }).then(done, done);
   }
@@ -173,17 +176,17 @@ class FaultInjector {
   #runRandomAction(): void {
     // "cut" is listed twice, which makes it twice as likely.
     const actions: readonly (readonly [name: string, run: () => void])[] = [
-      ["crash", this.#crash.bind(this, "process")],
-      ["power", this.#crash.bind(this, "power")],
+      ["crash", this.#crashAndRestart.bind(this, "process")],
+      ["power", this.#crashAndRestart.bind(this, "power")],
       ["blackout", this.#blackout.bind(this)],
-      ["stop", this.#stop.bind(this)],
-      ["cut", this.#cut.bind(this)],
-      ["heal", this.#heal.bind(this)],
+      ["stop", this.#stopAndRestart.bind(this)],
+      ["cut", this.#cutRandomLink.bind(this)],
+      ["heal", this.#healNetwork.bind(this)],
       ["network", this.#changeNetwork.bind(this)],
       ["leader", this.#changeLeader.bind(this)],
       ["step", this.#crashAtStep.bind(this)],
       ["slow", this.#slowDownRecoveries.bind(this)],
-      ["cut", this.#cut.bind(this)],
+      ["cut", this.#cutRandomLink.bind(this)],
       ["replicas", this.#changeReplicaCount.bind(this)],
     ];
     const [name, run] = assertDefined(actions[this.#random.below(actions.length)], "an action");
@@ -196,23 +199,23 @@ class FaultInjector {
     return this.#cluster.node(`n${String(number)}`);
   }
 
-  #crash(kind: "process" | "power", node: SimulatedNode = this.#randomNode()): void {
+  #crashAndRestart(kind: "process" | "power", node: SimulatedNode = this.#randomNode()): void {
     if (!node.isUp) return;
     node.crash(kind);
     const downMsMax = this.#random.below(3) === 0 ? 20_000 : 1_500;
     this.#cluster.clock.after(this.#random.below(downMsMax), () => {
-      this.#start(node);
+      this.#startIfDown(node);
     });
   }
 
-  /** Sets a random crash point on a random node, and later restarts the node if it is down. */
+  /** Makes a random node crash at a random step, and later restarts the node if it is down. */
   #crashAtStep(): void {
     const node = this.#randomNode();
-    const crashAt = crashPoints[this.#random.below(crashPoints.length)];
+    const crashAt = laterCrashSteps[this.#random.below(laterCrashSteps.length)];
     if (!node.isUp || crashAt === undefined) return;
     node.setFaults({ crashAt });
     this.#cluster.clock.after(3_000 + this.#random.below(20_000), () => {
-      this.#start(node);
+      this.#startIfDown(node);
     });
   }
 
@@ -226,23 +229,23 @@ class FaultInjector {
   /** With a probability of 1/4, cuts the power of all nodes. */
   #blackout(): void {
     if (this.#random.below(4) !== 0) return;
-    for (const node of this.#cluster.nodes.values()) this.#crash("power", node);
+    for (const node of this.#cluster.nodes.values()) this.#crashAndRestart("power", node);
   }
 
-  #stop(): void {
+  #stopAndRestart(): void {
     const node = this.#randomNode();
     if (!node.isUp) return;
     const downMs = this.#random.below(5_000);
     // Unregistering is slow on a bad network, so the node restarts only after it has stopped.
     const stopped = node.stop().then(() => {
       this.#cluster.clock.after(downMs, () => {
-        this.#start(node);
+        this.#startIfDown(node);
       });
     });
     this.#reportIfRejected(stopped);
   }
 
-  #start(node: SimulatedNode): void {
+  #startIfDown(node: SimulatedNode): void {
     if (!node.isUp && !node.isStarting) this.#reportIfRejected(node.start());
   }
 
@@ -252,7 +255,7 @@ class FaultInjector {
     });
   }
 
-  #cut(): void {
+  #cutRandomLink(): void {
     const from = this.#randomNode().nodeId;
     const to = this.#random.below(2) === 0 ? "master" : this.#randomNode().nodeId;
     const isOneWay = this.#random.below(3) === 0;
@@ -260,7 +263,7 @@ class FaultInjector {
     else this.#cluster.cut(from, to);
   }
 
-  #heal(): void {
+  #healNetwork(): void {
     this.#cluster.cuts.clear();
     this.#cluster.networkConditions = healthyNetwork;
   }
@@ -271,6 +274,7 @@ class FaultInjector {
     this.#cluster.networkConditions = { delayMsMax, lostOf1000 };
   }
 
+  /** Makes the only master step down, and lead again in a new term within 2 s. */
   #changeLeader(): void {
     const { plane, clock } = this.#cluster;
     if (!plane.leader().isSelf) return;

@@ -6,7 +6,7 @@ import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 
-/** Shared by all monitors, because each call of `testDeps` starts real timers. */
+/** Default dependencies. All monitors share them, because each `testDeps` starts real timers. */
 let baseDeps: MonitorDeps | undefined;
 
 export function findingsMonitorOf(
@@ -14,7 +14,7 @@ export function findingsMonitorOf(
   overrides: Partial<MonitorDeps> = {},
 ): FindingsMonitor {
   baseDeps ??= testDeps(new FakeControlPlane(clock), clock);
-  // A real advisor explains why copies are unassigned. This stub never does.
+  // A real advisor explains why shard copies are unassigned. This stub returns no explanation.
   const advisor = { isSlow: false, of: () => Promise.resolve(undefined) };
   return new FindingsMonitor(
     {

@@ -12,12 +12,13 @@ import { silentLogger } from "../cluster/silent-logger.js";
 interface JoinDeps extends Partial<Pick<NodeOptions, "tier" | "labels" | "version" | "maxShards">> {
   readonly nodeId: string;
   readonly address: string;
+  /** True to register like the older data node that is written in Go. */
   readonly isGo?: boolean;
   readonly masters: Masters<DialedLink>;
   readonly clock: Clock;
 }
 
-/** `loop` registers the node and sends heartbeats until `stop`, which also closes the node. */
+/** Starts a `loop` that registers the node and sends heartbeats. `stop` also closes the node. */
 export function joinCluster(
   node: NodeBehaviour,
   { nodeId, address, isGo = false, masters, clock, ...attributes }: JoinDeps,
@@ -38,10 +39,11 @@ export function joinCluster(
       node.onRegistered();
     },
   };
-  const stopping = new AbortController();
-  const loop = (isGo ? registerLikeGo : membership.keepMembership)(deps, stopping.signal);
+  const loopController = new AbortController();
+  const runLoop = isGo ? registerLikeGo : membership.keepMembership;
+  const loop = runLoop(deps, loopController.signal);
   const stop = async (): Promise<void> => {
-    stopping.abort();
+    loopController.abort();
     await loop;
     if (isRegistered) {
       await membership.unregister(masters, deps.request(), stopGraceMs).catch(() => undefined);

@@ -40,8 +40,9 @@ import {
 } from "./node-network.js";
 import { joinCluster } from "./simulated-membership.js";
 
-/** Maximum number of outgoing recovery streams. Beyond it, the oldest is dropped. */
+/** Maximum number of outgoing recovery streams. Beyond this number, the oldest is dropped. */
 const streamsCountMax = 64;
+/** A primary streams its documents to a recovering copy in parts of at most this size. */
 const documentsPerPartMax = 8;
 
 /** Load of an idle machine with an empty disk of 1 TiB. */
@@ -62,7 +63,7 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** Maximum number of shards on the node, or 0 for no limit. */
   readonly maxShards?: number;
-  /** Disk size, copy size and recovery speed. Default: `plainEquipment`. */
+  /** Disk size, copy size and recovery speed. By default, none of them is simulated. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
@@ -96,6 +97,7 @@ export interface HeldShard extends ShardRecord {
 export interface SimulatedNode {
   readonly nodeId: string;
   readonly address: string;
+  /** Kind of search engine. Only other implementations of this interface set it. */
   readonly engineKind?: string;
   /** True while the process serves requests. */
   readonly isUp: boolean;
@@ -110,7 +112,7 @@ export interface SimulatedNode {
   stop(): Promise<void>;
   /** Serves a gRPC call, or the next part of a stream. Errors have a gRPC status in `code`. */
   handle(method: string, request: object): Promise<object>;
-  /** Empty while the node is down. */
+  /** Returns the shard copies on the node. Empty while the node is down. */
   heldShards(): readonly HeldShard[];
   /** Returns the documents of a copy. Empty if the copy is missing or unreadable. */
   documents(indexUuid: string, shard: number): readonly StoredDocument[];
@@ -142,7 +144,7 @@ class SimulatedDevNode implements SimulatedNode {
   readonly address: string;
   readonly #deps: SimulatedNodeDeps;
   #lifetime: ProcessLifetime | undefined; // Set when a start begins.
-  #process: RunningProcess | undefined; // Set when it is complete.
+  #process: RunningProcess | undefined; // Set when the start is complete.
   #lastStreamId = 0;
   #startsCount = 0;
 
@@ -164,7 +166,7 @@ class SimulatedDevNode implements SimulatedNode {
     assert(this.#lifetime === undefined, "the node must be down before it starts");
     const lifetime = new ProcessLifetime(this.#deps.clock);
     this.#lifetime = lifetime;
-    const process = await this.#open(lifetime);
+    const process = await this.#startProcess(lifetime);
     if (!lifetime.hasEnded) this.#process = process;
   }
 
@@ -217,12 +219,13 @@ class SimulatedDevNode implements SimulatedNode {
     gate.set({ ...noFaults, ...faults });
   }
 
+  /** Empty if the node is down, or is a `GoNode` instead of the default `ReferenceNode`. */
   #copies(): ReturnType<ReferenceNode["copies"]> {
     const node = this.#process?.node;
     return node instanceof ReferenceNode ? node.copies() : [];
   }
 
-  async #open(lifetime: ProcessLifetime): Promise<RunningProcess> {
+  async #startProcess(lifetime: ProcessLifetime): Promise<RunningProcess> {
     const { nodeId, address, files, isGo = false, hidesDisk = false } = this.#deps;
     const { clock } = lifetime;
     const network: NodeNetwork = {
@@ -261,18 +264,18 @@ class SimulatedDevNode implements SimulatedNode {
   async #serve(process: RunningProcess, method: string, request: object): Promise<object> {
     if (method === nextPartMethod) return this.#nextPart(process, request as StreamPart);
     await process.gate.pass();
-    if (method === "Recover") return this.#recover(process, request);
+    if (method === "Recover") return this.#startRecoveryStream(process, request);
     const isDataService = Object.hasOwn(process.node.data, method);
     const service = isDataService ? wire.DataService : wire.DocumentService;
     const handlers: unknown = isDataService ? process.node.data : process.node.documents;
-    const calls = handlers as Readonly<Record<string, UnaryCall<object, object>>>;
-    const call = assertDefined(calls[method], `the node must implement ${method}`);
+    const handlersByMethod = handlers as Readonly<Record<string, UnaryCall<object, object>>>;
+    const handler = assertDefined(handlersByMethod[method], `the node must implement ${method}`);
     // Both messages are encoded and decoded, as on a real connection.
-    const response = await call(receivedRequest(service.service, method, request));
+    const response = await handler(receivedRequest(service.service, method, request));
     return receivedResponse(service.service, method, response);
   }
 
-  #recover(process: RunningProcess, request: object): StreamPart {
+  #startRecoveryStream(process: RunningProcess, request: object): StreamPart {
     const received = receivedRequest(wire.DocumentService.service, "Recover", request);
     const chunks = process.node.documents.Recover(received as RecoverRequest__Output);
     const { streams } = process;
@@ -285,20 +288,20 @@ class SimulatedDevNode implements SimulatedNode {
 
   /** Returns the next part, or the last one again if the request is a retry. */
   #nextPart(process: RunningProcess, request: Pick<StreamPart, "stream" | "part">): StreamPart {
-    const { stream, part } = request;
-    const open = process.streams.get(stream);
-    const lastPart = open?.lastSent?.part ?? -1;
-    if (open?.lastSent !== undefined && part === lastPart) return open.lastSent;
-    if (open === undefined || part !== lastPart + 1) {
+    const { stream: streamId, part } = request;
+    const stream = process.streams.get(streamId);
+    const lastPart = stream?.lastSent?.part ?? -1; // The first part has the number 0.
+    if (stream?.lastSent !== undefined && part === lastPart) return stream.lastSent;
+    if (stream === undefined || part !== lastPart + 1) {
       throw new CallError(status.UNAVAILABLE, "the stream has ended");
     }
-    const next = open.parts.next();
+    const next = stream.parts.next();
     const chunk =
       next.done === true
         ? undefined
         : receivedResponse(wire.DocumentService.service, "Recover", next.value);
-    const lastSent = { stream, part, chunk: chunk as StreamPart["chunk"] };
-    process.streams.set(stream, { ...open, lastSent });
+    const lastSent = { stream: streamId, part, chunk: chunk as StreamPart["chunk"] };
+    process.streams.set(streamId, { ...stream, lastSent });
     return lastSent;
   }
 
@@ -319,7 +322,7 @@ export function heldShardOf(copy: ControlledCopy): HeldShard {
   return { ...copy.record, actingTerm: copy.authority?.term, failure: copy.failure };
 }
 
-/** Lists the documents of a Go node. The casts are safe, because its handlers are synchronous. */
+/** Lists the document IDs of a Go node. The casts are safe: its handlers return no promises. */
 function goDocumentIds({ data, documents }: DevNodeBehaviour): string[] {
   const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
   return (stats.shards ?? []).flatMap((shard) => {
