@@ -1,7 +1,7 @@
 /**
  * Runs a coordination node (the REST front end of the older Go implementation) against this
- * project's masters, for the import test. Without the Go binary, a stub serves only `_search`. Like
- * the real node, it reads the routing table and counts the documents of each shard.
+ * project's masters, for the import test. Without the Go binary, a stub serves only `_search`. The
+ * stub reads the routing table, like the real node, and adds up the document counts of the shards.
  */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
@@ -17,15 +17,16 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Runs the binary in `goFolder` if given, or the stub. Files and logs go into `folder`. */
+/** Runs the Go binary in `goFolder` if given, or the stub. Files and logs go into `folder`. */
 export async function startCoordination(
   folder: string,
   goFolder: string | undefined,
-  master: string,
+  masterAddress: string,
 ): Promise<Coordination> {
   const [rest_port = 0, grpc_port, metrics_port] = await freePorts(3);
-  if (goFolder === undefined) return startStub(rest_port, master);
-  const config = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
+  if (goFolder === undefined) return startStub(rest_port, masterAddress);
+  const ports = { rest_port, grpc_port, metrics_port };
+  const config = { ...ports, master_addr: masterAddress, python_enabled: false };
   const name = "new-coordination";
   const node = goProgram(folder, goFolder, { program: "go-coordination", name, config });
   node.start();
@@ -46,8 +47,8 @@ async function startStub(port: number, masterAddress: string): Promise<Coordinat
   const server: Server = createServer((request, response) => {
     const indexName = /^\/([^/]+)\/_search$/.exec(request.url ?? "")?.[1] ?? "";
     countDocuments(master, indexName).then(
-      (value) => {
-        response.end(JSON.stringify({ hits: { total: { value, relation: "eq" } } }));
+      (count) => {
+        response.end(JSON.stringify({ hits: { total: { value: count, relation: "eq" } } }));
       },
       (error: unknown) => {
         response.writeHead(500).end(String(error));
@@ -65,18 +66,18 @@ async function startStub(port: number, masterAddress: string): Promise<Coordinat
   };
 }
 
-async function countDocuments(master: MasterClient, name: string): Promise<number> {
+async function countDocuments(master: MasterClient, indexName: string): Promise<number> {
   const { routing_table: table, nodes } = await master.state();
-  const shards = Object.values(table?.indices[name]?.shards ?? {});
-  if (shards.length === 0) throw new Error(`index ${name} not found in routing table`);
+  const shards = Object.values(table?.indices[indexName]?.shards ?? {});
+  if (shards.length === 0) throw new Error(`index ${indexName} not found in routing table`);
   let total = 0;
   for (const { shard_id: shard, allocation } of shards) {
     const node = nodes.find((candidate) => candidate.node_id === allocation?.node_id);
     if (allocation?.state !== "SHARD_STATE_STARTED" || node === undefined) {
-      throw new Error(`shard ${String(shard)} of ${name} is not started`);
+      throw new Error(`shard ${String(shard)} of ${indexName} is not started`);
     }
     const client = new GoDataNodeClient(node.grpc_port);
-    total += await client.count(name, shard);
+    total += await client.count(indexName, shard);
     client.close();
   }
   return total;

@@ -8,39 +8,39 @@ import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";
 
 export class GoDataNodeClient {
-  readonly #data: InstanceType<typeof wire.DataService>;
-  readonly #documents: DocumentClient;
+  readonly #dataService: InstanceType<typeof wire.DataService>;
+  readonly #documentClient: DocumentClient;
 
   constructor(port: number) {
     const address = `127.0.0.1:${String(port)}`;
-    this.#data = new wire.DataService(address, credentials.createInsecure());
-    this.#documents = new DocumentClient(port);
+    this.#dataService = new wire.DataService(address, credentials.createInsecure());
+    this.#documentClient = new DocumentClient(port);
   }
 
-  /** Creates a shard. Returns true, because `eventually` retries after undefined. */
+  /** Returns true, so that it can be a probe of `eventually`, which retries after undefined. */
   async create(indexName: string, shard: number): Promise<true> {
     const request = { index_name: indexName, shard_id: shard };
     await unary<CreateShardResponse__Output>((deadline, callback) => {
-      this.#data.CreateShard(request, { deadline }, callback);
+      this.#dataService.CreateShard(request, { deadline }, callback);
     });
     return true;
   }
 
-  async put(indexName: string, shard: number, id: string): Promise<void> {
-    await this.#documents.put(indexName, shard, id);
+  async put(indexName: string, shard: number, documentId: string): Promise<void> {
+    await this.#documentClient.put(indexName, shard, documentId);
   }
 
   async count(indexName: string, shard: number): Promise<number> {
     const query = Buffer.from('{"match_all":{}}');
     const request = { index_name: indexName, shard_id: shard, query };
     const response = await unary<SearchResponse__Output>((deadline, callback) => {
-      this.#data.Search(request, { deadline }, callback);
+      this.#dataService.Search(request, { deadline }, callback);
     });
     return response.hits?.total?.value ?? 0;
   }
 
   close(): void {
-    this.#data.close();
-    this.#documents.close();
+    this.#dataService.close();
+    this.#documentClient.close();
   }
 }

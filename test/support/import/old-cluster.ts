@@ -1,12 +1,12 @@
 /**
  * Starts a cluster of the older Go implementation, for tests of `quidditch-admin import`. A real
  * cluster runs the Go programs. A recorded cluster has a stub master that serves a recorded state,
- * and data nodes (src/devnode) that imitate the Go node. Both kinds have the same indices:
+ * and data nodes (src/devnode) that imitate the Go data node. Both kinds have the same indices:
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
- * - `copies`, created with one replica, so two nodes have its shard and the Go master lists one;
- * - `Old`, whose name this project's masters reject;
+ * - `copies`, with one replica: two nodes have its shard, but the Go master lists only one of them;
+ * - `Old`, whose upper-case name this project's masters reject;
  * - `late`, only after {@link OldCluster.createLateIndex}.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -22,10 +22,11 @@ import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../proces
 import { GoDataNodeClient } from "./go-data-node-client.js";
 
 /** Recorded state of a real Go master. With RECORD_GO_MASTER set, `startReal` rewrites it. */
-const recording = new URL("go-master.json", import.meta.url);
+const recordingFile = new URL("go-master.json", import.meta.url);
 const nodeIds = ["data-1", "data-2", "data-3"] as const;
 const timeoutMs = 60_000;
 
+/** Number of documents, by index name. Each other index gets at most one document. */
 export const documentCounts: Readonly<Record<string, number>> = { books: 30, films: 20 };
 
 export interface OldCluster {
@@ -41,7 +42,7 @@ export interface OldCluster {
   close(): Promise<void>;
 }
 
-/** Prepares a binary from `goFolder` without starting it. Its files go into `folder`. */
+/** Writes the config file of a binary in `goFolder` into `folder`. Does not start the process. */
 export function goProgram(
   folder: string,
   goFolder: string,
@@ -49,10 +50,10 @@ export function goProgram(
 ): ManagedProcess {
   const directory = join(folder, name);
   mkdirSync(directory, { recursive: true });
-  const file = join(folder, `${name}.yaml`);
+  const configFile = join(folder, `${name}.yaml`);
   const fullConfig = { node_id: name, bind_addr: "127.0.0.1", data_dir: directory, ...config };
-  writeFileSync(file, JSON.stringify(fullConfig));
-  const command = { program: join(goFolder, program), args: ["--config", file] };
+  writeFileSync(configFile, JSON.stringify(fullConfig));
+  const command = { program: join(goFolder, program), args: ["--config", configFile] };
   return new ManagedProcess(name, command, join(folder, `${name}.log`));
 }
 
@@ -64,25 +65,23 @@ export async function startOldCluster(
   return goFolder === undefined ? startRecorded(folder) : startReal(folder, goFolder);
 }
 
-type Nodes = ReadonlyMap<string, ManagedProcess>;
-
 function nodeControls(
   folder: string,
-  processes: Nodes,
+  dataNodes: ReadonlyMap<string, ManagedProcess>,
 ): Pick<OldCluster, "kill" | "start" | "folderOf"> {
   return {
     kill: async (nodeId) => {
-      await processes.get(nodeId)?.kill();
+      await dataNodes.get(nodeId)?.kill();
     },
-    start: (nodeId) => processes.get(nodeId)?.start(),
+    start: (nodeId) => dataNodes.get(nodeId)?.start(),
     folderOf: (nodeId) => join(folder, nodeId),
   };
 }
 
 async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
-  for (const node of processes) {
-    await node.kill();
-    node.close();
+  for (const managed of processes) {
+    await managed.kill();
+    managed.close();
   }
 }
 
@@ -92,45 +91,45 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   const ports = await freePorts(11);
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
-  const config = { raft_port: portAt(1), grpc_port: portAt(0) };
+  const masterConfig = { raft_port: portAt(1), grpc_port: portAt(0) };
   const goMaster = goProgram(folder, goFolder, {
     program: "go-master",
     name: "old",
-    config,
+    config: masterConfig,
   });
   goMaster.start();
   const client = new MasterClient(master);
   const hasLeader = async (): Promise<true | undefined> =>
     (await client.state()).master_node === null ? undefined : true;
   await eventually("the Go master leads", hasLeader, timeoutMs);
-  const processes = new Map<string, ManagedProcess>();
+  const dataNodes = new Map<string, ManagedProcess>();
   for (const [position, name] of nodeIds.entries()) {
     const [grpc_port, metrics_port] = [portAt(2 + position), portAt(5 + position)];
     const nodeConfig = { grpc_port, metrics_port, master_addr: master };
     const node = goProgram(folder, goFolder, { program: "go-data", name, config: nodeConfig });
-    processes.set(name, node);
+    dataNodes.set(name, node);
     node.start();
   }
   const hasAllNodes = async (): Promise<true | undefined> =>
     (await client.state()).nodes.length === nodeIds.length || undefined;
   await eventually("the data nodes have registered", hasAllNodes, timeoutMs);
   const [rest_port, grpc_port, metrics_port] = [portAt(8), portAt(9), portAt(10)];
-  const rest = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
+  const ownPorts = { rest_port, grpc_port, metrics_port };
   // The coordination node serves the REST API.
   const coordination = goProgram(folder, goFolder, {
     program: "go-coordination",
     name: "old-coordination",
-    config: rest,
+    config: { ...ownPorts, master_addr: master, python_enabled: false },
   });
   coordination.start();
   const callRest = async (method: string, path: string, body?: object): Promise<boolean> => {
     const headers = { "content-type": "application/json" };
-    const sent = body === undefined ? {} : { body: JSON.stringify(body), headers };
+    const content = body === undefined ? {} : { body: JSON.stringify(body), headers };
     const response = await fetch(`http://127.0.0.1:${String(rest_port)}${path}`, {
       method,
-      ...sent,
+      ...content,
     });
-    await response.arrayBuffer();
+    await response.arrayBuffer(); // Reads the body to free the connection.
     return response.ok;
   };
   const isUp = async (): Promise<true | undefined> => (await callRest("GET", "/")) || undefined;
@@ -139,7 +138,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     const index = { number_of_shards: shards, number_of_replicas: replicas };
     if (!(await callRest("PUT", `/${name}`, { settings: { index } }))) throw new Error(name);
   };
-  const put = (name: string, id: number): Promise<void> =>
+  const putDocument = (name: string, id: number): Promise<void> =>
     // Retries, because the Go master acknowledges a new index before its shards exist.
     eventually(
       `a document in ${name}`,
@@ -150,24 +149,24 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   await createIndex("films", 2);
   await createIndex("again", 2);
   for (const [name, count] of Object.entries({ ...documentCounts, again: 5 })) {
-    for (let id = 0; id < count; id += 1) await put(name, id);
+    for (let id = 0; id < count; id += 1) await putDocument(name, id);
   }
   await callRest("DELETE", "/again");
   await createIndex("again", 1);
-  await put("again", 7);
+  await putDocument("again", 7);
   await createIndex("copies", 1, 1);
   await createIndex("Old", 1);
-  await put("Old", 1);
+  await putDocument("Old", 1);
   if (globalThis.process.env["RECORD_GO_MASTER"] !== undefined) {
-    writeFileSync(recording, `${JSON.stringify(await client.state(), undefined, 2)}\n`);
+    writeFileSync(recordingFile, `${JSON.stringify(await client.state(), undefined, 2)}\n`);
   }
   return {
-    ...nodeControls(folder, processes),
+    ...nodeControls(folder, dataNodes),
     master,
     state: () => client.state(),
     createLateIndex: async () => {
       await createIndex("late", 1);
-      await put("late", 1);
+      await putDocument("late", 1);
     },
     stopMaster: async () => {
       await coordination.kill();
@@ -175,18 +174,18 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     },
     close: async () => {
       client.close();
-      await killAll([...processes.values(), coordination, goMaster]);
+      await killAll([...dataNodes.values(), coordination, goMaster]);
     },
   };
 }
 
 async function startRecorded(folder: string): Promise<OldCluster> {
-  const recorded = JSON.parse(readFileSync(recording, "utf8")) as ClusterStateResponse__Output;
+  const recorded = JSON.parse(readFileSync(recordingFile, "utf8")) as ClusterStateResponse__Output;
   const ports = await freePorts(nodeIds.length);
-  const portOf = new Map(nodeIds.map((nodeId, at) => [nodeId as string, ports[at] ?? 0]));
+  const portById = new Map(nodeIds.map((nodeId, i) => [nodeId as string, ports[i] ?? 0]));
   let state: ClusterStateResponse__Output = {
     ...recorded,
-    nodes: recorded.nodes.map((node) => ({ ...node, grpc_port: portOf.get(node.node_id) ?? 0 })),
+    nodes: recorded.nodes.map((node) => ({ ...node, grpc_port: portById.get(node.node_id) ?? 0 })),
   };
   const server = new Server();
   server.addService(wire.MasterService.service, {
@@ -200,21 +199,21 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   const bind = promisify(server.bindAsync.bind(server));
   const port = await bind("127.0.0.1:0", ServerCredentials.createInsecure());
   const master = `127.0.0.1:${String(port)}`;
-  const processes = new Map(
+  const dataNodes = new Map(
     nodeIds.map((name) => {
-      const args = ["--node-id", name, "--grpc-port", String(portOf.get(name)), "--mode", "go"];
+      const args = ["--node-id", name, "--grpc-port", String(portById.get(name)), "--mode", "go"];
       const locations = ["--master", master, "--data-dir", join(folder, name)];
       const command = { program: devnodeProgram, args: [...args, ...locations] };
       return [name, new ManagedProcess(name, command, join(folder, `${name}.log`))];
     }),
   );
-  for (const node of processes.values()) node.start();
+  for (const node of dataNodes.values()) node.start();
   // Creates the shards of an index, and spreads its documents over them.
   const fillIndex = async (name: string): Promise<void> => {
-    const table = state.routing_table?.indices[name]?.shards ?? {};
-    const shards = Object.values(table);
+    const shardsByNumber = state.routing_table?.indices[name]?.shards ?? {};
+    const shards = Object.values(shardsByNumber);
     for (const [offset, { shard_id: shard, allocation }] of shards.entries()) {
-      const client = new GoDataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
+      const client = new GoDataNodeClient(portById.get(allocation?.node_id ?? "") ?? 0);
       await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
       const documentCount = documentCounts[name] ?? 1;
       for (let id = offset; id < documentCount; id += shards.length)
@@ -223,9 +222,9 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     }
   };
   for (const { index_name: name } of state.indices) if (name !== "copies") await fillIndex(name);
-  await fillCopies(state, portOf);
+  await fillCopiesIndex(state, portById);
   return {
-    ...nodeControls(folder, processes),
+    ...nodeControls(folder, dataNodes),
     master,
     state: () => Promise.resolve(state),
     createLateIndex: async () => {
@@ -238,35 +237,35 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     },
     close: async () => {
       server.forceShutdown();
-      await killAll(processes.values());
+      await killAll(dataNodes.values());
     },
   };
 }
 
-/** Creates the shard of `copies` twice: empty on its routed node, and with data on another. */
-async function fillCopies(
+/** Creates the shard of the index `copies` twice: empty on its routed node, filled on another. */
+async function fillCopiesIndex(
   state: ClusterStateResponse__Output,
-  portOf: ReadonlyMap<string, number>,
+  portById: ReadonlyMap<string, number>,
 ): Promise<void> {
   const routedNodeId = state.routing_table?.indices["copies"]?.shards[0]?.allocation?.node_id;
-  const other = nodeIds.find((nodeId) => nodeId !== routedNodeId) ?? "";
-  for (const nodeId of [routedNodeId ?? "", other]) {
-    const client = new GoDataNodeClient(portOf.get(nodeId) ?? 0);
+  const unlistedNodeId = nodeIds.find((nodeId) => nodeId !== routedNodeId) ?? "";
+  for (const nodeId of [routedNodeId ?? "", unlistedNodeId]) {
+    const client = new GoDataNodeClient(portById.get(nodeId) ?? 0);
     await client.create("copies", 0);
-    if (nodeId === other) await client.put("copies", 0, "d0");
+    if (nodeId === unlistedNodeId) await client.put("copies", 0, "d0");
     client.close();
   }
 }
 
 /** Adds the index `late`, modelled on the first index with one shard. */
 function withLateIndex(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
-  const [index] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
+  const [template] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
   const table = state.routing_table;
-  const template = table?.indices[index?.index_name ?? ""];
-  if (index === undefined || table === null || template === undefined)
+  const templateRouting = table?.indices[template?.index_name ?? ""];
+  if (template === undefined || table === null || templateRouting === undefined)
     throw new Error("the recording has no index with one shard");
-  const late = { ...index, index_name: "late", index_uuid: "late-uuid" };
-  const indices = { ...table.indices, late: { ...template, index_name: "late" } };
+  const late = { ...template, index_name: "late", index_uuid: "late-uuid" };
+  const indices = { ...table.indices, late: { ...templateRouting, index_name: "late" } };
   return {
     ...state,
     version: state.version + 3, // Any higher version shows that the state has changed.

@@ -18,7 +18,7 @@
 # OWNER (a PID: when that process exits, both servers are killed and DIR is removed).
 set -euo pipefail
 
-packages=(kubernetes-server=1.34 kubernetes-client=1.34 etcd=3)
+conda_packages=(kubernetes-server=1.34 kubernetes-client=1.34 etcd=3)
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 verb=${1:-help}
@@ -28,9 +28,9 @@ part=${3:-}
 
 say() { echo "apiserver.sh: $*" >&2; }
 
-find_program() {
+find_apiserver() {
   if [ -z "${QUIDDITCH_API_SERVER:-}" ]; then
-    "$here/../conda-program.sh" kube-apiserver "${packages[@]}"
+    "$here/../conda-program.sh" kube-apiserver "${conda_packages[@]}"
   elif [ -x "$QUIDDITCH_API_SERVER" ]; then
     echo "$QUIDDITCH_API_SERVER"
   else
@@ -39,12 +39,12 @@ find_program() {
   fi
 }
 
-# Sets `program`. Prefers etcd and kubectl from the folder of kube-apiserver to those on the PATH.
-use_programs() {
-  program=$(find_program)
-  PATH=$(dirname "$program"):$PATH
+# Sets `binary` to kube-apiserver. Puts its folder first on the PATH, for etcd and kubectl.
+locate_programs() {
+  binary=$(find_apiserver)
+  PATH=$(dirname "$binary"):$PATH
   if ! command -v etcd > /dev/null; then
-    say "there is no etcd beside $program or on the PATH; to install one, unset QUIDDITCH_API_SERVER"
+    say "there is no etcd beside $binary or on the PATH; to install one, unset QUIDDITCH_API_SERVER"
     return 1
   fi
 }
@@ -63,12 +63,12 @@ free_port() {
   return 1
 }
 
-keep_port() { # keep_port FILE: prints the port in DIR/FILE, which stays the same after a restart
+saved_port() { # saved_port FILE: prints the port in DIR/FILE; the first call chooses and saves it
   [ -s "$dir/$1" ] || free_port > "$dir/$1"
   cat "$dir/$1"
 }
 
-launch() { # launch NAME COMMAND...: starts it in the background; writes DIR/NAME.pid
+launch() { # launch NAME COMMAND...: starts COMMAND in the background; writes DIR/NAME.pid
   local name=$1
   shift
   (
@@ -88,7 +88,7 @@ is_running() { # is_running NAME: also checks the command line, as PIDs are reus
   tr '\0' ' ' < "/proc/$pid/cmdline" 2> /dev/null | grep -qF -- "$dir/"
 }
 
-end() { # end NAME SIGNAL
+end_process() { # end_process NAME SIGNAL: sends KILL if the process still runs after 10 s
   if is_running "$1"; then
     local pid
     pid=$(cat "$dir/$1.pid")
@@ -104,7 +104,7 @@ end() { # end NAME SIGNAL
   rm -f "$dir/$1.pid"
 }
 
-wait_for() { # wait_for NAME COMMAND...: until the command succeeds; fails when the process ends
+wait_for() { # wait_for NAME COMMAND...: retries COMMAND; fails if NAME exits, or after 600 tries
   local name=$1
   shift
   for _ in $(seq 600); do
@@ -119,8 +119,8 @@ wait_for() { # wait_for NAME COMMAND...: until the command succeeds; fails when 
 
 start_etcd() {
   local client peer
-  client=http://127.0.0.1:$(keep_port etcd.port)
-  peer=http://127.0.0.1:$(keep_port etcd.peer.port)
+  client=http://127.0.0.1:$(saved_port etcd.port)
+  peer=http://127.0.0.1:$(saved_port etcd.peer.port)
   # shellcheck disable=SC2086
   launch etcd etcd --name=test --data-dir="$dir/etcd" \
     --listen-client-urls="$client" --advertise-client-urls="$client" \
@@ -131,10 +131,10 @@ start_etcd() {
 
 start_api() {
   local port
-  port=$(keep_port port)
+  port=$(saved_port port) # the file DIR/port
   # With --cert-dir the server creates a certificate for 127.0.0.1. Clients trust that file.
   # shellcheck disable=SC2086
-  launch api "$program" --etcd-servers="http://127.0.0.1:$(cat "$dir/etcd.port")" \
+  launch api "$binary" --etcd-servers="http://127.0.0.1:$(cat "$dir/etcd.port")" \
     --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port="$port" \
     --endpoint-reconciler-type=none --cert-dir="$dir/certs" \
     --service-cluster-ip-range=10.0.0.0/24 \
@@ -168,14 +168,15 @@ E
 }
 
 start() {
-  use_programs
+  locate_programs
   mkdir -p "$dir"
+  # First start only: the key that signs service account tokens, and the administrator's token.
   if [ ! -f "$dir/account.key" ]; then
     openssl genrsa -out "$dir/account.key" 2048 2> /dev/null
     openssl rsa -in "$dir/account.key" -pubout -out "$dir/account.pub" 2> /dev/null
     printf admin-token > "$dir/admin.token"
     chmod 600 "$dir/admin.token"
-    echo 'admin-token,admin,admin,"system:masters"' > "$dir/tokens.csv"
+    echo 'admin-token,admin,admin,"system:masters"' > "$dir/tokens.csv" # token,user,uid,groups
   fi
   if [ "$part" != api ]; then start_etcd; fi
   if [ "$part" != etcd ]; then
@@ -188,20 +189,20 @@ start() {
 }
 
 stop() { # stop SIGNAL
-  if [ -z "$part" ]; then end guard KILL; fi
-  if [ "$part" != etcd ]; then end api "$1"; fi
-  if [ "$part" != api ]; then end etcd "$1"; fi
+  if [ -z "$part" ]; then end_process guard KILL; fi
+  if [ "$part" != etcd ]; then end_process api "$1"; fi
+  if [ "$part" != api ]; then end_process etcd "$1"; fi
 }
 
-guard() { # internal verb that implements OWNER, whose PID arrives as $part
+guard() { # internal verb `guard DIR PID`: cleans up after OWNER exits; $part holds the PID
   while kill -0 "$part" 2> /dev/null; do sleep 1; done
-  end api KILL
-  end etcd KILL
+  end_process api KILL
+  end_process etcd KILL
   rm -rf "$dir"
 }
 
-install() {
-  use_programs
+install_crds() {
+  locate_programs
   local crds=$root/config/kubernetes/crds
   kubectl --kubeconfig="$dir/kubeconfig" apply -f "$crds"
   kubectl --kubeconfig="$dir/kubeconfig" wait --for=condition=Established --timeout=20s -f "$crds"
@@ -213,13 +214,13 @@ if [ -z "$dir" ] && [[ "$verb" =~ ^(start|stop|kill|install)$ ]]; then
 fi
 case "$verb" in
   find)
-    use_programs
-    echo "$program"
+    locate_programs
+    echo "$binary"
     ;;
   start) start ;;
   stop) stop TERM ;;
   kill) stop KILL ;;
   guard) guard ;;
-  install) install ;;
+  install) install_crds ;;
   *) sed -n '2,18p' "$0" ;;
 esac

@@ -22,26 +22,27 @@ verb=${1:-help}
 [ $# -ge 2 ] || { sed -n '2,15p' "$self"; exit 64; }
 dir=$(readlink -m "$2")
 shift 2
-name=qk-$(printf %s "$dir" | sha256sum | cut -c 1-8)
+name=qk-$(printf %s "$dir" | sha256sum | cut -c 1-8) # of the network namespace and cgroups
 state=$dir/state
-ip=10.200.0.1
-path=$CACHE/conda/bin:$CACHE/debian/usr/bin:$CACHE/debian/usr/sbin:/usr/sbin:/usr/bin:/sbin:/bin
-clean_env=(env -i "PATH=$path" "HOME=$state/home" "KUBECONFIG=$state/kubeconfig" "CACHE=$CACHE"
-  "CONTAINERD_ADDRESS=/run/containerd/containerd.sock" CONTAINERD_NAMESPACE=k8s.io)
-controllers=(cpu cpuacct cpuset memory devices freezer blkio pids systemd)
+ip=10.200.0.1 # of the node; Services get 10.96.0.0/16, and pods 10.244.0.0/20
+bin_path=$CACHE/conda/bin:$CACHE/debian/usr/bin:$CACHE/debian/usr/sbin:/usr/sbin:/usr/bin:/sbin:/bin
+clean_env=(env -i "PATH=$bin_path" "HOME=$state/home" "KUBECONFIG=$state/kubeconfig"
+  "CACHE=$CACHE" "CONTAINERD_ADDRESS=/run/containerd/containerd.sock"
+  CONTAINERD_NAMESPACE=k8s.io)
+cgroup_controllers=(cpu cpuacct cpuset memory devices freezer blkio pids systemd)
 
 say() { printf '%4d s  %s\n' "$SECONDS" "$*" >&2; }
 die() { say "$*"; exit 1; }
-wait_for() { # WHAT COMMAND...
-  local what=$1 until=$((SECONDS + 180))
+wait_for() { # WHAT COMMAND...: retries COMMAND for up to 180 s
+  local what=$1 deadline=$((SECONDS + 180))
   shift
   until "$@" > /dev/null 2>&1; do
-    [ "$SECONDS" -lt "$until" ] || die "$what did not come up; see $dir/log"
+    [ "$SECONDS" -lt "$deadline" ] || die "$what did not come up; see $dir/log"
     sleep 0.5
   done
 }
 
-fetch() {
+fetch_programs() {
   if [ ! -e "$CACHE/conda/.done" ]; then
     MAMBA_ROOT_PREFIX=$CACHE/mamba micromamba create -q -y -p "$CACHE/conda" --override-channels \
       -c conda-forge 'kubernetes-server=1.34' 'kubernetes-node=1.34' 'kubernetes-client=1.34' \
@@ -52,15 +53,15 @@ fetch() {
     mkdir -p "$CACHE/debs" "$CACHE/debian"
     (
       cd "$CACHE/debs"
-      get() { apt-get download -qq containerd runc containernetworking-plugins 2> /dev/null; }
-      get || { apt-get update -qq && get; }
+      download() { apt-get download -qq containerd runc containernetworking-plugins 2> /dev/null; }
+      download || { apt-get update -qq && download; }
       for deb in *.deb; do dpkg-deb -x "$deb" "$CACHE/debian"; done
     )
     touch "$CACHE/debian/.done"
   fi
 }
 
-pack() { # ROOT ARCHIVE TAG CONFIG: archives ROOT like `docker save`
+pack() { # ROOT ARCHIVE TAG CONFIG: archives the folder ROOT like `docker save`, and deletes it
   local work=$1.pack
   mkdir "$work"
   tar -c -C "$1" --numeric-owner -f "$work/layer.tar" .
@@ -75,7 +76,7 @@ pack() { # ROOT ARCHIVE TAG CONFIG: archives ROOT like `docker save`
   rm -rf "$1" "$work"
 }
 
-pause_image() { # ROOT ARCHIVE
+pause_image() { # ROOT ARCHIVE: the sandbox image, which holds the namespaces of each pod
   mkdir "$1"
   gcc -static -Os -o "$1/pause" -x c - << 'C'
 #include <signal.h>
@@ -98,7 +99,7 @@ product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
   printf 'root:x:0:0::/root:/bin/sh\nquidditch:x:9300:9300::/data:/bin/sh\n' > "$root/etc/passwd"
   printf 'root:x:0:\nquidditch:x:9300:\n' > "$root/etc/group"
   echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
-  # Copies the build and its production dependencies.
+  # Copies the build and its production dependencies. From node-linux-*, only the binary is needed.
   jq -r '.packages | to_entries[] | select(.key != "" and (.value.dev | not)) | .key' \
     "$PRODUCT/package-lock.json" | grep -v node-linux- |
     tar -c -C "$PRODUCT" --ignore-failed-read package.json proto dist -T - | tar -x -C "$app"
@@ -120,7 +121,7 @@ product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
     "Entrypoint": ["quidditch-master"]}'
 }
 
-import_image() { # BUILDER NAME: builds the image unless CACHE has it; CACHE keeps five images
+import_image() { # BUILD_FUNCTION NAME: builds the image unless it is among the five in CACHE
   local images=$CACHE/images
   mkdir -p "$images"
   (
@@ -141,7 +142,7 @@ load() { # CHECKOUT
   say "quidditch-master:$(jq -r .version "$PRODUCT/package.json") is the build in $PRODUCT"
 }
 
-configure() {
+configure() { # writes the certificates and the config files of all components
   mkdir -p "$state"/{home,pki,cni,var-lib,volumes} "$dir/log/node"
   cd "$state"
   local key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30)
@@ -227,7 +228,7 @@ C
 
 make_cgroups() { # nested in the caller's cgroups, whose limits still apply
   local controller parent
-  for controller in "${controllers[@]}"; do
+  for controller in "${cgroup_controllers[@]}"; do
     parent=/sys/fs/cgroup/$controller$(grep -E "^[0-9]+:(name=)?$controller:" /proc/self/cgroup | cut -d: -f3)
     mkdir "$parent/$name"
     echo "$parent/$name" >> "$state/cgroups"
@@ -252,8 +253,9 @@ inside() { # process 1 of the cluster
   umount -l /sys
   mount -t sysfs -o ro sysfs /sys
   mount -t tmpfs tmpfs /sys/fs/cgroup
-  for controller in "${controllers[@]}"; do # each mount shows only the cluster's cgroups
+  for controller in "${cgroup_controllers[@]}"; do # each mount shows only the cluster's cgroups
     mkdir "/sys/fs/cgroup/$controller"
+    # The hierarchy `systemd` has only a name and no controller, so it needs other mount options.
     mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
   done
   mount -t tmpfs tmpfs /run
@@ -269,6 +271,7 @@ inside() { # process 1 of the cluster
   done
   mount --make-rshared / # does not reach the host: unshare has detached these mounts
 
+  # The node's address is on a veth pair whose other end leads nowhere.
   ip link set lo up
   ip link add node0 type veth peer name node0-end
   ip address add "$ip/24" dev node0
@@ -297,11 +300,11 @@ inside() { # process 1 of the cluster
   wait_for "the node" kubectl get node node1
   launch proxy kube-proxy --config="$state/proxy.yaml"
   launch coredns coredns -conf "$state/Corefile"
-  touch "$state/launched"
-  while :; do sleep 3600 & wait $! || true; done
+  touch "$state/launched" # `start` waits for this file
+  while :; do sleep 3600 & wait $! || true; done # the cluster ends when process 1 exits
 }
 
-volumes() { # prints a default StorageClass and single-use volumes
+print_volumes() { # prints a default StorageClass and single-use volumes
   local i
   echo '{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner",
     "volumeBindingMode": "WaitForFirstConsumer",
@@ -315,16 +318,16 @@ volumes() { # prints a default StorageClass and single-use volumes
   done
 }
 
-first_process() { # prints the host PID of the cluster's process 1, if it runs
+init_host_pid() { # prints the host PID of the cluster's process 1, if it runs
   local parent
   parent=$(cat "$state/unshare.pid" 2> /dev/null) &&
     grep -qzxF "$dir" "/proc/$parent/cmdline" 2> /dev/null &&
     ps -o pid= --ppid "$parent" | tr -d ' '
 }
 
-run() {
+run() { # COMMAND...: runs COMMAND in the namespaces of the cluster
   local pid
-  pid=$(first_process) || die "no cluster runs in $dir"
+  pid=$(init_host_pid) || die "no cluster runs in $dir"
   nsenter -t "$pid" --net --mount --pid --uts --ipc --wd="$PWD" "${clean_env[@]}" "$@"
 }
 
@@ -332,7 +335,7 @@ start() {
   [ ! -e "$state" ] || die "$dir is in use: stop it first"
   [ -d /sys/fs/cgroup/memory ] || die "this script needs cgroup v1"
   mkdir -p "$CACHE"
-  (flock 9; fetch) 9> "$CACHE/lock"
+  (flock 9; fetch_programs) 9> "$CACHE/lock"
   say "programs are there"
   trap '[ $? = 0 ] || { tail -n 5 "$dir/log/init.log" >&2; stop; }' EXIT
   configure
@@ -344,14 +347,14 @@ start() {
     exec setsid nsenter --net="/run/netns/$name" unshare --mount --pid --uts --ipc --cgroup --fork \
       --mount-proc --kill-child "${clean_env[@]}" bash "$self" inside "$dir"
   ) > "$dir/log/init.log" 2>&1 < /dev/null &
-  local init=$!
-  launched() { [ -e "$state/launched" ] || [ ! -d "/proc/$init" ]; }
-  wait_for "the control plane" launched
+  local unshare_pid=$!
+  launched_or_exited() { [ -e "$state/launched" ] || [ ! -d "/proc/$unshare_pid" ]; }
+  wait_for "the control plane" launched_or_exited
   run true # fails if process 1 has exited
   say "the API server is ready, the kubelet has registered"
   import_image pause_image pause
   load "$PRODUCT"
-  volumes | run kubectl create -f - > /dev/null
+  print_volumes | run kubectl create -f - > /dev/null
   run kubectl wait --for=condition=Ready node/node1 --timeout=120s > /dev/null
   wait_for "the default account" run kubectl get serviceaccount default
   say "the node is ready"
@@ -370,7 +373,7 @@ start() {
 stop() {
   local pid group
   # When process 1 ends, the kernel ends all processes of its namespace and removes their mounts.
-  if pid=$(first_process); then
+  if pid=$(init_host_pid); then
     kill -KILL "$pid"
     wait_for "the end of the cluster" test ! -d "/proc/$pid"
   fi

@@ -23,13 +23,13 @@ export class StatusError extends Error {
 
 export interface ObjectEvent {
   readonly type: "ADDED" | "MODIFIED" | "DELETED";
-  readonly version: number;
-  readonly path: string;
+  readonly version: number; // Resource version of the change.
+  readonly path: string; // URL path of the collection.
   readonly object: StoredObject;
 }
 
 /** The items of a paged list that the client has not read yet. */
-interface Remainder {
+interface UnreadItems {
   readonly version: number;
   readonly limit: number; // Page size, or 0 for a single page.
   readonly items: readonly StoredObject[];
@@ -39,11 +39,11 @@ export class Collection {
   readonly path: string;
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
-  readonly #previousVersions = new Map<string, StoredObject>();
+  readonly #previousObjects = new Map<string, StoredObject>();
   /** The rest of each paged list, by `continue` token. */
-  readonly #unreadByToken = new Map<string, Remainder>();
+  readonly #unreadByToken = new Map<string, UnreadItems>();
   #events: ObjectEvent[] = [];
-  #tokensCount = 0;
+  #issuedTokensCount = 0;
 
   constructor(path: string, namespace: string) {
     this.path = path;
@@ -53,7 +53,7 @@ export class Collection {
   apply(event: ObjectEvent): void {
     const { name } = event.object.metadata;
     const old = this.objects.get(name);
-    if (old !== undefined) this.#previousVersions.set(name, old);
+    if (old !== undefined) this.#previousObjects.set(name, old);
     if (event.type === "DELETED") this.objects.delete(name);
     else this.objects.set(name, event.object);
     this.#events.push(event);
@@ -61,7 +61,7 @@ export class Collection {
 
   /** Returns the object before its last change, as a stale cache would. */
   previousVersion(name: string): StoredObject | undefined {
-    return this.#previousVersions.get(name);
+    return this.#previousObjects.get(name);
   }
 
   eventsAfter(version: number): readonly ObjectEvent[] {
@@ -76,7 +76,7 @@ export class Collection {
   replace(objects: ReadonlyMap<string, StoredObject>): void {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
-    this.#previousVersions.clear();
+    this.#previousObjects.clear();
     this.#unreadByToken.clear();
     this.#events = [];
   }
@@ -86,30 +86,30 @@ export class Collection {
     const items = [...this.objects.values()]
       .filter((object) => isSelected(object, query))
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-    return this.#page({ version, limit: Number(query.get("limit") ?? 0), items });
+    return this.#takePage({ version, limit: Number(query.get("limit") ?? 0), items });
   }
 
-  /** Throws status 410 if the list of `token` is older than `compactedVersion`. */
+  /** Continues a list. Throws status 410 if that list is older than `compactedVersion`. */
   nextPage(token: string, compactedVersion: number): KubeBody {
     const unread = this.#unreadByToken.get(token);
     if (unread === undefined) throw new StatusError(400, "invalid continue token");
     if (unread.version < compactedVersion) {
       throw new StatusError(410, "The provided continue parameter is too old");
     }
-    return this.#page(unread);
+    return this.#takePage(unread);
   }
 
-  #page({ version, limit, items }: Remainder): KubeBody {
+  #takePage({ version, limit, items }: UnreadItems): KubeBody {
     const metadata = { resourceVersion: String(version) };
     if (limit === 0 || items.length <= limit) return { items, metadata };
-    this.#tokensCount += 1;
-    const token = `page+${String(this.#tokensCount)}`;
+    this.#issuedTokensCount += 1;
+    const token = `page+${String(this.#issuedTokensCount)}`;
     this.#unreadByToken.set(token, { version, limit, items: items.slice(limit) });
     return { items: items.slice(0, limit), metadata: { ...metadata, continue: token } };
   }
 }
 
-/** Supports only `key=value`. Treats any field selector as one on `metadata.name`. */
+/** Applies the selectors of `query`: only `key=value`, and each field means `metadata.name`. */
 function isSelected({ metadata }: StoredObject, query: URLSearchParams): boolean {
   const selectorTerms = (name: string): string[][] =>
     (query.get(name) ?? "")

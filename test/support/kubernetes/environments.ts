@@ -1,6 +1,6 @@
 /**
  * An API server and a clock for masters that store their log in Kubernetes: either the fake
- * `ModelServer` in virtual time, or a real server in real time. Tests can cut each connection.
+ * `ModelServer` in virtual time, or a real server in real time. Tests can cut each master off.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../../src/base/clock.js";
@@ -30,6 +30,7 @@ export interface KubernetesEnvironment {
   connect(loop: ProcessLoop): Promise<ApiConnection>;
   /** Lets time pass until `condition` is true. */
   until(description: string, condition: () => boolean): Promise<void>;
+  /** Lets `ms` milliseconds pass. */
   pass(ms: number): Promise<void>;
 }
 
@@ -39,7 +40,7 @@ export async function settle<T>(environment: KubernetesEnvironment, call: Promis
   return call;
 }
 
-/** Timeout of `until`, in virtual time. */
+/** Timeout of `ModelEnvironment.until`, in virtual time. */
 const untilTimeoutMs = 120_000;
 
 export class ModelEnvironment implements KubernetesEnvironment {
@@ -71,7 +72,7 @@ export class ModelEnvironment implements KubernetesEnvironment {
   }
 }
 
-/** Uses a real server, which the caller starts and closes. */
+/** Connects each master through a proxy to a real server, which the caller starts and closes. */
 export class RealEnvironment implements KubernetesEnvironment {
   readonly clock: Clock = systemClock;
   readonly #server: RealServer;
@@ -82,8 +83,8 @@ export class RealEnvironment implements KubernetesEnvironment {
   }
 
   async connect(loop: ProcessLoop): Promise<ApiConnection> {
-    const { server, ...access } = this.#server.access;
-    const proxy = await PausableProxy.open(Number(new URL(server).port));
+    const { server: serverUrl, ...access } = this.#server.access;
+    const proxy = await PausableProxy.open(Number(new URL(serverUrl).port));
     this.#proxies.push(proxy);
     const proxiedAccess = { ...access, server: `https://127.0.0.1:${String(proxy.port)}` };
     const api = new KubeClient(proxiedAccess, loop.clock);

@@ -1,6 +1,6 @@
 /**
- * Imitates kubectl, for tests of custom resources. The leader reconciles the objects on a
- * fake API server (`ModelServer`). Time is virtual, and advances only in the async methods.
+ * Imitates kubectl, for tests of custom resources. One master, the leader, reconciles the objects
+ * on a fake API server (`ModelServer`). Time is virtual, and advances only in the async methods.
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
@@ -20,6 +20,7 @@ import { ModelServer } from "./model-server.js";
 const namespace = "search";
 const basePath = `/apis/quidditch.io/v1/namespaces/${namespace}`;
 
+/** A kind of custom resource, as named in URL paths. */
 export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters";
 
 export class KubectlHarness {
@@ -27,10 +28,11 @@ export class KubectlHarness {
   capacityBytes: number = Infinity;
   readonly leader: LeaderFixture;
   readonly server: ModelServer;
+  /** The master's connection to `server`. The methods that imitate kubectl bypass it. */
   readonly client: ModelClient;
   /** The master's API writes, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
-  /** Intercepts the master's requests. If it returns a response, the server is not called. */
+  /** Hook for the master's requests. If it returns a response, the server is not called. */
   responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #reconciler: { readonly close: () => void };
 
@@ -45,6 +47,7 @@ export class KubectlHarness {
     this.#reconciler = this.#startReconciler();
   }
 
+  /** Starts the leader with data nodes n1, n2, …, which support all optional features. */
   static async start(dataNodesCount = 2): Promise<KubectlHarness> {
     const kubectl = new KubectlHarness(await LeaderFixture.start({ capable: dataNodesCount }));
     await kubectl.pass(2_000);
@@ -89,6 +92,7 @@ export class KubectlHarness {
     return status === 200 ? toKubeObject(body) : undefined;
   }
 
+  /** Returns the QuidditchIndex `name`. Throws if it does not exist. */
   index(name: string): IndexObject {
     return assertDefined(
       this.get(name, "quidditchindices"),
@@ -105,7 +109,7 @@ export class KubectlHarness {
     return items.map((item) => toKubeObject(item).name);
   }
 
-  /** Events as `kubectl describe` shows them: `Warning Refused: …`. */
+  /** Returns the events of the object `name`, such as `Warning Refused: …`. */
   events(name: string): string[] {
     const { body } = this.server.respond("GET", `/api/v1/namespaces/${namespace}/events`);
     const events = (body.items ?? []) as readonly {
@@ -134,10 +138,10 @@ export class KubectlHarness {
     const { clock, plane, controller } = this.leader;
     const capacities = (): Promise<Capacity[]> =>
       Promise.resolve([{ nodeId: "m1", bytes: this.capacityBytes }]);
-    const memory = new MemoryGuard({ controlPlane: plane, capacities });
+    const memoryGuard = new MemoryGuard({ controlPlane: plane, capacities });
     return startCustomResources({
       controlPlane: plane,
-      admit: (command, propose) => memory.admit(command, propose),
+      admit: (command, propose) => memoryGuard.admit(command, propose),
       clock,
       defer: clock.defer,
       log: silentLogger,
@@ -153,6 +157,7 @@ export class KubectlHarness {
     });
   }
 
+  /** Wraps `client`, to record `writes` and to call `interceptRequest`. */
   #recordingClient(): KubeApi {
     return withCall(this.client, async (method, path, options) => {
       if (method !== "GET") {

@@ -1,7 +1,7 @@
 /**
  * Runs real masters that store their log in Kubernetes, in this process, and injects faults. A
  * `KubernetesEnvironment` provides the API server and the clock. "Member" means master. The
- * parameter `at` is the zero-based index of a master.
+ * parameter `at` is the zero-based number of a master.
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -30,7 +30,8 @@ interface MasterProcess {
   readonly member: KubernetesMember;
   readonly loop: ProcessLoop;
   readonly connection: ApiConnection;
-  readonly onKilled: Set<() => void>;
+  /** Listeners that end the pending calls to this master when it is killed. */
+  readonly killListeners: Set<() => void>;
 }
 
 const proposalTimeoutMs = 8000;
@@ -39,14 +40,16 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   readonly environment: Env;
   /** Errors that would have ended a master's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all logger output, oldest first. The field `at` identifies the master. */
+  /** Fields of all logged lines, oldest first. The field `at` identifies the master. */
   readonly events: LogFields[] = [];
-  readonly wallOffsetMs: Map<number, number> = new Map<number, number>(); // By `at`.
-  /** Prefix of object names. Random, because clusters may share a real server. */
+  /** Skew of each master's wall clock, by `at`. */
+  readonly wallOffsetMs: Map<number, number> = new Map<number, number>();
+  /** Prefix of the names of Kubernetes objects. Random, because clusters may share a server. */
   readonly name: string = `t${randomBytes(4).toString("hex")}`;
   readonly #options: KubernetesClusterOptions;
   readonly #random: Random = createRandom(1);
-  readonly #running: (MasterProcess | undefined)[] = [];
+  /** The process of each master, by `at`. Undefined while the master is stopped or killed. */
+  readonly #processes: (MasterProcess | undefined)[] = [];
 
   private constructor(environment: Env, options: KubernetesClusterOptions) {
     this.environment = environment;
@@ -63,20 +66,20 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     return cluster;
   }
 
-  /** The index `at` of each master: 0, 1, … */
+  /** The number `at` of each master, running or not: 0, 1, … */
   get indexes(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
   isRunning(at: number): boolean {
-    return this.#running[at] !== undefined;
+    return this.#processes[at] !== undefined;
   }
 
   member(at: number): KubernetesMember {
-    return this.#process(at).member;
+    return this.#runningProcess(at).member;
   }
 
-  /** Returns the interface through which a master reads and changes the cluster state. */
+  /** Returns a master's control plane, which reads and changes the cluster state. */
   plane(at: number): PlaneWithTimeouts {
     return planeWithTimeouts(this.member(at).controlPlane, this.environment.clock);
   }
@@ -85,10 +88,10 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     return assertDefined(this.member(at).status(), "the master must have joined");
   }
 
-  /** Waits until one of `candidates` is the leader, and returns its index. */
+  /** Waits until one of `candidates` is the leader, and returns its number. */
   async leader(candidates: readonly number[] = this.indexes): Promise<number> {
     const isLeader = (at: number): boolean =>
-      this.#running[at]?.member.controlPlane.leader().isSelf === true;
+      this.#processes[at]?.member.controlPlane.leader().isSelf === true;
     await this.environment.until("there is a leader", () => candidates.some(isLeader));
     return candidates.find(isLeader) ?? -1;
   }
@@ -97,34 +100,36 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     return this.indexes.filter((other) => other !== at);
   }
 
+  /** Lets time pass until `call` is settled. */
   settle<T>(call: Promise<T>): Promise<T> {
     return settle(this.environment, call);
   }
 
   /** Cuts a master off from the API server. */
   cut(at: number): void {
-    this.#process(at).connection.cut();
+    this.#runningProcess(at).connection.cut();
   }
 
+  /** Reconnects all masters after `cut`. */
   heal(): void {
-    for (const running of this.#running) running?.connection.heal();
+    for (const master of this.#processes) master?.connection.heal();
   }
 
   pause(at: number): void {
-    this.#process(at).loop.pause();
+    this.#runningProcess(at).loop.pause();
   }
 
   resume(at: number): void {
-    this.#process(at).loop.resume();
+    this.#runningProcess(at).loop.resume();
   }
 
   /** Kills the process. Requests that it has sent may still arrive. */
   kill(at: number): void {
-    const { loop, connection, onKilled } = this.#process(at);
+    const { loop, connection, killListeners } = this.#runningProcess(at);
     loop.end();
     connection.api.close();
-    this.#running[at] = undefined;
-    for (const listener of onKilled) listener();
+    this.#processes[at] = undefined;
+    for (const listener of killListeners) listener();
   }
 
   /** Returns undefined if the master is killed before it responds. */
@@ -132,22 +137,22 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     at: number,
     call: (plane: PlaneWithTimeouts) => Promise<T>,
   ): Promise<T | undefined> {
-    const { onKilled } = this.#process(at);
+    const { killListeners } = this.#runningProcess(at);
     const killed = Promise.withResolvers<undefined>();
     const listener = (): void => {
       killed.resolve(undefined);
     };
-    onKilled.add(listener);
+    killListeners.add(listener);
     try {
       return await Promise.race([call(this.plane(at)), killed.promise]);
     } finally {
-      onKilled.delete(listener);
+      killListeners.delete(listener);
     }
   }
 
   /**
-   * Proposes on a master. After the error `falling_behind`, forwards the command to the leader, as
-   * a real master does. Returns undefined if the master is killed before it responds.
+   * Proposes on a master. If that master rejects with `falling_behind`, forwards the command to the
+   * leader, as a real master does. Returns undefined if the master is killed before it responds.
    */
   async propose(at: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.environment.clock.monotonicMs() + proposalTimeoutMs;
@@ -171,9 +176,9 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
 
   /** Stops a master gracefully. */
   async stop(at: number): Promise<void> {
-    const { member } = this.#process(at);
+    const { member } = this.#runningProcess(at);
     await this.settle(member.close());
-    this.#running[at] = undefined;
+    this.#processes[at] = undefined;
   }
 
   /** Starts a master, for the first time or again. All its data comes from the API server. */
@@ -214,10 +219,11 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
         },
       },
     );
-    this.#running[at] = { member, loop, connection, onKilled: new Set() };
+    this.#processes[at] = { member, loop, connection, killListeners: new Set() };
     await member.listen();
     member.join().catch((thrown: unknown) => {
-      if (this.#running[at]?.member === member) this.fatal.push(thrown);
+      // A failed join is expected if the master has been stopped or killed meanwhile.
+      if (this.#processes[at]?.member === member) this.fatal.push(thrown);
     });
   }
 
@@ -227,8 +233,8 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     const statuses = (): (KubernetesStatus | undefined)[] =>
       running.map((at) => this.member(at).status());
     await this.environment.until("all masters have applied the same entries", () => {
-      const positions = statuses().map((status) => status?.position);
-      return !positions.includes(undefined) && new Set(positions).size === 1;
+      const appliedPositions = statuses().map((status) => status?.position);
+      return !appliedPositions.includes(undefined) && new Set(appliedPositions).size === 1;
     });
     const hashes = new Set(statuses().map((status) => status?.stateHash));
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
@@ -246,8 +252,8 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     }
   }
 
-  #process(at: number): MasterProcess {
-    return assertDefined(this.#running[at], "the master must be running");
+  #runningProcess(at: number): MasterProcess {
+    return assertDefined(this.#processes[at], "the master must be running");
   }
 }
 

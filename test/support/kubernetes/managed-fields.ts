@@ -3,10 +3,10 @@
 export interface FieldManager {
   readonly manager: string;
   readonly operation: "Update";
-  readonly fieldsV1: Readonly<Record<string, object>>;
+  readonly fieldsV1: Readonly<Record<string, object>>; // The owned fields, as `f:NAME`.
 }
 
-/** Returns `existing` with the writer (query parameter `fieldManager`) as the last entry. */
+/** Adds the client in the query parameter `fieldManager` to `existing`, or moves it to the end. */
 export function withManager(existing: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
   const entries = (existing ?? []) as readonly FieldManager[];

@@ -22,17 +22,18 @@ export interface ConnectionFaults {
   latencyMinMs: number;
   /** Mean of the random latency that is added to the minimum. */
   latencyMeanMs: number;
-  /** Requests that never arrive. */
+  /** Share of requests that never arrive. */
   requestLossRate: number;
-  /** Responses that never arrive. */
+  /** Share of responses that never arrive. */
   responseLossRate: number;
-  /** Requests that are delayed by a random time of up to `lateMaxMs`. */
+  /** Share of requests that are delayed by a random time of up to `lateMaxMs`. */
   lateRate: number;
   lateMaxMs: number;
-  /** Requests that arrive twice, as if a proxy repeated them. The client gets either response. */
+  /** Share of requests that arrive twice, as if repeated by a proxy. One response is sent. */
   repeatRate: number;
 }
 
+/** A fault of one request, for `injectIntoNextCall`. */
 export interface RequestFault {
   /** Extra delay of the request. */
   readonly lateMs?: number;
@@ -59,6 +60,7 @@ export interface ModelClientDeps {
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. It keeps running while the client's process is paused or killed. */
   readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
+  /** Called for each random fault, with a name such as "request lost". */
   readonly onFault?: (faultName: string) => void;
 }
 
@@ -72,7 +74,7 @@ interface OpenWatch {
 }
 
 export class ModelClient implements KubeApi {
-  /** Makes this client an `ApiConnection` (environments.ts). */
+  /** Lets this client serve as an `ApiConnection` (environments.ts), with `cut` and `heal`. */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...noFaults };
   readonly #server: ModelServer;
@@ -81,13 +83,13 @@ export class ModelClient implements KubeApi {
   readonly #networkClock: Pick<Clock, "after" | "monotonicMs">;
   readonly #runInProcess: (callback: () => void) => void;
   readonly #onFault: (faultName: string) => void;
-  /** For each pending call, the function that fails it. */
+  /** For each pending call, the function that fails it. A call is settled once it is removed. */
   readonly #pendingCalls = new Set<(why: string) => void>();
   readonly #watches = new Set<OpenWatch>();
-  readonly #unsubscribe: () => void;
+  readonly #unsubscribeFromResets: () => void;
   /** Deliveries that a cut has delayed. Undefined while the connection works. */
   #heldDeliveries: (() => void)[] | undefined;
-  #lastEventArrivalMs = 0;
+  #lastWatchArrivalMs = 0;
   #nextFault: RequestFault = {};
 
   constructor({ server, clock, random, run, networkClock = clock, onFault }: ModelClientDeps) {
@@ -101,14 +103,14 @@ export class ModelClient implements KubeApi {
         callback();
       });
     this.#onFault = onFault ?? (() => undefined);
-    this.#unsubscribe = server.onReset(() => {
+    this.#unsubscribeFromResets = server.onReset(() => {
       this.reset("the connection was reset");
     });
   }
 
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     // Serializes the body, so that client and server share no objects.
-    const text = options.body === undefined ? undefined : JSON.stringify(options.body);
+    const bodyJson = options.body === undefined ? undefined : JSON.stringify(options.body);
     const { lateMs = 0, losesResponse = false } = this.#nextFault;
     this.#nextFault = {};
     const createsLogObject = method === "POST" && path.endsWith("/quidditchlogs");
@@ -133,7 +135,7 @@ export class ModelClient implements KubeApi {
           });
         });
       };
-      this.#send(lateMs, (sendsResponse) => {
+      this.#sendRequest(lateMs, (sendsResponse) => {
         if (this.#server.isDown) {
           this.#runInProcess(() => {
             fail("connection refused");
@@ -141,9 +143,10 @@ export class ModelClient implements KubeApi {
           return;
         }
         this.#server.whenEtcdResponds(() => {
-          if (createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs) return;
+          const isDropped = createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs;
+          if (isDropped) return;
           this.#server.sentMs = sentMs;
-          const response = this.#server.respond(method, path, text);
+          const response = this.#server.respond(method, path, bodyJson);
           if (sendsResponse) sendResponse(response);
         });
       });
@@ -165,13 +168,13 @@ export class ModelClient implements KubeApi {
     };
     const watch: OpenWatch = { end, isSilent: false };
     this.#watches.add(watch);
-    const deliver = (callback: () => void): void => {
+    const sendToClient = (callback: () => void): void => {
       if (watch.isSilent) return;
       const nowMs = this.#networkClock.monotonicMs();
       // Keeps events in order: each arrives at least 1 µs after the previous one.
-      const earliestArrivalMs = this.#lastEventArrivalMs + 0.001;
-      this.#lastEventArrivalMs = Math.max(earliestArrivalMs, nowMs + this.#latencyMs());
-      this.#networkClock.after(this.#lastEventArrivalMs - nowMs, () => {
+      const earliestArrivalMs = this.#lastWatchArrivalMs + 0.001;
+      this.#lastWatchArrivalMs = Math.max(earliestArrivalMs, nowMs + this.#drawLatencyMs());
+      this.#networkClock.after(this.#lastWatchArrivalMs - nowMs, () => {
         this.#deliverOrHold(() => {
           this.#runInProcess(() => {
             if (this.#watches.has(watch) && !watch.isSilent) callback();
@@ -180,14 +183,14 @@ export class ModelClient implements KubeApi {
       });
     };
     const onEvent = ({ type, object }: ObjectEvent): void => {
-      deliver(() => {
+      sendToClient(() => {
         idleTimer.cancel();
         idleTimer = startIdleTimer();
         sink.onObject(object, type === "DELETED");
       });
     };
     const onEnd = (why: number | string, retryAfterMs?: number): void => {
-      deliver(() => {
+      sendToClient(() => {
         end(why, retryAfterMs);
       });
     };
@@ -203,7 +206,7 @@ export class ModelClient implements KubeApi {
 
   close(): void {
     this.reset("stopped");
-    this.#unsubscribe();
+    this.#unsubscribeFromResets();
   }
 
   injectIntoNextCall(fault: RequestFault): void {
@@ -232,11 +235,12 @@ export class ModelClient implements KubeApi {
   }
 
   /** Sends a request. It arrives once, twice or never. Only one arrival sends a response. */
-  #send(delayMs: number, arrive: (sendsResponse: boolean) => void): void {
+  #sendRequest(injectedLateMs: number, arrive: (sendsResponse: boolean) => void): void {
     const { lateMaxMs } = this.faults;
     if (this.#drawFault("requestLossRate", "request lost")) return;
     const isLate = this.#drawFault("lateRate", "request late");
-    const lateMs = delayMs + (isLate ? (this.#random.below(1000) / 1000) * lateMaxMs : 0);
+    const randomLateMs = isLate ? (this.#random.below(1000) / 1000) * lateMaxMs : 0;
+    const lateMs = injectedLateMs + randomLateMs;
     if (!this.#drawFault("repeatRate", "request repeated")) {
       this.#transmit(() => {
         arrive(true);
@@ -251,8 +255,9 @@ export class ModelClient implements KubeApi {
     }
   }
 
+  /** Carries data over the network in either direction. Calls `arrive` after the latency. */
   #transmit(arrive: () => void, lateMs = 0): void {
-    this.#networkClock.after(this.#latencyMs() + lateMs, () => {
+    this.#networkClock.after(this.#drawLatencyMs() + lateMs, () => {
       this.#deliverOrHold(arrive);
     });
   }
@@ -262,7 +267,7 @@ export class ModelClient implements KubeApi {
     else this.#heldDeliveries.push(arrive);
   }
 
-  #latencyMs(): number {
+  #drawLatencyMs(): number {
     const { latencyMinMs, latencyMeanMs } = this.faults;
     return latencyMinMs + exponential(this.#random, latencyMeanMs);
   }
@@ -275,6 +280,7 @@ export class ModelClient implements KubeApi {
   }
 }
 
+/** Reduces a successful response to the metadata of its object, or of its list and items. */
 function metadataOnly({ body, ...response }: KubeResponse): KubeResponse {
   if (response.status !== 200) return { ...response, body };
   const { metadata = {}, items } = body;

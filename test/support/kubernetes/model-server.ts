@@ -23,7 +23,7 @@ const etcdBytesMax = 1.5 * 1024 * 1024;
 const watchesRejectedAtStartCount = 3;
 
 /** Path for permission checks. The model permits everything. */
-const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+const accessReviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
 /** The parsed path of a request. `name` is empty if the path names a collection. */
 interface Target {
@@ -49,14 +49,15 @@ export interface ServerWatcher {
 /** The contents of etcd at one moment. */
 export interface Backup {
   readonly version: number;
+  /** Objects by the path of their collection, then by name. */
   readonly objects: ReadonlyMap<string, ReadonlyMap<string, StoredObject>>;
 }
 
 export class ModelServer {
   readonly #wallMs: () => number;
-  readonly #collections = new Map<string, Collection>();
-  readonly #watchers = new Map<ServerWatcher, Collection>();
-  readonly #removedPlurals = new Set<string>();
+  readonly #collections = new Map<string, Collection>(); // By URL path.
+  readonly #collectionByWatcher = new Map<ServerWatcher, Collection>();
+  readonly #removedPlurals = new Set<string>(); // See `removeDefinition`.
   /** Namespaces that are being deleted, and still have their objects. */
   readonly terminatingNamespaces: Set<string> = new Set();
   readonly #removedNamespaces = new Set<string>();
@@ -68,17 +69,17 @@ export class ModelServer {
   #holdsCount = 0;
   /** Number of upcoming watches that get status 429. */
   #watchesToRejectCount = 0;
-  #version = 100;
+  #version = 100; // The initial value is arbitrary.
   #compactedVersion = 0;
-  #uidsCount = 0;
+  #uidCounter = 0;
   /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
-  /** `ModelClient` drops each POST of a QuidditchLog sent at or before this time. */
+  /** `ModelClient` drops each POST of a QuidditchLog sent at or before this time. Default: none. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
-  retryAfterMs = 1000; // For throttled requests.
+  retryAfterMs = 1000; // Sent with status 429 to throttled requests.
   /** True while etcd has reached its quota and rejects writes. */
   isFull = false;
-  /** Time at which `ModelClient` sent the current request. Only tests read it. */
+  /** Set by `ModelClient` before each request, for use in `onStored`. Infinity before the first. */
   sentMs: number = Number.POSITIVE_INFINITY;
   /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
@@ -109,7 +110,7 @@ export class ModelServer {
   stop(): void {
     this.#isDown = true;
     if (this.#stalledRequests !== undefined) this.#stalledRequests = [];
-    this.#watchers.clear();
+    this.#collectionByWatcher.clear();
     for (const reset of [...this.#resetListeners]) reset();
   }
 
@@ -130,7 +131,7 @@ export class ModelServer {
     };
   }
 
-  /** Pauses etcd, so that requests wait until `resume`. */
+  /** Pauses etcd, so that requests wait until `resumeEtcd`. */
   stall(): void {
     this.#stalledRequests ??= [];
   }
@@ -141,13 +142,14 @@ export class ModelServer {
     for (const request of waiting) request();
   }
 
+  /** Calls `request` now, or after `resumeEtcd` if etcd is stalled. */
   whenEtcdResponds(request: () => void): void {
     if (this.#stalledRequests === undefined) request();
     else this.#stalledRequests.push(request);
   }
 
-  /** Handles a request at once, even while stopped or stalled. `text` is its body as JSON. */
-  respond(method: KubeMethod, path: string, text?: string): KubeResponse {
+  /** Handles a request at once, even while the server is stopped or etcd is stalled. */
+  respond(method: KubeMethod, path: string, bodyJson?: string): KubeResponse {
     // The Date header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
     try {
@@ -155,7 +157,7 @@ export class ModelServer {
         this.throttledCount -= 1;
         throw new StatusError(429, "Too many requests, please try again later.", this.retryAfterMs);
       }
-      return { ...this.#dispatch(method, path, text), retryAfterMs: 0, dateMs };
+      return { ...this.#dispatch(method, path, bodyJson), retryAfterMs: 0, dateMs };
     } catch (thrown) {
       if (!(thrown instanceof StatusError)) throw thrown;
       const { status, message, retryAfterMs } = thrown;
@@ -163,13 +165,13 @@ export class ModelServer {
     }
   }
 
-  /** Sends all changes after the resource version `from`. Returns a function to end the watch. */
-  watch(path: string, from: string, watcher: ServerWatcher): () => void {
+  /** Sends all changes after `fromVersion`. Returns a function that ends the watch. */
+  watch(path: string, fromVersion: string, watcher: ServerWatcher): () => void {
     const { collection } = this.#parsePath(path);
-    const version = Number(from);
+    const version = Number(fromVersion);
     if (this.#watchesToRejectCount > 0) {
       this.#watchesToRejectCount -= 1;
-      watcher.onEnd(429, 1000);
+      watcher.onEnd(429, 1000); // Retry after 1 s.
       return () => undefined;
     }
     if (version < this.#compactedVersion) {
@@ -177,9 +179,9 @@ export class ModelServer {
       return () => undefined;
     }
     for (const event of collection.eventsAfter(version)) watcher.onEvent(event);
-    this.#watchers.set(watcher, collection);
+    this.#collectionByWatcher.set(watcher, collection);
     return () => {
-      this.#watchers.delete(watcher);
+      this.#collectionByWatcher.delete(watcher);
     };
   }
 
@@ -200,58 +202,58 @@ export class ModelServer {
 
   /** Ends all watches, as at a shutdown of the server. */
   endWatches(why: number | string): void {
-    const watchers = [...this.#watchers.keys()];
-    this.#watchers.clear();
+    const watchers = [...this.#collectionByWatcher.keys()];
+    this.#collectionByWatcher.clear();
     for (const watcher of watchers) watcher.onEnd(why);
   }
 
   /** Acts like `kubectl delete crd`, which also deletes all objects of that kind. */
   removeDefinition(plural: string): void {
-    this.#removeAll((key) => key.endsWith(`/${plural}`));
+    this.#deleteObjectsIn((path) => path.endsWith(`/${plural}`));
     this.#removedPlurals.add(plural);
   }
 
   /** Acts like `kubectl delete namespace`, which also deletes all objects in it. */
   removeNamespace(namespace: string): void {
-    this.#removeAll((key) => key.includes(`/namespaces/${namespace}/`));
+    this.#deleteObjectsIn((path) => path.includes(`/namespaces/${namespace}/`));
     this.#removedNamespaces.add(namespace);
   }
 
   backup(): Backup {
     const objects = new Map<string, Map<string, StoredObject>>();
-    for (const [key, stored] of this.#collections) objects.set(key, new Map(stored.objects));
+    for (const [path, stored] of this.#collections) objects.set(path, new Map(stored.objects));
     return { version: this.#version, objects };
   }
 
   /** Restores etcd. `bumpBy` raises the resource version, like `etcdutl --bump-revision`. */
   restore({ version, objects }: Backup, bumpBy = 0): void {
     this.#version = version + bumpBy;
-    for (const [key, collection] of this.#collections) {
-      collection.replace(objects.get(key) ?? new Map());
+    for (const [path, collection] of this.#collections) {
+      collection.replace(objects.get(path) ?? new Map());
     }
     this.#compactedVersion = bumpBy > 0 ? this.#version : 0;
     this.endWatches("closed by the server");
   }
 
-  #removeAll(matchesPath: (key: string) => boolean): void {
-    for (const [key, collection] of this.#collections) {
-      if (!matchesPath(key)) continue;
+  #deleteObjectsIn(matchesPath: (path: string) => boolean): void {
+    for (const [path, collection] of this.#collections) {
+      if (!matchesPath(path)) continue;
       for (const object of [...collection.objects.values()]) {
         this.#commit(collection, "DELETED", object);
       }
     }
   }
 
-  #dispatch(method: KubeMethod, path: string, text: string | undefined): StatusAndBody {
-    if (path === reviewsPath) return { status: 201, body: { status: { allowed: true } } };
+  #dispatch(method: KubeMethod, path: string, bodyJson: string | undefined): StatusAndBody {
+    if (path === accessReviewsPath) return { status: 201, body: { status: { allowed: true } } };
     const target = this.#parsePath(path);
     if (method === "GET") {
       return { status: 200, body: target.name === "" ? this.#list(target) : this.#get(target) };
     }
-    if (text !== undefined && Buffer.byteLength(text) > requestBytesMax) {
+    if (bodyJson !== undefined && Buffer.byteLength(bodyJson) > requestBytesMax) {
       throw new StatusError(413, `Request entity too large: limit is ${String(requestBytesMax)}`);
     }
-    const body = (text === undefined ? {} : JSON.parse(text)) as RequestBody;
+    const body = (bodyJson === undefined ? {} : JSON.parse(bodyJson)) as RequestBody;
     switch (method) {
       case "POST":
         return { status: 201, body: this.#create(target, body) };
@@ -274,9 +276,9 @@ export class ModelServer {
     const isServed = resource !== undefined && !this.#removedPlurals.has(plural);
     if (!isServed || (isStatus && !resource.hasStatus))
       throw new StatusError(404, "404 page not found");
-    const key = `/${group}/namespaces/${namespace}/${plural}`;
-    const collection = this.#collections.get(key) ?? new Collection(key, namespace);
-    this.#collections.set(key, collection);
+    const prefix = `/${group}/namespaces/${namespace}/${plural}`;
+    const collection = this.#collections.get(prefix) ?? new Collection(prefix, namespace);
+    this.#collections.set(prefix, collection);
     return { resource, collection, name: decodeURIComponent(name), isStatus, query };
   }
 
@@ -294,7 +296,7 @@ export class ModelServer {
     return collection.list(query, this.#version);
   }
 
-  #checkNamespace(namespace: string, name: string): void {
+  #checkNamespaceIsActive(namespace: string, name: string): void {
     if (this.#removedNamespaces.has(namespace)) {
       throw new StatusError(404, `namespaces "${namespace}" not found`);
     }
@@ -312,31 +314,32 @@ export class ModelServer {
       annotations,
       finalizers,
     } = body.metadata ?? {};
-    this.#uidsCount += 1;
-    this.#checkNamespace(collection.namespace, name);
+    this.#uidCounter += 1;
+    this.#checkNamespaceIsActive(collection.namespace, name);
     if (resourceVersion !== "") {
       throw new StatusError(500, "resourceVersion should not be set on objects to be created");
     }
-    if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name) || name.length > 253) {
-      throw invalid(resource, name, `metadata.name: Invalid value: "${name}"`);
+    const isDnsName = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name) && name.length <= 253;
+    if (!isDnsName) {
+      throw invalidError(resource, name, `metadata.name: Invalid value: "${name}"`);
     }
     const fields = validatedFields(resource, body);
     if (collection.objects.has(name)) {
       throw new StatusError(409, `${resource.plural} "${name}" already exists`);
     }
-    const uid = `00000000-0000-4000-8000-${this.#uidsCount.toString(16).padStart(12, "0")}`;
+    const uid = `00000000-0000-4000-8000-${this.#uidCounter.toString(16).padStart(12, "0")}`;
     const metadata = {
       name,
       namespace: collection.namespace,
       uid,
       ...withoutUndefined({ labels, annotations, finalizers }),
       creationTimestamp: this.#timestamp(),
-      ...(resource.schema !== undefined && { generation: 1 }),
+      ...(isCustom(resource) && { generation: 1 }),
       ...(resource.hasStatus && { managedFields: withManager([], query) }),
     };
-    if (resource.hasStatus) delete fields["status"];
+    if (resource.hasStatus) delete fields["status"]; // Only a write to `/status` can set it.
     if (query.has("dryRun")) return { ...fields, metadata: { ...metadata, resourceVersion: "" } };
-    return this.#store(collection, "ADDED", { ...fields, metadata });
+    return this.#commitIfFits(collection, "ADDED", { ...fields, metadata });
   }
 
   #put(target: Target, body: RequestBody): StatusAndBody {
@@ -353,7 +356,8 @@ export class ModelServer {
     }
     const old = existingObject(target);
     if (resourceVersion === "") {
-      throw invalid(resource, name, "metadata.resourceVersion: must be specified for an update");
+      const problem = "metadata.resourceVersion: must be specified for an update";
+      throw invalidError(resource, name, problem);
     }
     return { status: 200, body: this.#update(target, old, body) };
   }
@@ -373,16 +377,17 @@ export class ModelServer {
       : { ...body, ...(resource.hasStatus && { status: old.status }) };
     const fields = validatedFields(resource, requested, old);
     const metadata = isStatus ? old.metadata : changedMetadata(resource, old.metadata, body);
-    const isSameContent = isSame(contentOf(fields, resource), contentOf(old, resource));
-    const isNewSpec = !isSameContent && !isStatus;
-    const generation = (old.metadata.generation ?? 0) + (isNewSpec ? 1 : 0);
+    const oldContent = generationFields(old, resource);
+    const isSameContent = isDeepEqual(generationFields(fields, resource), oldContent);
+    const isNewGeneration = !isSameContent && !isStatus;
+    const generation = (old.metadata.generation ?? 0) + (isNewGeneration ? 1 : 0);
     const { managedFields } = old.metadata as { readonly managedFields?: unknown };
     const changed = {
       ...fields,
       metadata: {
         ...metadata,
-        ...(resource.schema !== undefined && { generation }),
-        ...(isNewSpec &&
+        ...(isCustom(resource) && { generation }),
+        ...(isNewGeneration &&
           resource.hasStatus && { managedFields: withManager(managedFields, query) }),
       },
     } as StoredObject;
@@ -392,8 +397,8 @@ export class ModelServer {
       return changed;
     }
     // A write without a change creates no new version.
-    if (isSame(changed, old)) return old;
-    return this.#store(collection, "MODIFIED", changed);
+    if (isDeepEqual(changed, old)) return old;
+    return this.#commitIfFits(collection, "MODIFIED", changed);
   }
 
   #delete(target: Target, body: RequestBody): KubeBody {
@@ -414,10 +419,10 @@ export class ModelServer {
     if (old.metadata.deletionTimestamp !== undefined) return old;
     const generation = (old.metadata.generation ?? 0) + 1;
     const metadata = { ...old.metadata, deletionTimestamp: this.#timestamp(), generation };
-    return this.#store(collection, "MODIFIED", { ...old, metadata });
+    return this.#commitIfFits(collection, "MODIFIED", { ...old, metadata });
   }
 
-  #store(collection: Collection, type: ObjectEvent["type"], object: KubeBody): StoredObject {
+  #commitIfFits(collection: Collection, type: ObjectEvent["type"], object: KubeBody): StoredObject {
     if (this.isFull) throw new StatusError(500, "etcdserver: mvcc: database space exceeded");
     if (JSON.stringify(object).length > etcdBytesMax) {
       throw new StatusError(500, "etcdserver: request is too large");
@@ -433,7 +438,7 @@ export class ModelServer {
     const event = { type, version: this.#version, path: collection.path, object };
     collection.apply(event);
     this.onStored(event);
-    for (const [watcher, watched] of [...this.#watchers]) {
+    for (const [watcher, watched] of [...this.#collectionByWatcher]) {
       if (watched === collection) watcher.onEvent(event);
     }
     return object;
@@ -442,6 +447,11 @@ export class ModelServer {
   #timestamp(): string {
     return new Date(this.#wallMs()).toISOString().replace(/\.\d+Z/, "Z");
   }
+}
+
+/** Returns true for a custom resource, and false for a built-in kind such as Lease. */
+function isCustom(resource: Resource): boolean {
+  return resource.schema !== undefined;
 }
 
 function existingObject({ resource, collection, name }: Target): StoredObject {
@@ -465,7 +475,7 @@ function validatedFields(
   old?: unknown,
 ): Record<string, unknown> {
   const { metadata, ...fields } = body;
-  if (resource.schema === undefined) return fields;
+  if (resource.schema === undefined) return fields; // Built-in kinds are not validated.
   const { apiVersion, kind } = fields;
   const [, group = "", version = ""] = resource.group.split("/"); // apis/GROUP/VERSION
   if (apiVersion !== `${group}/${version}` || kind !== resource.kind) {
@@ -473,10 +483,11 @@ function validatedFields(
   }
   const pruned = prune(resource.schema, fields) as Record<string, unknown>;
   const problem = validationError(resource.schema, pruned, old);
-  if (problem !== undefined) throw invalid(resource, metadata?.name ?? "", problem);
+  if (problem !== undefined) throw invalidError(resource, metadata?.name ?? "", problem);
   return { apiVersion, kind, ...pruned };
 }
 
+/** Returns `old` with the labels, annotations and finalizers of `body`. */
 function changedMetadata(
   resource: Resource,
   old: StoredMetadata,
@@ -486,17 +497,17 @@ function changedMetadata(
   const isNew = (finalizer: string): boolean => !(old.finalizers ?? []).includes(finalizer);
   if (old.deletionTimestamp !== undefined && (finalizers ?? []).some(isNew)) {
     const text = "metadata.finalizers: Forbidden: no new finalizers can be added";
-    throw invalid(resource, old.name, `${text} if the object is being deleted`);
+    throw invalidError(resource, old.name, `${text} if the object is being deleted`);
   }
   return withoutUndefined({ ...old, labels, annotations, finalizers }) as StoredMetadata;
 }
 
-function invalid({ kind }: Resource, name: string, problem: string): StatusError {
+function invalidError({ kind }: Resource, name: string, problem: string): StatusError {
   return new StatusError(422, `${kind} "${name}" is invalid: ${problem}`);
 }
 
 /** Returns the fields whose change increments the generation. */
-function contentOf(object: object, { hasStatus }: Resource): object {
+function generationFields(object: object, { hasStatus }: Resource): object {
   const { spec, status } = object as KubeBody;
   return hasStatus ? { spec } : { spec, status };
 }
@@ -519,8 +530,8 @@ function withoutUndefined<T extends object>(fields: T): Partial<T> {
 }
 
 /** Deep equality, in which an undefined field equals a missing one. */
-function isSame(a: unknown, b: unknown): boolean {
+function isDeepEqual(a: unknown, b: unknown): boolean {
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
   const names = new Set([...Object.keys(a), ...Object.keys(b)]);
-  return [...names].every((name) => isSame(Reflect.get(a, name), Reflect.get(b, name)));
+  return [...names].every((name) => isDeepEqual(Reflect.get(a, name), Reflect.get(b, name)));
 }

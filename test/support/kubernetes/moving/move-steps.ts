@@ -1,4 +1,7 @@
-/** Steps and checks for tests that move the cluster state between Raft and the Kubernetes API. */
+/**
+ * Steps and checks for tests that move the cluster state between Raft and the Kubernetes API.
+ * `at` is the zero-based number of a master.
+ */
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Backend } from "../../../../src/state/model/model.js";
@@ -9,13 +12,14 @@ import type { MoveCommands, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
-/** Waits for a Raft leader, and returns its commands that start or cancel a move. */
+/** Waits for a Raft leader, and returns its methods that start or cancel a move. */
 export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
-  await backends.until("Raft has a leader", () => backends.raftLeader() >= 0);
+  const hasLeader = (): boolean => backends.raftLeader() >= 0;
+  await backends.until("Raft has a leader", hasLeader);
   return assertDefined(backends.moves[backends.raftLeader()], "the leader must have move commands");
 }
 
-/** Returns true if all Raft masters report that the cluster has moved away. */
+/** Returns true if all Raft masters report that the cluster state has moved to Kubernetes. */
 export function isRaftClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
@@ -33,6 +37,7 @@ export async function moveWithoutKubernetesLeader(backends: TwoBackends): Promis
   await backends.pass(500);
 }
 
+/** Makes another Raft master the leader. */
 export async function transferLeadership(backends: TwoBackends): Promise<void> {
   const { raft } = backends;
   const from = backends.raftLeader();
@@ -42,7 +47,7 @@ export async function transferLeadership(backends: TwoBackends): Promise<void> {
   await backends.until("another master leads", () => backends.raftLeader() === to);
 }
 
-/** Tries to create the index `name` through one master. Returns true if it is acknowledged. */
+/** Returns true if the master of `plane` acknowledges the creation of the index `name`. */
 export async function acknowledges(
   backends: TwoBackends,
   plane: PlaneWithTimeouts,
@@ -58,11 +63,12 @@ export async function acknowledges(
 
 /** Ends the network faults, and returns the backends that then acknowledge a write. */
 export async function writableBackends(backends: TwoBackends): Promise<Backend[]> {
+  const { raft, kubernetes } = backends;
   backends.interfere = undefined;
-  backends.kubernetes.heal();
-  await backends.pass(12_000); // Longer than the leader's Lease lasts.
-  const onRaft = await acknowledges(backends, backends.raft.plane(0), "on-raft");
-  const onKubernetes = await acknowledges(backends, backends.kubernetes.plane(0), "on-kubernetes");
+  kubernetes.heal();
+  await backends.pass(12_000); // Longer than the 9 s of the Kubernetes leader's Lease.
+  const onRaft = await acknowledges(backends, raft.plane(0), "on-raft");
+  const onKubernetes = await acknowledges(backends, kubernetes.plane(0), "on-kubernetes");
   return [...(onRaft ? ["raft" as const] : []), ...(onKubernetes ? ["kubernetes" as const] : [])];
 }
 
