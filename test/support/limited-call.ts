@@ -4,9 +4,10 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../src/base/clock.js";
 import { CallError } from "../../src/node-library/call-error.js";
 
-/** `deadlineMs` is a timeout from the start of the call, or Infinity. `signal` cancels the call. */
 export interface Limits {
+  /** Timeout from the start of the call, or Infinity for none. */
   readonly deadlineMs: number;
+  /** Cancels the call. */
   readonly signal: AbortSignal;
 }
 

@@ -12,8 +12,10 @@ const kebabCase = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
 /** Throws if a real logger would write an invalid line for these arguments. For fake loggers. */
 export function assertValidLogCall(fields: LogFields, text: string): void {
-  const taken = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
-  if (taken.length > 0) throw new Error(`${fields.event} has keys of the line: ${taken.join()}`);
+  const reserved = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
+  if (reserved.length > 0) {
+    throw new Error(`${fields.event} has keys of the line: ${reserved.join()}`);
+  }
   if (!kebabCase.test(fields.event)) throw new Error(`${fields.event} is not in kebab-case`);
   if (text === "") throw new Error(`${fields.event} has no text`);
 }
@@ -29,6 +31,7 @@ export function recordingLogger(onLine: (fields: LogFields) => void): Logger {
   return logger;
 }
 
+/** Returns the reason why the line is invalid, or undefined if it is valid. */
 export function lineFault(line: string): string | undefined {
   let parsed: unknown;
   try {

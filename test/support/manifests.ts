@@ -40,7 +40,7 @@ export interface Container {
   readonly lifecycle: { readonly preStop: { readonly exec: { readonly command: string[] } } };
 }
 
-interface Pod {
+interface PodSpec {
   readonly serviceAccountName: string;
   readonly terminationGracePeriodSeconds: number;
   readonly securityContext: { readonly runAsUser: number; readonly runAsGroup: number };
@@ -70,11 +70,11 @@ export interface Manifest {
     /** A Service has plain labels, and a workload has `matchLabels`. */
     readonly selector?: Labels | { readonly matchLabels: Labels };
     readonly ports?: readonly { readonly name: string; readonly targetPort: string }[];
-    readonly template?: { readonly metadata: { readonly labels: Labels }; readonly spec: Pod };
+    readonly template?: { readonly metadata: { readonly labels: Labels }; readonly spec: PodSpec };
   };
 }
 
-/** Parses all objects in a YAML text, and skips empty documents. Throws if it is invalid. */
+/** Parses all objects in a YAML text, and skips empty documents. Throws on invalid YAML. */
 export function manifestsOf(text: string): readonly Manifest[] {
   return parseAllDocuments(text).flatMap((document) => {
     const [error] = document.errors;
@@ -89,11 +89,11 @@ export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readon
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }
 
-/** Returns the only object with a pod template, which runs the masters. Throws if not unique. */
+/** Returns the workload (object with a pod template) of the masters. It must be the only one. */
 export function masterWorkloadOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;
-  readonly pod: Pod;
+  readonly pod: PodSpec;
   readonly container: Container;
 } {
   const [workload, ...others] = manifests.filter(({ spec }) => spec?.template !== undefined);

@@ -1,9 +1,9 @@
-/** Builds the Markdown of the generated pages of the manual. */
+/** Builds the Markdown of the generated reference pages in docs/. */
 import { format } from "prettier";
 
 /**
  * Replaces the generated end of `page` with `blocks`, such as headings, paragraphs and tables. The
- * first block is the heading at which the generated part starts. Throws if `page` lacks it.
+ * first block is the heading at which the generated part starts. Throws if it is not found.
  */
 export async function withGeneratedPart(page: string, blocks: readonly string[]): Promise<string> {
   const [heading = ""] = blocks;
@@ -26,8 +26,8 @@ export function markdownOf(text: string): string {
   const pattern = [quotedText, flagOrVariable, markupCharacter]
     .map(({ source }) => source)
     .join("|");
-  return text.replace(new RegExp(pattern, "g"), (markup, quoted?: string, flagOrVar?: string) => {
-    const code = quoted ?? flagOrVar;
-    return code === undefined ? `\\${markup}` : `\`${code}\``;
+  return text.replace(new RegExp(pattern, "g"), (match, quoted?: string, literal?: string) => {
+    const code = quoted ?? literal;
+    return code === undefined ? `\\${match}` : `\`${code}\``;
   });
 }

@@ -100,16 +100,16 @@ export class MasterClient {
   }
 }
 
-/** Turns a unary gRPC call into a promise. `call` starts it with `deadline` and `callback`. */
+/** Turns a unary gRPC call into a promise. `startCall` gets the deadline as Unix time in ms. */
 export function unary<Response>(
-  call: (
+  startCall: (
     deadline: number,
     callback: (error: ServiceError | null, response?: Response) => void,
   ) => void,
   timeoutMs = 10_000,
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    call(Date.now() + timeoutMs, (error, response) => {
+    startCall(Date.now() + timeoutMs, (error, response) => {
       if (error !== null) reject(error);
       else if (response === undefined) reject(new Error("no response"));
       else resolve(response);

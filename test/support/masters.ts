@@ -36,8 +36,9 @@ export function client(i: number): MasterClient {
 export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<number> {
   return eventually("the master reports a leader", async () => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
-    const index = cluster.configs.findIndex(({ nodeId }) => nodeId === state.master_node?.node_id);
-    return index === -1 ? undefined : index;
+    const leaderId = state.master_node?.node_id;
+    const leaderNumber = cluster.configs.findIndex(({ nodeId }) => nodeId === leaderId);
+    return leaderNumber === -1 ? undefined : leaderNumber;
   });
 }
 

@@ -17,7 +17,7 @@ import { systemPath } from "../processes.js";
 import { crdTexts } from "./resources.js";
 
 const scriptPath = fileURLToPath(new URL("apiserver.sh", import.meta.url));
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 const { QUIDDITCH_API_SERVER: serverExecutable = "" } = globalThis.process.env;
 
 export const apiServerSkipReason: string | undefined =
@@ -33,6 +33,8 @@ interface EtcdResponse {
 const definitionsPath = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const timeoutMs = 10_000;
 const pollMs = 50;
+/** An arbitrary key, in base64 as the JSON API of etcd requires. */
+const anyEtcdKey = Buffer.from("none").toString("base64");
 
 export class RealServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-apiserver-"));
@@ -78,8 +80,8 @@ export class RealServer {
   }
 
   async #waitUntilServed(api: KubeClient, crdName: string): Promise<void> {
-    const [plural = "", ...group] = crdName.split(".");
-    const path = `/apis/${group.join(".")}/v1/namespaces/default/${plural}?limit=1`;
+    const [plural = "", ...groupParts] = crdName.split("."); // A CRD is named PLURAL.GROUP.
+    const path = `/apis/${groupParts.join(".")}/v1/namespaces/default/${plural}?limit=1`;
     for (let tries = 0; tries < 200; tries += 1) {
       const { status } = await api.call("GET", path, { timeoutMs });
       if (status === 200) return;
@@ -108,8 +110,7 @@ export class RealServer {
   /** Compacts etcd up to its current revision. */
   async compact(): Promise<void> {
     // Reads an arbitrary key, because every response has the current revision.
-    const key = Buffer.from("none").toString("base64");
-    const { header } = await this.#callEtcd("kv/range", { key });
+    const { header } = await this.#callEtcd("kv/range", { key: anyEtcdKey });
     await this.#callEtcd("kv/compaction", { revision: header.revision, physical: true });
   }
 
@@ -132,7 +133,7 @@ export class RealServer {
     await this.kill("etcd");
     await this.restart("etcd", ["--quota-backend-bytes=1"]);
     // This write is expected to fail. It raises etcd's NOSPACE alarm.
-    const entry = { key: Buffer.from("none").toString("base64"), value: "" };
+    const entry = { key: anyEtcdKey, value: "" };
     await this.#callEtcd("kv/put", entry).catch(() => undefined);
   }
 
@@ -148,12 +149,12 @@ export class RealServer {
 
   /** Copies etcd's files. etcd must be stopped. */
   saveEtcd(): void {
-    this.#copy("etcd", "etcd.backup");
+    this.#copyFolder("etcd", "etcd.backup");
   }
 
   /** Restores etcd's files from the copy. etcd must be stopped. */
   restoreEtcd(): void {
-    this.#copy("etcd.backup", "etcd");
+    this.#copyFolder("etcd.backup", "etcd");
   }
 
   /** Ends both processes and removes their files. */
@@ -162,7 +163,7 @@ export class RealServer {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  #copy(from: string, to: string): void {
+  #copyFolder(from: string, to: string): void {
     rmSync(join(this.#folder, to), { recursive: true, force: true });
     cpSync(join(this.#folder, from), join(this.#folder, to), { recursive: true });
   }
@@ -171,9 +172,9 @@ export class RealServer {
     return Number(readFileSync(join(this.#folder, `${target}.pid`), "utf8"));
   }
 
-  async #callEtcd(call: string, request: object): Promise<EtcdResponse> {
+  async #callEtcd(endpoint: string, request: object): Promise<EtcdResponse> {
     const port = readFileSync(join(this.#folder, "etcd.port"), "utf8").trim();
-    const url = `http://127.0.0.1:${port}/v3/${call}`;
+    const url = `http://127.0.0.1:${port}/v3/${endpoint}`;
     const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
     if (!response.ok) throw new Error(await response.text());
     return (await response.json()) as EtcdResponse;
@@ -186,7 +187,8 @@ export class RealServer {
     flags: readonly string[] = [],
   ): Promise<void> {
     const flagsVariable = target === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
-    await run(scriptPath, [verb, this.#folder, ...(target === undefined ? [] : [target])], {
+    const args = [verb, this.#folder, ...(target === undefined ? [] : [target])];
+    await execFileAsync(scriptPath, args, {
       env: {
         PATH: systemPath,
         QUIDDITCH_API_SERVER: serverExecutable,

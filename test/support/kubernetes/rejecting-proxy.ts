@@ -43,7 +43,7 @@ export class RejectingProxy {
     return `http://127.0.0.1:${String(port)}`;
   }
 
-  /** The client needs no credentials, because the proxy adds them. */
+  /** Returns a client without credentials, because the proxy adds them. */
   connect(clock: Clock): KubeClient {
     return new KubeClient({ server: this.url, caFile: "", tokenFile: "" }, clock);
   }
@@ -62,10 +62,10 @@ export class RejectingProxy {
       this.#forward(request, response);
       return;
     }
-    const status = { kind: "Status", code: 429, message: "the API server is shutting down" };
-    request.resume();
+    const errorBody = { kind: "Status", code: 429, message: "the API server is shutting down" };
+    request.resume(); // Discards the request body.
     response.writeHead(429, { "retry-after": "5", connection: "close" });
-    response.end(JSON.stringify(status));
+    response.end(JSON.stringify(errorBody));
   }
 
   #forward(request: IncomingMessage, response: ServerResponse): void {
@@ -89,6 +89,7 @@ export class RejectingProxy {
 
 function toRecordedRequest(method: string, url: string): RecordedRequest {
   const [path = "", query = ""] = url.split("?", 2);
+  // The resource follows the namespace, as in `/namespaces/default/leases/NAME`.
   const resource = /\/namespaces\/[^/]+\/(\w+)/.exec(path)?.[1] ?? "";
   const isWatch = query.includes("watch=1");
   return { kind: `${isWatch ? "WATCH" : method} ${resource}`, path, atMs: performance.now() };

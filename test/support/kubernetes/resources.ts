@@ -13,7 +13,7 @@ export interface Resource {
   readonly kind: string;
   /** Undefined for built-in kinds, which are stored without validation. */
   readonly schema: Schema | undefined;
-  readonly hasStatus: boolean; // The subresource `/status`.
+  readonly hasStatus: boolean; // True if the type has the subresource `/status`.
 }
 
 interface CustomResourceDefinition {
@@ -35,8 +35,9 @@ export function crdTexts(): readonly string[] {
   return files.sort().map((name) => readFileSync(new URL(name, crdFolder), "utf8"));
 }
 
-function customResources(text: string): Resource[] {
-  const { group, names, versions } = (parse(text) as CustomResourceDefinition).spec;
+/** Returns one resource type for each version in the CRD. */
+function customResources(crdText: string): Resource[] {
+  const { group, names, versions } = (parse(crdText) as CustomResourceDefinition).spec;
   return versions.map(({ name, subresources, schema }) => ({
     group: `apis/${group}/${name}`,
     plural: names.plural,
@@ -46,8 +47,8 @@ function customResources(text: string): Resource[] {
   }));
 }
 
-function builtIn(group: string, plural: string, kind: string): Resource {
-  return { group, plural, kind, schema: undefined, hasStatus: false };
+function builtIn(path: string, plural: string, kind: string): Resource {
+  return { group: path, plural, kind, schema: undefined, hasStatus: false };
 }
 
 export const resources: readonly Resource[] = [

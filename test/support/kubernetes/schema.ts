@@ -32,7 +32,10 @@ const checksByKeyword: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** The CEL rules of the project's CRDs, in TypeScript. They apply only to updates of a value. */
+/**
+ * TypeScript versions of the CRDs' validation rules, keyed by their text in CEL (Common Expression
+ * Language). A rule applies only to an update, and returns true if `self` may replace `old`.
+ */
 const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObject) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>
@@ -119,7 +122,7 @@ function errorInItems(
   if (items === undefined) return undefined;
   return value
     .map((item, index) => validationError(items, item, undefined, `${path}[${String(index)}]`))
-    .find((problem) => problem !== undefined);
+    .find((error) => error !== undefined);
 }
 
 function errorInFields(
@@ -135,8 +138,8 @@ function errorInFields(
   for (const [name, fieldSchema] of Object.entries(properties)) {
     if (value[name] === undefined) continue;
     const oldField = isJsonObject(old) ? old[name] : undefined;
-    const problem = validationError(fieldSchema, value[name], oldField, prefix + name);
-    if (problem !== undefined) return problem;
+    const error = validationError(fieldSchema, value[name], oldField, prefix + name);
+    if (error !== undefined) return error;
   }
   return undefined;
 }

@@ -17,7 +17,8 @@ spec:
         operations: [CREATE]
         resources: [pods]
   mutations:
-    # Process 1 ignores SIGTERM unless it has a handler.
+    # Adds a first init container that sleeps. Its shell needs `trap`, because the process with
+    # PID 1 ignores SIGTERM unless it has a handler.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-

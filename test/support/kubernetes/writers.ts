@@ -1,7 +1,7 @@
 /**
- * Clients that create and delete indices on every master while a test injects faults. `finish`
- * checks that acknowledged writes took effect and rejected ones did not. It also detects a creation
- * that the masters applied a second time, because the deleted index then reappears.
+ * Clients that create and delete indices on every master while a test injects faults. At the end,
+ * `stopAndCheck` checks that acknowledged writes took effect and rejected ones did not. Deletions
+ * reveal a creation that the masters applied twice, because the deleted index then reappears.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
 import { pause } from "../../../src/host/pause.js";
@@ -19,8 +19,8 @@ const clientsPerMaster = 2;
 
 export class Writers {
   readonly #cluster: KubernetesCluster;
-  readonly #expected = new Map<string, IndexPresence>();
-  readonly #clients: Promise<void>[];
+  readonly #expectedByIndex = new Map<string, IndexPresence>();
+  readonly #clientLoops: Promise<void>[];
   #isStopped = false;
   #lastAcknowledgedMs: number;
   /** Number of writes by outcome: `done`, or the error code. */
@@ -32,12 +32,12 @@ export class Writers {
     this.#cluster = cluster;
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
     // `cluster.indexes` are the numbers of the masters, not OpenSearch indices.
-    this.#clients = cluster.indexes.flatMap((master) =>
+    this.#clientLoops = cluster.indexes.flatMap((master) =>
       Array.from({ length: clientsPerMaster }, (_, client) => this.#runClient(master, client)),
     );
   }
 
-  /** Waits for a leader, then lets clients write until {@link finish}. */
+  /** Waits for a leader, then lets clients write until {@link stopAndCheck}. */
   static async start(cluster: KubernetesCluster): Promise<Writers> {
     await cluster.leader();
     return new Writers(cluster);
@@ -51,19 +51,19 @@ export class Writers {
     const runningMaster = cluster.indexes.find((master) => cluster.isRunning(master)) ?? 0;
     const read = cluster.plane(runningMaster).read("linearizable", { budgetMs: readTimeoutMs });
     const { indices } = (await cluster.settle(read)).state;
-    const wrong = [...this.#expected].filter(([name, expected]) => {
+    const mismatches = [...this.#expectedByIndex].filter(([name, expected]) => {
       const actual = indices.has(name) ? "present" : "absent";
       return expected !== "unknown" && expected !== actual;
     });
-    if (wrong.length === 0) return;
-    const texts = wrong.slice(0, 5).map(([name, expected]) => `${name} should be ${expected}`);
-    throw new Error(`${String(wrong.length)} writes went wrong: ${texts.join(", ")}`);
+    if (mismatches.length === 0) return;
+    const texts = mismatches.slice(0, 5).map(([name, expected]) => `${name} should be ${expected}`);
+    throw new Error(`${String(mismatches.length)} writes went wrong: ${texts.join(", ")}`);
   }
 
   /** Starts no further writes, and waits for the responses to those in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#cluster.settle(Promise.all(this.#clients));
+    await this.#cluster.settle(Promise.all(this.#clientLoops));
   }
 
   get acknowledgedCount(): number {
@@ -83,31 +83,31 @@ export class Writers {
   /** Creates or deletes the index. Returns true if the master acknowledged the write. */
   async #write(master: number, name: string, goal: "present" | "absent"): Promise<boolean> {
     if (!this.#cluster.isRunning(master)) return false;
-    const before = this.#expected.get(name) ?? "absent";
-    this.#expected.set(name, "unknown");
+    const before = this.#expectedByIndex.get(name) ?? "absent";
+    this.#expectedByIndex.set(name, "unknown");
     const command =
       goal === "present" ? indexCreate(name) : ({ kind: "index.delete", name } as const);
     try {
-      const proposed = await this.#cluster.propose(master, command);
-      if (proposed === undefined) return false; // The master was killed before it responded.
-      const { result } = proposed;
+      const response = await this.#cluster.propose(master, command);
+      if (response === undefined) return false; // The master was killed before it responded.
+      const { result } = response;
       if (!result.ok) throw new Error(`${command.kind} ${name}: ${result.code}`);
     } catch (thrown) {
       const { code } = MasterError.from(thrown);
       if (code === "internal") throw thrown; // Includes the plain Error thrown above.
-      this.#count(code);
-      if (!unknownOutcomeCodes.has(code)) this.#expected.set(name, before);
+      this.#countOutcome(code);
+      if (!unknownOutcomeCodes.has(code)) this.#expectedByIndex.set(name, before);
       return false;
     }
-    this.#expected.set(name, goal);
-    this.#count("done");
+    this.#expectedByIndex.set(name, goal);
+    this.#countOutcome("done");
     const nowMs = this.#cluster.environment.clock.monotonicMs();
     this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastAcknowledgedMs);
     this.#lastAcknowledgedMs = nowMs;
     return true;
   }
 
-  #count(outcome: string): void {
+  #countOutcome(outcome: string): void {
     this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
   }
 }

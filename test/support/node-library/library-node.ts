@@ -63,21 +63,24 @@ export class LibraryNode {
   readonly nodeId: string;
   readonly address: string;
   readonly files: MemoryFiles;
+  /** The data of all shard copies that this node has ever had. It survives crashes. */
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
-  /** Called after the engine has stored a batch of writes, before it confirms. Then cleared. */
+  /** Called once, when the engine has stored its next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
   readonly #random: Random;
+  /** Undefined while no process exists. */
   #lifetime: ProcessLifetime | undefined;
-  #node: ReplicatingNode | undefined;
-  #stop: (() => Promise<void>) | undefined;
+  /** Undefined until the process has finished starting. */
+  #runningNode: ReplicatingNode | undefined;
+  #stopGracefully: (() => Promise<void>) | undefined;
   #startsCount = 0;
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
-    // `push` connects the node to the network. It returns the new length, so numbers start at 1.
+    // Listing the node in `otherNodes` connects it to the network. The first node gets number 1.
     const nodeNumber = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;
@@ -91,15 +94,15 @@ export class LibraryNode {
 
   /** The shard copies of the running process. Empty while the node is down. */
   get copies(): readonly StoredCopy[] {
-    return this.#node?.copies.all() ?? [];
+    return this.#runningNode?.copies.all() ?? [];
   }
 
   get isUp(): boolean {
-    return this.#node !== undefined;
+    return this.#runningNode !== undefined;
   }
 
   get isStarting(): boolean {
-    return this.#lifetime !== undefined && this.#node === undefined;
+    return this.#lifetime !== undefined && this.#runningNode === undefined;
   }
 
   /** Returns the stored data of a copy, even if the copy has failed. */
@@ -128,10 +131,10 @@ export class LibraryNode {
       },
     };
     const masters = new Masters([masterLinkOver(network, clock, masterAddress)], clock);
-    const mounted = this.files.mount();
-    const open: NodeFiles["open"] = (path) =>
-      this.isDiskFull ? Promise.reject(fullDiskError()) : mounted.open(path);
-    const files = { ...mounted, open };
+    const processFiles = this.files.mount();
+    const openUnlessFull: NodeFiles["open"] = (path) =>
+      this.isDiskFull ? Promise.reject(fullDiskError()) : processFiles.open(path);
+    const files = { ...processFiles, open: openUnlessFull };
     await files.makeDirectory(dataDirectory);
     const wait = (step: string): Promise<void> => this.#waitForDisk(lifetime, step);
     const extraBytes = (storeFolder: string): number => {
@@ -148,30 +151,30 @@ export class LibraryNode {
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
       peers: linksOver(network, clock),
-      problems: { all: [] },
+      problems: { all: [] }, // No connection problems to report.
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
     });
     if (lifetime.hasEnded) return;
-    this.#node = node;
+    this.#runningNode = node;
     const identity = { nodeId, address, labels, version: "1" };
-    const { loop, stop } = joinCluster(node, { ...identity, masters, clock });
-    this.#stop = async () => {
+    const { loop: membershipLoop, stop } = joinCluster(node, { ...identity, masters, clock });
+    this.#stopGracefully = async () => {
       await stop();
       if (!lifetime.hasEnded) this.crash("process"); // Simulates the exit.
     };
-    await loop;
+    await membershipLoop;
   }
 
   /** Unregisters the node, closes its copies, and ends the process. */
   async stop(): Promise<void> {
-    await this.#stop?.();
+    await this.#stopGracefully?.();
   }
 
   crash(kind: CrashKind): void {
     this.#lifetime?.end();
     this.#lifetime = undefined;
-    this.#node = undefined;
-    this.#stop = undefined;
+    this.#runningNode = undefined;
+    this.#stopGracefully = undefined;
     this.onApplied = undefined;
     this.files.crash(kind);
   }
@@ -179,7 +182,7 @@ export class LibraryNode {
   /** Handles a gRPC call from the simulated network. */
   async handle(method: string, request: object): Promise<object> {
     const lifetime = this.#lifetime;
-    const node = this.#node;
+    const node = this.#runningNode;
     if (lifetime === undefined || node === undefined) {
       throw new CallError(status.UNAVAILABLE, "connection refused");
     }
@@ -197,6 +200,7 @@ export class LibraryNode {
   }
 
   async #waitForDisk(lifetime: ProcessLifetime, step: string): Promise<void> {
+    // "apply" is the step before the engine stores a batch, and "applied" the step after.
     if (step === "applied" && this.onApplied !== undefined) {
       const { onApplied } = this;
       this.onApplied = undefined;
@@ -212,7 +216,7 @@ export class LibraryNode {
   }
 }
 
-/** Has a numeric code, as in some databases. It must not be mistaken for gRPC's ABORTED (10). */
+/** Has a numeric code, as in some databases. The library must not take 10 for gRPC's ABORTED. */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

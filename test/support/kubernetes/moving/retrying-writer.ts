@@ -12,6 +12,7 @@ import { indexCreate } from "../../state/commands.js";
 const pauseMs = 20;
 
 export class RetryingWriter {
+  /** Names of the indices whose creation a master has acknowledged. */
   readonly acknowledged: string[] = [];
   readonly #namePrefix: string;
   /** Returns the control plane (state API) of each running master. */
@@ -34,23 +35,24 @@ export class RetryingWriter {
   }
 
   async #run(): Promise<void> {
-    let count = 0;
+    let indexNumber = 0;
     for (let attempt = 0; !this.#isStopped; attempt += 1) {
       const planes = this.#planes().filter(servesCluster);
       const plane = planes[attempt % Math.max(1, planes.length)];
-      const name = `${this.#namePrefix}-${String(count)}`;
+      const name = `${this.#namePrefix}-${String(indexNumber)}`;
       if (plane !== undefined && (await tryCreate(plane, name))) {
         this.acknowledged.push(name);
-        count += 1;
+        indexNumber += 1;
       }
       await pause(this.#clock, pauseMs);
     }
   }
 }
 
-/** True if the master still serves the test cluster, which has the UUID "moving". */
+/** True if the master has the test cluster, and the cluster has not moved to the other backend. */
 function servesCluster(plane: PlaneWithTimeouts): boolean {
-  return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
+  const hasTestCluster = plane.local().state.clusterUuid === "moving"; // See two-backends.ts.
+  return hasTestCluster && plane.leader().movedTo === undefined;
 }
 
 /** Returns true if the index exists, even from an earlier attempt with an unknown outcome. */

@@ -1,6 +1,6 @@
 /**
- * Crashes a Raft master at a chosen step while the cluster state moves to it from the Kubernetes
- * API. Copies the master's disk at that moment, kills the master, and restarts it from the copy.
+ * Crashes a Raft master at a chosen step of a takeover: the move of the cluster state from the
+ * Kubernetes API to that master. Copies its disk, kills it, and restarts it from the disk copy.
  */
 import { cpSync } from "node:fs";
 import { withCall } from "../../../../src/kubernetes/client/requests.js";
@@ -10,17 +10,17 @@ import type { SimCluster } from "../../cluster/sim-cluster.js";
 
 /** Crash points in order: the master stores a snapshot, claims the Kubernetes log, starts Raft. */
 export type TakeoverStep =
-  | "the copy has no snapshot" // Before the snapshot file gets its final name.
-  | "the log is not taken over" // Before the claim, which is its first API write.
+  | "the copy has no snapshot" // Before the snapshot of the copied state gets its final name.
+  | "the log is not taken over" // Before the claim, which is the master's first API write.
   | "the response to the takeover is lost" // After that write, before its response arrives.
-  | "the cluster is not recorded" // Before it stores the record that bootstraps Raft.
-  | "it has not led"; // After it stores that record.
+  | "the cluster is not recorded" // Before the master stores the record that bootstraps Raft.
+  | "it has not led"; // After the master stores that record, before its election.
 
 export class TakeoverCrash {
   readonly #step: TakeoverStep;
-  #crash: () => void = () => undefined;
+  #killAndRestart: () => void = () => undefined;
   #hasCrashed = false;
-  /** After the crash, settles on the restart. */
+  /** After the crash, settles when the master has restarted. */
   restarted: Promise<void> = Promise.resolve();
 
   constructor(step: TakeoverStep) {
@@ -34,7 +34,7 @@ export class TakeoverCrash {
   /** Selects the master to crash, by its index `at`. `start` must restart it from `dataDir`. */
   prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
     const { directory } = masters.paths(at);
-    this.#crash = () => {
+    this.#killAndRestart = () => {
       const diskCopy = `${directory}-image`;
       cpSync(directory, diskCopy, { recursive: true });
       masters.kill(at);
@@ -46,19 +46,20 @@ export class TakeoverCrash {
   readonly wrapApi = (api: KubeApi): KubeApi =>
     withCall(api, async (method, path, options) => {
       const noResponse = new Promise<never>(() => undefined);
-      if (method !== "GET") this.#crashIfAt("the log is not taken over");
+      const isWrite = method !== "GET";
+      if (isWrite) this.#crashIfAt("the log is not taken over");
       if (this.#hasCrashed) return noResponse;
       const response = await api.call(method, path, options);
-      if (method !== "GET") this.#crashIfAt("the response to the takeover is lost");
-      return this.hasCrashed ? noResponse : response; // The getter avoids type narrowing.
+      if (isWrite) this.#crashIfAt("the response to the takeover is lost");
+      return this.hasCrashed ? noResponse : response; // TypeScript narrows #hasCrashed to false.
     });
 
-  /** A disk that crashes when the snapshot or the bootstrap record (file "formation") is stored. */
+  /** A disk that crashes when the snapshot or the bootstrap record is stored. */
   get disk(): Disk {
     const disk = createDisk();
     return {
       ...disk,
-      freeBytes: () => 2 ** 40,
+      freeBytes: () => 2 ** 40, // 1 TiB, regardless of the real disk.
       background: {
         ...disk.background,
         rename: async (from, to) => {
@@ -67,9 +68,10 @@ export class TakeoverCrash {
         },
       },
       rename: (from, to) => {
-        if (to.endsWith("/formation")) this.#crashIfAt("the cluster is not recorded");
+        const isBootstrapRecord = to.endsWith("/formation");
+        if (isBootstrapRecord) this.#crashIfAt("the cluster is not recorded");
         disk.rename(from, to);
-        if (to.endsWith("/formation")) this.#crashIfAt("it has not led");
+        if (isBootstrapRecord) this.#crashIfAt("it has not led");
       },
     };
   }
@@ -77,6 +79,6 @@ export class TakeoverCrash {
   #crashIfAt(step: TakeoverStep): void {
     if (step !== this.#step || this.#hasCrashed) return;
     this.#hasCrashed = true;
-    this.#crash();
+    this.#killAndRestart();
   }
 }

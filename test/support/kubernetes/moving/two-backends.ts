@@ -1,6 +1,7 @@
 /**
  * For tests that move the cluster state between its two backends, Raft and the Kubernetes API. Runs
  * the masters of both backends and a fake API server in one process, with one clock.
+ * `at` is always the zero-based index of a master within its backend.
  */
 import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -28,6 +29,7 @@ import { RetryingWriter } from "./retrying-writer.js";
 
 /** Number of Kubernetes objects that store the log as a ring buffer. */
 const ringSize = 512;
+const uuidLength = 22;
 
 /** Returns "fail" to fail an API request, a promise to delay it, or undefined to let it pass. */
 export type Interference = (
@@ -35,7 +37,7 @@ export type Interference = (
   path: string,
 ) => Promise<unknown> | "fail" | undefined;
 
-/** The move commands of one Raft master. `move` advances time until the request is committed. */
+/** Controls the move on one Raft master. `move` advances time until the master responds. */
 export interface MoveCommands extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
   move(to: Backend, moveId?: number): Promise<MoveView>;
 }
@@ -45,7 +47,7 @@ export class TwoBackends implements KubernetesEnvironment {
   readonly server: ModelServer;
   /** Set by `start`. */
   kubernetes!: KubernetesCluster<TwoBackends>;
-  /** Move commands of each Raft master, by its zero-based index `at`. */
+  /** Controls of the move on each Raft master, indexed by `at`. */
   readonly moves: MoveCommands[] = [];
   /**
    * Called before a Raft master writes to the API. If it returns true, the master stops without
@@ -100,7 +102,7 @@ export class TwoBackends implements KubernetesEnvironment {
   /** Starts or restarts the component that runs a move on a Raft master, and updates `moves`. */
   openMove(at: number): void {
     this.moves[at]?.close();
-    const move = new MoveToKubernetes({
+    const mover = new MoveToKubernetes({
       side: raftSideOf(this.raft.member(at)),
       openLog: () => this.openLog(at),
       clock: this.clock,
@@ -108,14 +110,14 @@ export class TwoBackends implements KubernetesEnvironment {
       onFatal: this.#onFatal,
     });
     this.moves[at] = {
-      move: (to, moveId) => this.raft.settle(move.move(to, { deadlineMs: undefined, moveId })),
+      move: (to, moveId) => this.raft.settle(mover.move(to, { deadlineMs: undefined, moveId })),
       get isMoving() {
-        return move.isMoving;
+        return mover.isMoving;
       },
-      cancel: (options) => move.cancel(options),
-      close: move.close.bind(move),
+      cancel: (options) => mover.cancel(options),
+      close: mover.close.bind(mover),
     };
-    move.start();
+    mover.start();
   }
 
   /** Connects a Raft master to the log that is stored in Kubernetes. `wrapApi` can add faults. */
@@ -131,19 +133,19 @@ export class TwoBackends implements KubernetesEnvironment {
       const timeout = pause(clock, options.timeoutMs).then(() => Promise.reject(failure));
       return Promise.race([fault.then(() => client.call(method, path, options)), timeout]);
     });
-    const self = {
+    const member = {
       memberId: at + 1,
       nodeId: `m${String(at + 1)}`,
       grpcAddress: "",
       httpAddress: "",
       release: "test",
     };
-    return new ApiLog({ namespace: "default", cluster: this.kubernetes.name, ringSize }, self, {
+    return new ApiLog({ namespace: "default", cluster: this.kubernetes.name, ringSize }, member, {
       kube,
       clock,
       logger: silentLogger,
       soon: setImmediate,
-      newUuid: () => String(this.#random.uint32()).padEnd(22, "_"),
+      newUuid: () => String(this.#random.uint32()).padEnd(uuidLength, "_"),
       onFatal: this.#onFatal,
     });
   }
@@ -165,6 +167,7 @@ export class TwoBackends implements KubernetesEnvironment {
   /**
    * Starts an empty Raft master that waits to take the cluster over from Kubernetes. With `crash`,
    * the master crashes once, and restarts from a copy of its disk, which is passed as `dataDir`.
+   * The master calls `onWait` with the reason why it still waits.
    */
   async startTakeover(
     at: number,
@@ -173,8 +176,8 @@ export class TwoBackends implements KubernetesEnvironment {
   ): Promise<void> {
     const log = this.openLog(at, crash?.wrapApi);
     const testDeps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
-    const newUuid = (): string => "u".repeat(22); // A UUID has 22 characters.
-    crash?.prepare(this.raft, at, (copy) => this.startTakeover(at, onWait, { dataDir: copy }));
+    const newUuid = (): string => "u".repeat(uuidLength);
+    crash?.prepare(this.raft, at, (dir) => this.startTakeover(at, onWait, { dataDir: dir }));
     await this.raft.restart(
       at,
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
@@ -188,11 +191,12 @@ export class TwoBackends implements KubernetesEnvironment {
     );
   }
 
+  /** Waits for a Raft leader, and returns its control plane (state API). */
   async raftPlane(): Promise<PlaneWithTimeouts> {
     return this.raft.plane(await this.raft.leader());
   }
 
-  /** Commits a command that must be accepted; returns its version. */
+  /** Commits a command, and returns the new version of the cluster state. Throws if rejected. */
   async commit(plane: PlaneWithTimeouts, command: Command): Promise<number> {
     const proposed = plane.propose(command, { budgetMs: 20_000, origin: "test" });
     const { version, result } = await this.raft.settle(proposed);
@@ -223,9 +227,9 @@ export class TwoBackends implements KubernetesEnvironment {
 
   /** Returns the index of the Raft leader, or -1. Also works after the cluster has moved away. */
   raftLeader(): number {
-    const leads = (at: number): boolean =>
+    const isLeader = (at: number): boolean =>
       this.raft.member(at).running?.replica.leader().isSelf === true;
-    return this.raft.running().find(leads) ?? -1;
+    return this.raft.running().find(isLeader) ?? -1;
   }
 
   /** Sends the move request to the current Raft leader until the move is done. */
@@ -240,7 +244,7 @@ export class TwoBackends implements KubernetesEnvironment {
 
   async close(): Promise<void> {
     await this.stopWriters(this.#writers);
-    for (const move of Object.values(this.moves)) move.close();
+    for (const controls of Object.values(this.moves)) controls.close();
     await this.kubernetes.close();
     await this.raft.close();
   }

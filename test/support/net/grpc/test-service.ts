@@ -55,12 +55,12 @@ const serviceDefinition = {
   Alike: { ...unaryMethod("Alike"), isShared: true },
 };
 
-/** Handlers of `One`, `Alike`, `Many` and `Both`, in this order. A test can replace each one. */
+/** A test can replace each handler. */
 export interface TestHandlers {
-  unary: handleUnaryCall<Buffer, Buffer>;
-  sharedUnary: handleUnaryCall<Buffer, Buffer>;
-  serverStream: (call: ServerWritableStream<Buffer, Buffer>) => void;
-  bidiStream: (call: ServerDuplexStream<Buffer, Buffer>) => void;
+  unary: handleUnaryCall<Buffer, Buffer>; // For `One`.
+  sharedUnary: handleUnaryCall<Buffer, Buffer>; // For `Alike`.
+  serverStream: (call: ServerWritableStream<Buffer, Buffer>) => void; // For `Many`.
+  bidiStream: (call: ServerDuplexStream<Buffer, Buffer>) => void; // For `Both`.
 }
 
 export const requestBytesMax: number = 128 * 1024;
@@ -95,6 +95,7 @@ export class TestService {
   client: Client = new Client("127.0.0.1:1", credentials.createInsecure());
   readonly server: Server;
   readonly #listener: TcpServer;
+  /** Passes the sockets that `#listener` accepts to the gRPC server. */
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #sockets = new Set<Socket>();
 
@@ -126,7 +127,7 @@ export class TestService {
     this.port = (this.#listener.address() as AddressInfo).port;
     this.client.close();
     this.client = new Client(`127.0.0.1:${String(this.port)}`, credentials.createInsecure(), {
-      "grpc.use_local_subchannel_pool": 1,
+      "grpc.use_local_subchannel_pool": 1, // Shares no connection with other clients.
     });
   }
 
@@ -176,6 +177,7 @@ export class TestService {
         headers = received;
       });
       call.on("status", ({ code, details, metadata: trailer }: StatusObject) => {
+        // Waits one iteration of the event loop, so that the other callbacks of the call run first.
         setImmediate(() => {
           resolve({ code, details, message: response, headers, trailer });
         });

@@ -39,7 +39,6 @@ export class EchoServer {
   readonly http2: Http2Server;
   /** Each error for which the server closed a client's connection. */
   readonly failures: unknown[] = [];
-  /** Number of open streams. */
   openCount = 0;
   onHead: (head: RequestHead) => void = () => undefined;
   port = 0;

@@ -54,34 +54,38 @@ export function request(
   streamId: number,
   hasNoBody: boolean,
   headers: readonly Header[] = [],
-  path: Header = [":path", "/echo"],
+  pathHeader: Header = [":path", "/echo"],
 ): Buffer {
   const flags = frameFlag.endHeaders | (hasNoBody ? frameFlag.endStream : frameFlag.none);
-  const all = [...requestHeaders.filter(([name]) => name !== ":path"), path, ...headers];
-  return frame(frameType.headers, flags, streamId, encodeHeaders(all));
+  const defaults = requestHeaders.filter(([name]) => name !== ":path");
+  const fields = [...defaults, pathHeader, ...headers];
+  return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
 }
 
 export class RawClient {
+  /** Frames that the server has sent. */
   readonly frames: ReceivedFrame[] = [];
   readonly socket: Socket;
   isClosed = false;
   readonly #decoder = new HeaderDecoder();
-  #wakeFind: () => void = () => undefined;
+  /** Makes the waiting call of `waitForFrame` check the frames again. */
+  #wakeWaiter: () => void = () => undefined;
 
   constructor(port: number) {
     this.socket = connect({ port, host: "127.0.0.1", noDelay: true });
     const reader = copyingFrameReader((received) => this.frames.push(received));
     this.socket.on("data", (chunk) => {
       reader.read(chunk, 0);
-      this.#wakeFind();
+      this.#wakeWaiter();
     });
     this.socket.on("error", () => undefined);
     this.socket.on("close", () => {
       this.isClosed = true;
-      this.#wakeFind();
+      this.#wakeWaiter();
     });
   }
 
+  /** Connects, and sends the preface and a SETTINGS frame. Each setting is an ID and a value. */
   static withPreface(
     port: number,
     settings: readonly (readonly [number, number])[] = [],
@@ -101,7 +105,7 @@ export class RawClient {
       const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
       await new Promise<void>((resolve) => {
-        this.#wakeFind = resolve;
+        this.#wakeWaiter = resolve;
       });
     }
   }
@@ -117,14 +121,14 @@ export class RawClient {
     const hasEnded = (): boolean =>
       this.frames.some((received) => received.streamId === streamId && endsResponse(received));
     const fitsWindow = (): boolean =>
-      Math.min(this.#windowOf(0), this.#windowOf(streamId)) >= bytesCount;
+      Math.min(this.#totalCredit(0), this.#totalCredit(streamId)) >= bytesCount;
     // Also waits for the server's SETTINGS frame, because it can change the initial window.
     await this.find(({ type }) => type === frameType.settings && (hasEnded() || fitsWindow()));
     return !this.isClosed && !hasEnded();
   }
 
   /** Total flow-control credit that the server has granted. Stream 0 is the connection. */
-  #windowOf(streamId: number): number {
+  #totalCredit(streamId: number): number {
     let bytes = windowBytesDefault;
     for (const { type, streamId: id, payload } of this.frames) {
       if (type === frameType.windowUpdate && id === streamId) bytes += payload.readUInt32BE(0);
@@ -150,7 +154,7 @@ export class RawClient {
     return frames.map(({ payload }) => payload.readUInt32BE(0));
   }
 
-  /** Builds the acknowledgement of the server's latest PING. */
+  /** Acknowledges the server's latest PING request (no ACK flag). Only builds the frame. */
   pong(): Buffer {
     const ping = this.frames.findLast(({ type, flags }) => type === frameType.ping && flags === 0);
     return pingFrame(ping?.payload ?? Buffer.alloc(8), true);
@@ -163,6 +167,7 @@ export class RawClient {
     return reset?.payload.readUInt32BE(0);
   }
 
+  /** Waits until the response or the connection has ended, and returns the response body. */
   async body(streamId: number): Promise<string> {
     await this.find((received) => received.streamId === streamId && endsStream(received));
     const parts = this.frames.filter(

@@ -13,7 +13,7 @@ import { recordingLogger } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { settledProbe, VirtualClock } from "../../virtual-clock.js";
 
-/** A member, with records of the events that it received. */
+/** A member (also called a peer), with records of the events that it received. */
 export interface Peer {
   readonly transport: GrpcTransport;
   readonly clock: VirtualClock;
@@ -29,19 +29,20 @@ export interface Peer {
 }
 
 export interface PeerOptions {
-  /** Number of starts of the member. Peers refuse the marker value 13 as a rolled-back disk. */
+  /** Number of starts of the member. The fake `admit` refuses 13 as a rolled-back disk. */
   readonly bootCount?: number;
   /** If false, the member uses only gRPC. By default, it also uses the binary "direct" protocol. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** Newest feature version that the member supports. Peers refuse the marker value 13. */
+  /** Newest supported feature version. The fake `admit` refuses 13 as too old. */
   readonly featureVersion?: number;
   readonly handlers?: Partial<PeerHandlers>;
   /** Default: plain text. */
   readonly security?: ConnectionSecurity | undefined;
 }
 
+/** The snapshot that every member serves consists of repetitions of this chunk. */
 export const snapshotChunk: Uint8Array = new Uint8Array(200_000);
 /** Enough chunks that the receiver applies backpressure more than ten times. */
 export const snapshotChunksCount = 250;
@@ -61,26 +62,26 @@ export async function closeAll(): Promise<void> {
 export async function listen(
   memberId: number,
   address: string,
-  overrides: PeerOptions = {},
+  options: PeerOptions = {},
 ): Promise<Peer> {
-  const { bootCount = 1, direct = true, featureVersion = 2, security } = overrides;
+  const { bootCount = 1, direct = true, featureVersion = 2, security } = options;
   const events: RecordedEvents = { received: [], lost: [], refused: [], reports: [], logged: [] };
   const clock = new VirtualClock();
-  const options = {
+  const transportOptions = {
     memberId,
     nodeId: `m${String(memberId)}`,
-    grpcAddress: `g${String(memberId)}`,
+    grpcAddress: `g${String(memberId)}`, // Never connected to.
     nonce: 5, // The nonces are arbitrary.
     listenAddress: address,
-    peerAddress: overrides.peerAddress ?? address,
+    peerAddress: options.peerAddress ?? address,
     boot: { count: bootCount, nonces: [3] },
     direct,
     featureVersion,
   };
-  const handlers = { ...fakeHandlers(memberId, events), ...overrides.handlers };
+  const handlers = { ...fakeHandlers(memberId, events), ...options.handlers };
   const recorder = recordingLogger((fields) => events.logged.push(fields.event));
   const log: Logger = { ...recorder, debug: recorder.info.bind(recorder), child: () => log };
-  const transport = new GrpcTransport(options, { handlers, clock, log, security });
+  const transport = new GrpcTransport(transportOptions, { handlers, clock, log, security });
   await transport.listen();
   openTransports.push(transport);
   return { transport, clock, ...events };
@@ -167,7 +168,7 @@ export async function connectedPair(
   return { one, two, clusterPeers };
 }
 
-/** Resolves when `peer` is connected to one other member, with or without a direct connection. */
+/** Waits until `peer` is connected to one other member, by the direct protocol if `isDirect`. */
 export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   return eventually("connected", () => {
     const { connectedPeers, directPeers } = peer.transport.stats();
@@ -176,7 +177,7 @@ export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   });
 }
 
-/** Advances the receiver's clock until `call` settles, because a timer batches its responses. */
+/** Awaits a forwarded proposal. Advances the receiver's clock, as a timer delays its responses. */
 export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
   const isSettled = settledProbe(call);
   await eventually("the call settles", () => {

@@ -16,7 +16,8 @@ const membership: fc.Arbitrary<Membership> = fc.record({
   learnersNext: memberIds,
   autoLeave: fc.boolean(),
 });
-const unindexedEntries = fc.array(
+/** Log entries without their `logIndex`. */
+const entryPayloads = fc.array(
   fc.record({
     term: counter,
     kind: fc.constantFrom("normal" as const, "membership" as const),
@@ -34,7 +35,7 @@ const generators: readonly fc.Arbitrary<Message>[] = [
       prevLogIndex: fc.nat(1_000_000),
       prevLogTerm: counter,
       commit: counter,
-      payloads: unindexedEntries,
+      payloads: entryPayloads,
     })
     .map(({ payloads, ...rest }): Message => {
       const entries = payloads.map((payload, i): Entry => ({
@@ -63,7 +64,7 @@ const generators: readonly fc.Arbitrary<Message>[] = [
     ...envelope,
     kind: voteResponseKind,
     reject: fc.constant(true),
-    // A rejection can carry the voter's commit index. Not 0, which the decoders treat as absent.
+    // A rejection can carry the voter's commit index. It is not 0, which is decoded as absent.
     commit: positiveId,
     commitTerm: counter,
   }),
