@@ -11,12 +11,12 @@ import { promisify } from "node:util";
 import type { TestContext } from "vitest";
 import { skipOptional } from "./optional-skips.js";
 
-const run = promisify(execFile);
+const runProgram = promisify(execFile);
 const sourceFolder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
 const { XDG_CACHE_HOME: cacheHome = join(homedir(), ".cache") } = globalThis.process.env;
-const cache = join(cacheHome, "quidditch-clients");
-const jars = join(cache, "java/*");
-const pythonVariables = { PYTHONPATH: join(cache, "python"), PYTHONDONTWRITEBYTECODE: "1" };
+const cacheFolder = join(cacheHome, "quidditch-clients");
+const jars = join(cacheFolder, "java/*");
+const pythonEnv = { PYTHONPATH: join(cacheFolder, "python"), PYTHONDONTWRITEBYTECODE: "1" };
 
 /** For each language or tool: the manifest that lists its packages, and its prerequisites. */
 const downloads = {
@@ -39,11 +39,11 @@ export function sharedCalls(): readonly Call[] {
 export function skipWithoutClients(context: TestContext, name: keyof typeof downloads): void {
   const [manifest, prerequisites] = downloads[name];
   // install.sh copies the manifest into the cache. If the copy differs, the clients are outdated.
-  const cached = join(cache, name, basename(manifest));
+  const manifestCopy = join(cacheFolder, name, basename(manifest));
   const expected = readFileSync(join(sourceFolder, manifest), "utf8");
-  if (!existsSync(cached) || readFileSync(cached, "utf8") !== expected) {
+  if (!existsSync(manifestCopy) || readFileSync(manifestCopy, "utf8") !== expected) {
     const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
-    // Both calls end the test. CI does not install Go, so it accepts only that skip.
+    // Both calls throw. A plain skip fails CI, which installs all clients except the one for Go.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
@@ -54,32 +54,32 @@ export function startPython(
   script: string,
   args: readonly string[],
 ): ChildProcessWithoutNullStreams {
-  const env = { ...globalThis.process.env, ...pythonVariables };
+  const env = { ...globalThis.process.env, ...pythonEnv };
   return spawn("python3", ["-W", "ignore", script, ...args], { cwd: sourceFolder, env });
 }
 
 interface JavaOutput {
-  readonly main: string;
+  readonly main: string; // Name of the main class.
   readonly lines: readonly string[];
 }
 
 /** Each function runs a program, and returns a line per API call: name, then status or error. */
 export const clientPrograms = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
-    runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
+    runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonEnv),
   go: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("go", ["run", ".", ...urls]),
-  /** Runs the Java client and the high-level REST client. Compiles into the folder `classes`. */
-  java: async (urls: readonly string[], classes: string): Promise<readonly JavaOutput[]> => {
+  /** Runs the Java client and the high-level REST client. Compiles into `classFolder`. */
+  java: async (urls: readonly string[], classFolder: string): Promise<readonly JavaOutput[]> => {
     const mainClasses = ["JavaClient", "HighLevelClient"];
     const sources = ["Calls", ...mainClasses].map((name) => `${name}.java`);
     // For short programs, the optimizing JIT compiler costs more than it saves.
     const jvmFlags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
     const javacFlags = [...jvmFlags.map((flag) => `-J${flag}`), "-nowarn", "-proc:none"];
-    await runForLines("javac", [...javacFlags, "-cp", jars, "-d", classes, ...sources]);
-    const flags = [...jvmFlags, "-cp", `${jars}:${classes}`];
+    await runForLines("javac", [...javacFlags, "-cp", jars, "-d", classFolder, ...sources]);
+    const flags = [...jvmFlags, "-cp", `${jars}:${classFolder}`];
     const outputs: JavaOutput[] = [];
-    // One after the other, because they create indices with the same names.
+    // One after the other, because both programs create indices with the same names.
     for (const main of mainClasses)
       outputs.push({ main, lines: await runForLines("java", [...flags, main, ...urls]) });
     return outputs;
@@ -90,12 +90,12 @@ export const clientPrograms = {
 export const tools = {
   curator: (args: readonly string[]): Promise<readonly string[]> =>
     runForLines("python3", ["-W", "ignore", "-c", "from curator.cli import cli; cli()", ...args], {
-      PYTHONPATH: join(cache, "curator"),
+      PYTHONPATH: join(cacheFolder, "curator"),
     }),
   elasticdump: (args: readonly string[]): Promise<readonly string[]> =>
     runForLines(
       globalThis.process.execPath,
-      [join(cache, "elasticdump/project/node_modules/elasticdump/bin/elasticdump"), ...args],
+      [join(cacheFolder, "elasticdump/project/node_modules/elasticdump/bin/elasticdump"), ...args],
       // elasticdump loads the AWS SDK, which must not query the EC2 metadata service.
       { AWS_EC2_METADATA_DISABLED: "true" },
     ),
@@ -107,6 +107,6 @@ async function runForLines(
   env: Readonly<Record<string, string>> = {},
 ): Promise<readonly string[]> {
   const options = { cwd: sourceFolder, env: { ...globalThis.process.env, ...env } };
-  const { stdout } = await run(program, args, options);
+  const { stdout } = await runProgram(program, args, options);
   return stdout.split("\n").filter((line) => line !== "");
 }

@@ -1,4 +1,4 @@
-/** A skipped test fails CI unless its reason has the prefix below: see skip-reporter.mjs. */
+/** Marks a skipped test as optional. In CI, skip-reporter.mjs fails the run for any other skip. */
 import type { TestContext } from "vitest";
 
 export const optionalPrefix = "optional: ";

@@ -69,6 +69,7 @@ export function blockText(page: string, part: string): string {
 
 export function blocksOf(page: string): readonly Block[] {
   const text = readFileSync(join(root, page), "utf8");
+  // The groups capture the indentation of the opening fence, and the lines between the fences.
   return [...text.matchAll(/^( *)```sh\n(.*?)^ *```$/gms)].map((match) => {
     const [, indent = "", commands = ""] = match;
     const line = text.slice(0, match.index).split("\n").length + 1; // Skips the opening fence.
@@ -128,10 +129,11 @@ async function runShell(blocks: readonly Block[], options: BlockOptions): Promis
   }
 }
 
-function replaceEach(text: string, replaced: Readonly<Record<string, string>>): string {
-  const missing = Object.keys(replaced).find((from) => !text.includes(from));
+function replaceEach(text: string, replacements: Readonly<Record<string, string>>): string {
+  const missing = Object.keys(replacements).find((from) => !text.includes(from));
   if (missing !== undefined) throw new Error(`the commands do not say ${JSON.stringify(missing)}`);
-  return Object.entries(replaced).reduce((result, [from, to]) => result.replaceAll(from, to), text);
+  const pairs = Object.entries(replacements);
+  return pairs.reduce((result, [from, to]) => result.replaceAll(from, to), text);
 }
 
 /**
@@ -142,7 +144,7 @@ export function outputPatternsOf(page: string): readonly RegExp[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(/^```text\n(.*?)\n```$/gms)].map(([, output = ""]) => {
     const lines = output.split("\n").map((line) => {
-      const escaped = line.split("...").map((part) => part.replace(/[^\w ]/g, "\\$&"));
+      const escaped = line.split("...").map((literal) => literal.replace(/[^\w ]/g, "\\$&"));
       return line === "..." ? "[^]*?" : escaped.join(".*"); // [^] also matches a newline.
     });
     return new RegExp(`^${lines.join("\n")}$`, "m");

@@ -33,11 +33,12 @@ export class ProcessCluster {
   ) {
     this.directory = directory;
     this.configs = configs;
+    // Without peers, a master forms a cluster of one.
     const peerFlags = ["--peers", configs.length === 1 ? "" : this.#peerAddresses()];
     this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peerFlags));
   }
 
-  /** Prepares a master with `--join`. Does not start it or add it to `masters`. */
+  /** Prepares a master that joins the cluster later. Does not start it or add it to `masters`. */
   async prepareJoiningMaster(
     nodeId: string,
   ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
@@ -60,13 +61,13 @@ export class ProcessCluster {
       ...["--http-port", String(config.httpPort), "--data-dir", config.dataDir],
       ...discoveryFlags,
     ];
-    const log = join(this.directory, `${config.nodeId}.log`);
-    return new ManagedProcess(config.nodeId, { program: masterProgram, args }, log);
+    const logFile = join(this.directory, `${config.nodeId}.log`);
+    return new ManagedProcess(config.nodeId, { program: masterProgram, args }, logFile);
   }
 
   /**
    * Prepares `size` masters without starting them. Their data goes into `dataRoot`, if given.
-   * `discoveryFlags` replace `--peers`, for example to use Kubernetes instead of Raft.
+   * The masters get `discoveryFlags` in place of `--peers`, such as for the Kubernetes backend.
    */
   static async create(
     size = 3,
@@ -106,8 +107,8 @@ export class ProcessCluster {
       ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(grpcPort)],
       ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],
     ];
-    const log = join(this.directory, `${nodeId}.log`);
-    const node = new ManagedProcess(nodeId, { program: this.nodeProgram, args }, log);
+    const logFile = join(this.directory, `${nodeId}.log`);
+    const node = new ManagedProcess(nodeId, { program: this.nodeProgram, args }, logFile);
     this.#addedProcesses.push(node);
     node.start();
     return node;

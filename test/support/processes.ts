@@ -85,6 +85,7 @@ export class ManagedProcess {
     this.#child?.stderr?.destroy();
   }
 
+  /** Waits until the process has ended. Resolves at once, with nulls, if it was never started. */
   exit(): Promise<Exit> {
     return this.#exit;
   }
@@ -103,7 +104,7 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns no lines if any program other than `masterProgram` has written to the log. */
+  /** Checks the format of the log, but only if no program except `masterProgram` has written it. */
   malformedLogLines(): readonly string[] {
     const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
     return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
@@ -120,8 +121,8 @@ const firstPort = 11_000;
 const portsPerWorkerCount = 1_300;
 const workersCountMax = 16;
 
-const worker = Number(globalThis.process.env["VITEST_POOL_ID"] ?? 0) % workersCountMax;
-const firstPortOfWorker = firstPort + worker * portsPerWorkerCount;
+const workerId = Number(globalThis.process.env["VITEST_POOL_ID"] ?? 0) % workersCountMax;
+const firstPortOfWorker = firstPort + workerId * portsPerWorkerCount;
 /** Starts at a random offset, because other test runs on this machine use the same ranges. */
 let nextOffset = Math.floor(Math.random() * portsPerWorkerCount);
 

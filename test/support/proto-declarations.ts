@@ -34,16 +34,18 @@ export interface ProtoDeclaration {
 
 /** Matches any number of comment lines, and the line of code below them. */
 const commentedLinePattern = /^((?: *\/\/.*\n)*) *([^\s/].*)$/gm;
+/** The last group matches only an empty block, such as `message Empty {}`. */
 const blockPattern = /^(service|message|enum) (\w+) \{(\})?$/;
 const oneofPattern = /^oneof (\w+) \{$/;
 const methodPattern = /^rpc (\w+)\((\w+)\) returns \((stream )?(\w+)\);$/;
+/** Matches `TYPE NAME = NUMBER;`. A value of an enum has no type. */
 const fieldPattern = /^(?:(.+) )?(\w+) = (\d+);$/;
 
 /** Returns all services, messages and enums, even nested ones. Throws for an unsupported line. */
 export function protoDeclarations(source: string): ProtoDeclaration[] {
   const declarations: ProtoDeclaration[] = [];
   const openBlocks: ProtoDeclaration[] = [];
-  let oneof = "";
+  let openOneof = ""; // Name of the enclosing `oneof`, or empty.
   for (const { line, comment } of commentedLinesOf(source)) {
     const parent = openBlocks.at(-1);
     const [, kind, name = "", emptyBlockEnd] = blockPattern.exec(line) ?? [];
@@ -53,21 +55,21 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
       declarations.push(declaration);
       if (emptyBlockEnd === undefined) openBlocks.push(declaration);
     } else if (line === "}") {
-      if (oneof === "") openBlocks.pop(); // Otherwise, the brace ends the `oneof`.
-      oneof = "";
+      if (openOneof === "") openBlocks.pop(); // Otherwise, the brace ends the `oneof`.
+      openOneof = "";
     } else if (oneofPattern.test(line)) {
-      oneof = line.replace(oneofPattern, "$1");
+      openOneof = line.replace(oneofPattern, "$1");
     } else if (parent?.kind === "service") {
       parent.methods.push(methodOf(line, comment));
     } else {
-      if (parent === undefined) throw unsupported(line);
-      parent.fields.push({ ...fieldOf(line), comment, oneof });
+      if (parent === undefined) throw unsupportedLineError(line);
+      parent.fields.push({ ...fieldOf(line), comment, oneof: openOneof });
     }
   }
   return declarations;
 }
 
-/** Returns each line of code with the comment above it. Omits the file's header. */
+/** Returns each line of code with the comment above it. Omits `syntax`, `import` and the like. */
 function commentedLinesOf(source: string): { readonly line: string; readonly comment: string }[] {
   return [...source.matchAll(commentedLinePattern)]
     .map(([, comment = "", line = ""]) => ({
@@ -79,16 +81,16 @@ function commentedLinesOf(source: string): { readonly line: string; readonly com
 
 function methodOf(line: string, comment: string): ProtoMethod {
   const [, name, request = "", stream, response = ""] = methodPattern.exec(line) ?? [];
-  if (name === undefined) throw unsupported(line);
+  if (name === undefined) throw unsupportedLineError(line);
   return { name, comment, request, response, isStream: stream !== undefined };
 }
 
 function fieldOf(line: string): Pick<ProtoField, "name" | "type" | "number"> {
   const [, type = "", name, number] = fieldPattern.exec(line) ?? [];
-  if (name === undefined) throw unsupported(line);
+  if (name === undefined) throw unsupportedLineError(line);
   return { name, type, number: Number(number) };
 }
 
-function unsupported(line: string): Error {
+function unsupportedLineError(line: string): Error {
   return new Error(`unsupported line in a .proto file: ${line}`);
 }

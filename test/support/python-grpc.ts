@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { TestContext } from "vitest";
 
-const run = promisify(execFile);
+const runProgram = promisify(execFile);
 const protoc = "/usr/bin/protoc";
 const grpcPlugin = "/usr/bin/grpc_python_plugin";
 const protoFolder = fileURLToPath(new URL("../../proto", import.meta.url));
@@ -17,11 +17,11 @@ export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", imp
 
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
-  const importCheck = run(python, ["-c", "import grpc, google.protobuf"]).then(
+  const hasModules = runProgram(python, ["-c", "import grpc, google.protobuf"]).then(
     () => true,
     () => false,
   );
-  if (!hasCompiler || !(await importCheck)) {
+  if (!hasCompiler || !(await hasModules)) {
     context.skip("needs Debian's python3-grpcio, protobuf-compiler and protobuf-compiler-grpc");
   }
 }
@@ -37,6 +37,6 @@ export async function makePythonStubs(
   // /usr/include has google/protobuf/*.proto.
   const includeFlags = [`-I${protoFolder}`, `-I${pythonPrograms}`, "-I/usr/include"];
   const pluginFlag = `--plugin=protoc-gen-grpc=${grpcPlugin}`;
-  await run(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);
+  await runProgram(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);
   return stubFolder;
 }

@@ -1,6 +1,6 @@
 /**
- * One shard with a copy on each of several {@link LibraryNode}s, and a client that writes to it.
- * It runs in virtual time, so a test of src/node-library can control the exact order of events.
+ * One shard with a copy on each of several simulated data nodes, and a client that writes to it.
+ * The nodes run src/node-library in virtual time, so a test controls the exact order of events.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Documents, Operation, Outcome } from "../../../src/node-library/documents.js";
@@ -18,7 +18,7 @@ import { linksOver, routingIn } from "./simulated-links.js";
 export class ScriptedShard {
   readonly cluster: DevNodeCluster;
   readonly nodes: readonly LibraryNode[];
-  /** The client, which routes each request to the primary. */
+  /** Routes each read and write to the primary. */
   readonly documents: Documents;
   /** Total numbers of log entries and documents that recovering copies have fetched. */
   readonly fetched: { entriesCount: number; documentsCount: number } = {
@@ -36,14 +36,14 @@ export class ScriptedShard {
     const options = { tuning, diskMsMax: 1, onResponse };
     this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));
     const { clock, plane } = cluster;
-    const deps = {
+    const routerDeps = {
       routing: routingIn(() => plane.fixture.state),
       links: linksOver(cluster.networkOf("client"), clock),
       clock,
       stopping: new AbortController().signal,
       engine: { kind: "memory-1" },
     };
-    this.documents = new Router(deps, "client", tuning.batchBytesTarget);
+    this.documents = new Router(routerDeps, "client", tuning.batchBytesTarget);
   }
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
@@ -77,6 +77,7 @@ export class ScriptedShard {
     });
   }
 
+  /** Advances the virtual time until the condition holds. */
   async until(condition: () => boolean): Promise<void> {
     const isInTime = await this.cluster.clock.advanceUntil(condition, 300_000);
     assert(isInTime, `the condition holds within 300 s: ${String(condition)}`);
@@ -106,7 +107,7 @@ export class ScriptedShard {
   /** Returns one line of text for each document in the node's copy, sorted by ID. */
   async contentOn(node: LibraryNode): Promise<string[]> {
     const { log } = assertDefined(node.copies[0], "the node has a copy");
-    const allDocuments = log.use((store) => store.scan("", Infinity));
+    const allDocuments = log.use((store) => store.scan("", Infinity)); // No start ID or limit.
     return contentOf(await this.resultOf(allDocuments));
   }
 }

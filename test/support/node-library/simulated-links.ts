@@ -10,8 +10,9 @@ import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks {
   const callNode = nodeCallerOver(network, clock);
   return {
-    call: (to, method, request, limits) =>
-      callNode(to, method, request as object, limits) as Promise<never>, // Fits any response type.
+    call: (address, method, request, limits) =>
+      // The cast to `never` fits the response type of every method.
+      callNode(address, method, request as object, limits) as Promise<never>,
     close: () => undefined,
   };
 }
@@ -19,7 +20,7 @@ export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks 
 /** Looks up primaries in `getState()`. With `onlyUuid`, finds only the index with that UUID. */
 export function routingIn(getState: () => ClusterState, onlyUuid?: string): Routing {
   return {
-    isKnown: true,
+    isKnown: true, // The cluster state is available from the start.
     find: (name) => {
       const { indices, nodes } = getState();
       const index = indices.get(name);

@@ -28,19 +28,19 @@ export interface Load {
 export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load {
   const child = startPython("load.py", [index, word, ...urls]);
   let acknowledgedCount = 0;
-  let hits: readonly string[] = [];
+  let hitIds: readonly string[] = [];
   // load.py prints one JSON line per acknowledged document. Only its last line has `found`.
   createInterface({ input: child.stdout }).on("line", (line) => {
     const { found } = JSON.parse(line) as { readonly found?: readonly string[] };
     if (found === undefined) acknowledgedCount += 1;
-    else hits = found;
+    else hitIds = found;
   });
-  const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
+  const input = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
   // A broken pipe is ignored, because the script's exit status reports the failure.
-  pipeline(lines, child.stdin).catch(() => undefined);
+  pipeline(input, child.stdin).catch(() => undefined);
   const result = Promise.all([text(child.stderr), once(child, "close")]).then(([stderr]) => {
     if (child.exitCode !== 0) throw new Error(`load.py failed: ${stderr.slice(0, 4000)}`);
-    return hits;
+    return hitIds;
   });
   return { acknowledgedCount: () => acknowledgedCount, found: result };
 }
@@ -55,7 +55,7 @@ export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): 
     onDocument: ({ name }) => ({ index: { _index: index, _id: name } }),
     onDrop: (item) => dropped.push(item),
   });
-  const search = async (): Promise<readonly string[]> => {
+  const searchAfterBulk = async (): Promise<readonly string[]> => {
     await bulk;
     if (dropped.length > 0) throw new Error(`failed to index ${JSON.stringify(dropped[0])}`);
     const query = { match: { description: word } };
@@ -64,6 +64,6 @@ export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): 
   };
   return {
     acknowledgedCount: () => bulk.stats.successful,
-    found: search().finally(() => client.close()),
+    found: searchAfterBulk().finally(() => client.close()),
   };
 }

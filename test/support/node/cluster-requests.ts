@@ -7,7 +7,7 @@ import { jsonLines, type NodeCluster, send, type StartedNode } from "./node-clus
 /** A row of `_cat/shards`. */
 export interface CopyRow {
   readonly index: string;
-  readonly prirep: "p" | "r";
+  readonly prirep: "p" | "r"; // Primary or replica.
   readonly state: string;
   readonly node: string | null;
 }
@@ -43,9 +43,9 @@ export async function untilGreen(
 export async function bulk(
   node: StartedNode,
   index: string,
-  sources: readonly (readonly [id: string, source: object | undefined])[],
+  documents: readonly (readonly [id: string, source: object | undefined])[],
 ): Promise<void> {
-  const lines = sources.flatMap(([_id, source]) =>
+  const lines = documents.flatMap(([_id, source]) =>
     source === undefined ? [{ delete: { _id } }] : [{ index: { _id } }, source],
   );
   const { body } = await send<{ errors?: boolean }>(node, `POST /${index}/_bulk`, jsonLines(lines));
@@ -58,9 +58,9 @@ export function idsFrom(first: number, count: number): string[] {
 }
 
 /** Returns the bytes that the process has read ("rchar") or written ("wchar") in system calls. */
-export function ioBytesOf({ process }: StartedNode, name: "rchar" | "wchar"): number {
+export function ioBytesOf({ process }: StartedNode, counter: "rchar" | "wchar"): number {
   const text = readFileSync(`/proc/${process.pid}/io`, "utf8");
-  const match = new RegExp(`${name}: (\\d+)`).exec(text);
+  const match = new RegExp(`${counter}: (\\d+)`).exec(text);
   return Number(match?.[1]);
 }
 

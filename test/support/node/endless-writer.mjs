@@ -1,7 +1,7 @@
 /**
  * A program that writes to a SQLite store until a test kills it. Its argument is the folder of the
  * store. Each round replaces all 50 documents, and then prints the number of the round.
- * After a restart, it continues after the last stored round.
+ * The store saves that number as its `progress`, so a restarted program continues from there.
  */
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
@@ -10,6 +10,7 @@ const prepare = await engine.preparerOf({ name: "books", uuid: "books" });
 const store = await engine.open(process.argv[2]);
 for (let round = Number(await store.progress()) + 1; ; round++) {
   const source = Buffer.from(JSON.stringify({ text: `round${round} ${"word ".repeat(100)}` }));
+  // `prepare` converts JSON into the stored format. All documents share this body.
   const { body } = prepare({ id: "any", source, mergeInto: undefined });
   const fields = { sequence: round, term: 1, version: round, body };
   await store.apply({

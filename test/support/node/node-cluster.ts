@@ -50,6 +50,7 @@ export function jsonLines(lines: readonly unknown[]): string {
 }
 
 export class NodeCluster {
+  /** Owns all processes, including those of the data nodes. */
   readonly masters: ProcessCluster;
   readonly nodes: StartedNode[] = [];
 
@@ -60,11 +61,11 @@ export class NodeCluster {
       cluster.masters.startAll();
       const nodeIds = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
       for (const nodeId of nodeIds) await cluster.launch(nodeId);
-      // Turns off the disk limits, which a full test machine could reach. This needs a leader.
+      // Turns off the disk limits, because the disk of the test machine may be nearly full.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
       await eventually("the leader accepts the settings", async () => {
         const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });
-        return status === 200 || undefined;
+        return status === 200 || undefined; // Undefined makes `eventually` try again.
       });
       await Promise.all(cluster.nodes.map(untilReady));
     } catch (error) {
@@ -79,6 +80,7 @@ export class NodeCluster {
     masters.nodeProgram = nodeProgram;
   }
 
+  /** Returns the HTTP address of the first master, which need not be the leader. */
   master(): Pick<StartedNode, "url"> {
     return { url: `http://127.0.0.1:${this.masters.config(0).httpPort}` };
   }

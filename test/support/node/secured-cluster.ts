@@ -42,23 +42,24 @@ export class SecuredCluster {
     const { masters } = secured.cluster;
     const { ca, cert, key, revoked } = secured.issue("master", "m1");
     const tls = { mode, ca_file: ca, cert_file: cert, key_file: key, revoked_file: revoked };
-    const file = join(masters.directory, "master.json");
+    const configFile = join(masters.directory, "master.json");
     const config = { ...(mode !== "off" && { tls }), audit: { file: secured.auditFile } };
-    writeFileSync(file, JSON.stringify({ ...config, ...settings }));
-    masters.startAll(["--config", file]);
+    writeFileSync(configFile, JSON.stringify({ ...config, ...settings }));
+    masters.startAll(["--config", configFile]);
     const admin = secured.issue("admin", "setup");
     const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
-    const tryAsAdmin = (...words: string[]): Promise<string | undefined> =>
-      runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...tlsFlags).then(
+    const tryAsAdmin = (...args: string[]): Promise<string | undefined> =>
+      runAdmin(...args, "--endpoint", masters.grpcAddress(0), ...tlsFlags).then(
         ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
     const noDiskLimits = "cluster.routing.allocation.disk.threshold_enabled=false";
     await eventually("the master is ready", () => tryAsAdmin("settings", "set", noDiskLimits));
-    const creations = accessRoles.map(async (role) => {
+    const tokenCreations = accessRoles.map(async (role) => {
       const output = await tryAsAdmin("token", "create", `${role}-token`, "--role", role);
-      secured.#tokenSecrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
+      const secret = /qm_\S+/.exec(output ?? "")?.[0] ?? ""; // Each secret starts with "qm_".
+      secured.#tokenSecrets.set(role, secret);
     });
-    await Promise.all(creations);
+    await Promise.all(tokenCreations);
     return secured;
   }
 
@@ -71,7 +72,7 @@ export class SecuredCluster {
 
   /** Issues a certificate, and returns file paths. `revoked` is the CA's revocation list. */
   issue(role: Role, name: string): Record<"ca" | "cert" | "key" | "revoked", string> {
-    // Expiry warnings are logged from 30 days before the end.
+    // 40 days avoid the warning that a certificate expires within 30 days.
     const request = { role, name, hosts: ["127.0.0.1", "localhost"], days: 40 };
     CertificateAuthority.open(this.#caFolder, Date.now).issue(request);
     const pathOf = (file: string): string => join(this.#caFolder, name, file);
@@ -107,7 +108,7 @@ export class SecuredCluster {
   client(name: string, hasTls: boolean, role?: Role): TestClient {
     const common = { name, role, hasCertificate: role !== undefined, headers: {} };
     if (!hasTls) return { ...common, agent: undefined, channel: credentials.createInsecure() };
-    // Without a role, only the CA file is used, so "metrics" is an arbitrary choice.
+    // Without a role, only the CA file is used, so the role "metrics" is an arbitrary choice.
     const paths = this.issue(role ?? "metrics", name);
     const ca = readFileSync(paths.ca);
     const identity = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };

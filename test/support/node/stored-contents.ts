@@ -10,6 +10,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
 export interface StoredContent {
   readonly dataDir: string;
+  /** Path of the copy, inside the `dataDir` of its node. */
   readonly folder: string;
   readonly index: string;
   readonly shard: number;
@@ -25,9 +26,9 @@ export async function copiesIn(
   const names = readdirSync(join(dataDir, "shards")).filter((name) => name.startsWith("i-"));
   const copies = names.map(async (name) => {
     const folder = join(dataDir, "shards", name);
-    const record = await StoredCopy.recordIn(diskFiles, folder);
-    if (record === undefined) return [];
-    return [{ dataDir, folder, index: record.indexName, shard: record.shard }];
+    const metadata = await StoredCopy.recordIn(diskFiles, folder);
+    if (metadata === undefined) return [];
+    return [{ dataDir, folder, index: metadata.indexName, shard: metadata.shard }];
   });
   return (await Promise.all(copies)).flat();
 }
@@ -64,7 +65,7 @@ async function hashDocuments(store: ShardStore): Promise<string> {
   for (let afterId: string | undefined = ""; afterId !== undefined;) {
     const page = await store.scan(afterId, 2 ** 20); // About 1 MiB. Empty after the last ID.
     for (const { id, sequence, term, version, body } of page) {
-      if (body === undefined) continue;
+      if (body === undefined) continue; // A deleted document.
       hash.update(JSON.stringify([id, sequence, term, version, body.length])).update(body);
     }
     afterId = page.at(-1)?.id;

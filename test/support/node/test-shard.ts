@@ -12,7 +12,10 @@ import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 import { scratchDirectory } from "../storage/scratch.js";
 
-/** Tests have no cluster state, so {@link TestShard.search} puts the mapping's JSON in `uuid`. */
+/**
+ * Returns the mapping of an index to the engine. Tests have no cluster state to look it up in, so
+ * {@link TestShard.search} passes the mapping as JSON in place of the index UUID.
+ */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
   return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
 }
@@ -22,7 +25,7 @@ export function testEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEn
 }
 
 /** Number of operations for which a deleted document's tombstone ("marker") is kept. */
-const tombstoneAgeMax = 100;
+const tombstoneOperationsMax = 100;
 
 export class TestShard {
   readonly store: SqliteStore;
@@ -55,8 +58,8 @@ export class TestShard {
 
   /** Like {@link put}, for documents already in the engine's format. Drops old tombstones. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const dropOption = this.#nextSequence >= tombstoneAgeMax && {
-      dropMarkersThrough: this.#nextSequence - tombstoneAgeMax,
+    const dropOldTombstones = this.#nextSequence >= tombstoneOperationsMax && {
+      dropMarkersThrough: this.#nextSequence - tombstoneOperationsMax,
     };
     const documents = bodies.map((document) => ({
       ...document,
@@ -64,8 +67,8 @@ export class TestShard {
       term: 1,
       version: 1,
     }));
-    const progress = String(this.#nextSequence);
-    await this.store.apply({ ...dropOption, log: [], removedIds: [], documents, progress });
+    const progress = String(this.#nextSequence); // The store saves this text with the batch.
+    await this.store.apply({ ...dropOldTombstones, log: [], removedIds: [], documents, progress });
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {

@@ -15,13 +15,14 @@ const dayMs = 86_400_000;
 export class FillingCluster {
   /** Size of one copy of each shard in bytes, by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
+  /** Runs the shard allocator, and holds the cluster state. */
   readonly allocator: AllocationDriver = this.#newAllocator(new StateFixture());
   /** Size of the files on each disk that belong to no shard. */
   otherBytes = 0;
-  readonly #diskBytes = new Map<string, number>();
+  readonly #totalBytesByNode = new Map<string, number>();
 
   addNode(nodeId: string, options: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
-    this.#diskBytes.set(nodeId, totalBytes);
+    this.#totalBytesByNode.set(nodeId, totalBytes);
     this.allocator.apply(register(nodeId, options));
   }
 
@@ -47,7 +48,7 @@ export class FillingCluster {
   /** Takes nodes offline in a clone of the cluster. Counts shards that lack a copy a day later. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
     const allocator = this.#newAllocator(StateFixture.from(this.allocator.view.state));
-    // New allocation IDs must differ from those in the clone. A real ID has 22 characters.
+    // New allocation IDs must differ from the cloned ones. A real ID has 22 characters.
     let idsCount = 0;
     allocator.cluster.freshId = () => `new${String((idsCount += 1))}`.padEnd(22, "-");
     for (const nodeId of nodeIds) allocator.apply(nodeOffline(nodeId));
@@ -56,9 +57,9 @@ export class FillingCluster {
     return allocator.view.unassigned.size;
   }
 
-  #newAllocator(cluster: StateFixture): AllocationDriver {
-    cluster.isThorough = false; // Skips the slow consistency checks after each command.
-    const allocator = new AllocationDriver(cluster);
+  #newAllocator(fixture: StateFixture): AllocationDriver {
+    fixture.isThorough = false; // Skips the slow consistency checks after each command.
+    const allocator = new AllocationDriver(fixture);
     allocator.setLeaderStats({
       shardBytes: (key) => this.sizes.get(key) ?? 0,
       disk: (nodeId) => this.#diskOf(allocator.view, nodeId),
@@ -66,10 +67,11 @@ export class FillingCluster {
     return allocator;
   }
 
+  /** A copy uses no disk space while the node is still receiving it. */
   #diskOf(view: ClusterView, nodeId: string): DiskStats {
     const { held, incoming } = view.load(nodeId);
     let usedBytes = this.otherBytes;
     for (const key of held) if (!incoming.has(key)) usedBytes += this.sizes.get(key) ?? 0;
-    return { totalBytes: this.#diskBytes.get(nodeId) ?? 0, usedBytes };
+    return { totalBytes: this.#totalBytesByNode.get(nodeId) ?? 0, usedBytes };
   }
 }

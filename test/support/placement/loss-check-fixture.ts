@@ -1,4 +1,4 @@
-/** The leader's hourly check, which simulates the loss of each node and zone. In virtual time. */
+/** Runs the leader's hourly simulation of the loss of each node and zone, in virtual time. */
 import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 import type { Finding } from "../../../src/base/finding.js";
@@ -11,24 +11,26 @@ import { FakeControlPlane } from "../fake-control-plane.js";
 export const hourMs = 3_600_000;
 
 export class LossCheckFixture {
-  readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
+  readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000); // Start time in ms.
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly checks: LossChecks;
-  /** Errors logged by `checks`, or thrown by its first `tick`. */
+  /** Errors logged by `scheduler`, or thrown by its first `tick`. */
   readonly errors: unknown[] = [];
   checksCount = 0;
   /** Performs one check in this thread. Tests replace this function to inject failures. */
   run: WhatIfRunner["losses"] = (input, signal) => inlineWhatIf.losses(input, signal);
 
   constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
-    const losses: WhatIfRunner["losses"] = (input, signal) => {
+    const countAndCheck: WhatIfRunner["losses"] = (input, signal) => {
       this.checksCount += 1;
       return this.run(input, signal);
     };
     const log = { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) };
     const { plane: controlPlane, clock } = this;
-    this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf: { losses } });
+    const whatIf = { losses: countAndCheck };
+    this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf });
     this.plane.setLeading(true);
+    // The first tick of a new leader only schedules the first check.
     this.checks.tick().catch((error: unknown) => this.errors.push(error));
   }
 

@@ -32,7 +32,7 @@ export class PlacementCluster {
   readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** Fakes the nodes' reports. A node reports each of its copies, except a `copy_missing` one. */
+  /** Fakes the nodes' reports. A node reports each of its copies, unless the files are missing. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
@@ -66,7 +66,7 @@ export class PlacementCluster {
     if (!this.apply(command)) throw new Error(`refused: ${JSON.stringify(command)}`);
   }
 
-  /** Starts every initializing copy. A peer recovery adds the shard's size to the node's disk. */
+  /** Starts every initializing copy. A copy that came from a peer adds to the disk usage. */
   startAll(): void {
     for (const index of this.fixture.state.indices.sortedValues()) {
       for (const { number } of index.shards) {
@@ -99,7 +99,7 @@ export class PlacementCluster {
     const newId = (): string => this.fixture.freshId();
     const { batches, more: hasMoreWork } = nextDecisions(view, { leaderStats, newId });
     for (const { reason, assignments } of batches) {
-      const { epoch } = this.fixture;
+      const { epoch } = this.fixture; // The leader's term.
       this.ok({ kind: "shard.assign", epoch, reason, plan: "", origin: "planner", assignments });
     }
     return batches.length > 0 || hasMoreWork;
@@ -118,7 +118,7 @@ export class PlacementCluster {
         for (let number = 1; number <= change.count; number += 1) {
           const { tier: storageTier, labels, version } = change;
           const nodeId = freeNodeId(this.fixture.state);
-          // The IDs are "+1", "+2" and so on. Node "+2" gets the address 10.9.9.2.
+          // `freeNodeId` returns "+1", "+2" and so on. Node "+2" gets the address 10.9.9.2.
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
           this.ok({ ...base, attributes, ...engineKindField(change) });
@@ -140,6 +140,7 @@ export class PlacementCluster {
     }
   }
 
+  /** Simulates a restart of the node, with `changes` to its attributes. */
   #registerAgain(nodeId: string, changes: Partial<NodeRegister["attributes"]> = {}): void {
     const node = this.fixture.state.nodes.get(nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);

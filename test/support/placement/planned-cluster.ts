@@ -44,6 +44,7 @@ export interface NodeTraits extends RegistrationOptions {
 export interface IndexTraits {
   readonly replicas?: number;
   readonly tier?: string;
+  /** Further index settings by their full names, such as `index.routing.allocation.enable`. */
   readonly custom?: Readonly<Record<string, string>>;
   readonly delayedTimeoutMs?: number;
   readonly engineKind?: string | undefined;
@@ -60,12 +61,12 @@ export class PlannedCluster {
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that have not reported their shards yet. */
   readonly unreportedNodes: Set<string> = new Set<string>();
-  /** Nodes that reject shard 0 of the index named "i0". They accept all other shards. */
+  /** Nodes that reject only shard 0 of "i0", which is the first index of each random cluster. */
   readonly rejectingNodes: Set<string> = new Set<string>();
   settings: Readonly<Record<string, string>> = {};
   nowMs = 0;
   #idsCount = 0;
-  #version = 1;
+  #stateVersion = 1;
 
   addNode(nodeId: string, traits: NodeTraits = {}): FeedItem[] {
     const record: NodeRecord = {
@@ -75,7 +76,7 @@ export class PlannedCluster {
       grpcPort: 9000,
       attributes: {
         storageTier: traits.tier ?? "hot",
-        maxShards: traits.maxShards ?? 0,
+        maxShards: traits.maxShards ?? 0, // 0 means no limit.
         simdEnabled: false,
         version: traits.version ?? "1.0.0",
         labels: traits.labels ?? {},
@@ -98,10 +99,10 @@ export class PlannedCluster {
     for (let i = 0; i < count; i += 1) this.addNode(`n${String(i).padStart(3, "0")}`, traits(i));
   }
 
-  addIndex(name: string, shards: number, traits: IndexTraits = {}): FeedItem[] {
+  addIndex(name: string, shardsCount: number, traits: IndexTraits = {}): FeedItem[] {
     const replicas = traits.replicas ?? 1;
     const settings: IndexSettings = {
-      numberOfShards: shards,
+      numberOfShards: shardsCount,
       numberOfReplicas: replicas,
       refreshInterval: "",
       compression: { codec: "", level: 0 },
@@ -119,7 +120,7 @@ export class PlannedCluster {
       state: "open",
       createdAtMs: 0,
       ...engineKindField(traits),
-      shards: Array.from({ length: shards }, (_, number) => {
+      shards: Array.from({ length: shardsCount }, (_, number) => {
         return { ...newShard(number, replicas, 0), version: 1, primaryTerm: 1 };
       }),
     };
@@ -136,7 +137,7 @@ export class PlannedCluster {
       owner: "test",
       reason: "",
       sinceMs: 0,
-      expiresAtMs: 0,
+      expiresAtMs: 0, // Never expires.
       copiesAtStart: -1, // Not counted yet.
       bytesAtStart: -1,
     };
@@ -192,7 +193,7 @@ export class PlannedCluster {
   /** Places, relocates or promotes ("swap") a copy. Returns undefined if the move is outdated. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
-    const copy = shard.copies.find((other) => other.slot === move.slot);
+    const copy = shard.copies.find((other) => other.slot === move.slot); // A slot numbers a copy.
     if (copy === undefined) return undefined;
     if (move.kind === "swap") return this.#swapPrimary(move, shard);
     if (move.kind === "relocate") {
@@ -203,7 +204,7 @@ export class PlannedCluster {
     const primary = shard.copies.find((other) => other.role === "primary");
     if (copy.role === "replica" && (primary === undefined || !isActive(primary))) return undefined;
     const { slot, role } = copy;
-    const allocationId = this.#freshId();
+    const allocationId = this.#newAllocationId();
     return this.#putCopy(move, { slot, role, allocationId, nodeId: move.toNode, state: "STARTED" });
   }
 
@@ -228,7 +229,7 @@ export class PlannedCluster {
           const position = drawPosition(taken);
           taken.push(position);
           const nodeId = assertDefined(nodeIds[position], "a node was drawn");
-          return { slot, role, nodeId, allocationId: this.#freshId(), state: "STARTED" };
+          return { slot, role, nodeId, allocationId: this.#newAllocationId(), state: "STARTED" };
         });
         return { ...shard, copies, everStarted: true, inSync: startedIdsOf(copies) };
       });
@@ -239,16 +240,17 @@ export class PlannedCluster {
   /** Makes every primary initialize, on nodes chosen round-robin. Replicas stay unassigned. */
   initializePrimaries(): void {
     const nodeIds = [...this.nodes.keys()];
-    let shardCount = 0;
+    let placedCount = 0;
     for (const [name, index] of this.indices) {
       const shards = index.shards.map((shard) => {
-        const nodeId = assertDefined(nodeIds[shardCount % nodeIds.length], "there are nodes");
-        shardCount += 1;
+        const nodeId = assertDefined(nodeIds[placedCount % nodeIds.length], "there are nodes");
+        placedCount += 1;
         const copies = shard.copies.map((copy): ShardCopy => {
           if (copy.role === "replica") return copy;
           const { slot, role } = copy;
+          // -1 means that the copy is not the target of a relocation.
           const recovery = { relocatesSlot: -1, sinceMs: 0, failedAttempts: 0 };
-          const assigned = { slot, role, nodeId, allocationId: this.#freshId() };
+          const assigned = { slot, role, nodeId, allocationId: this.#newAllocationId() };
           return { ...assigned, state: "INITIALIZING", source: "empty", ...recovery };
         });
         return { ...shard, copies };
@@ -259,7 +261,7 @@ export class PlannedCluster {
 
   putShard(indexName: string, shard: ShardRecord): FeedItem[] {
     const index = assertDefined(this.indices.get(indexName), "the index exists");
-    const version = this.#version + 1;
+    const version = this.#stateVersion + 1;
     const changed = { ...shard, version };
     // Changes the list in place, because cloning is slow for large indices.
     (index.shards as ShardRecord[])[shard.number] = changed;
@@ -273,7 +275,7 @@ export class PlannedCluster {
   get state(): ClusterState {
     return {
       ...initialState(),
-      version: this.#version,
+      version: this.#stateVersion,
       settings: this.settings,
       nodes: PersistentMap.from(this.nodes),
       indices: PersistentMap.from(this.indices),
@@ -353,8 +355,9 @@ export class PlannedCluster {
 
   #putCopy(move: DesiredMove, copy: ShardCopy): FeedItem[] {
     const bytes = this.sizes.get(`${move.indexName}/${String(move.shard)}`) ?? 0;
+    const wasUnassigned = move.fromNode === "";
     const diskItems = [
-      ...(move.fromNode === "" ? [] : this.#addDiskUsage(move.fromNode, -bytes)),
+      ...(wasUnassigned ? [] : this.#addDiskUsage(move.fromNode, -bytes)),
       ...this.#addDiskUsage(move.toNode, bytes),
     ];
     const shard = this.shard(move.indexName, move.shard);
@@ -371,11 +374,11 @@ export class PlannedCluster {
   }
 
   #nextVersion(): FeedItem[] {
-    this.#version += 1;
-    return [{ kind: "version", version: this.#version, nowMs: this.nowMs }];
+    this.#stateVersion += 1;
+    return [{ kind: "version", version: this.#stateVersion, nowMs: this.nowMs }];
   }
 
-  #freshId(): string {
+  #newAllocationId(): string {
     this.#idsCount += 1;
     return `a${String(this.#idsCount)}`;
   }

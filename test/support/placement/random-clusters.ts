@@ -12,6 +12,7 @@ import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-clu
 const workUnitsPerStep = 1_000;
 const roundsMax = 200;
 
+/** Runs the planner, which works in short steps, until its plan is complete. */
 export function planToEnd(planner: Planner, nowMs = 0): PlanResult {
   planner.begin({ nowMs });
   while (planner.step(workUnitsPerStep) === "more");
@@ -59,7 +60,7 @@ type EngineKinds = readonly (string | undefined)[];
 
 /**
  * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
- * `engines` are storage engines, given round-robin to nodes and indices. Undefined means none.
+ * Nodes and indices get the storage `engines` round-robin. An undefined entry means no engine.
  */
 export function mixedCluster(random: Random, engines: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
@@ -82,7 +83,7 @@ export function mixedCluster(random: Random, engines: EngineKinds = [undefined])
       cluster.setSize(name, shard, random.below(20) * 1_000);
     }
   }
-  placeRandomly(cluster, random, { mustBind: engines.length > 1 });
+  placeRandomly(cluster, random, { mustFixEngine: engines.length > 1 });
   const nodeIds = [...cluster.nodes.keys()];
   if (withDisks) addRandomDisks(cluster, random);
   for (const nodeId of nodeIds) {
@@ -91,12 +92,13 @@ export function mixedCluster(random: Random, engines: EngineKinds = [undefined])
       cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...noRequests });
     }
     if (random.below(12) === 0) cluster.unreportedNodes.add(nodeId);
-    const kind = pick(random, ["drain", "exclude", "restart", "replace"] as const);
-    if (random.below(8) === 0) cluster.setIntent(kind, nodeId, pick(random, nodeIds));
+    const intent = pick(random, ["drain", "exclude", "restart", "replace"] as const);
+    if (random.below(8) === 0) cluster.setIntent(intent, nodeId, pick(random, nodeIds));
   }
   if (random.below(3) === 0) cluster.loseNode(pick(random, nodeIds));
   if (random.below(4) === 0) cluster.rejectingNodes.add(pick(random, nodeIds));
   if (random.below(4) === 0) {
+    // A node still has files of a deleted index with the same name as the first index.
     const node = pick(random, [...cluster.nodes.values()]);
     const dangling = [{ indexName: "i0", indexUuid: "deleted", shard: 0 }];
     cluster.nodes.set(node.nodeId, { ...node, dangling });
@@ -105,11 +107,11 @@ export function mixedCluster(random: Random, engines: EngineKinds = [undefined])
 }
 
 function nodeTraits(random: Random, i: number, { withTiers }: { withTiers: boolean }): NodeTraits {
-  const zone = random.below(12) === 0 ? {} : { zone: `z${String(i % 3)}` };
+  const zoneLabel = random.below(12) === 0 ? {} : { zone: `z${String(i % 3)}` };
   return {
-    labels: { ...zone, rack: `r${String(random.below(4))}` },
+    labels: { ...zoneLabel, rack: `r${String(random.below(4))}` },
     tier: withTiers && random.below(3) === 0 ? "cold" : "hot",
-    maxShards: random.below(6) === 0 ? 1 + random.below(20) : 0,
+    maxShards: random.below(6) === 0 ? 1 + random.below(20) : 0, // 0 means no limit.
     version: random.below(8) === 0 ? "1.1.0" : "1.0.0",
     host: `host${String(random.below(3) === 0 ? 0 : i)}`,
     status: random.below(12) === 0 ? "offline" : "healthy",
@@ -143,19 +145,19 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
     ...(oneIn(8) && { [`${routing}.rebalance.enable`]: "none" }),
     ...(oneIn(10) && { [`${routing}.allocation.enable`]: "none" }),
   };
-  const tier = withTiers ? pick(random, ["hot", "cold", "cold,hot", ""]) : "";
+  const tier = withTiers ? pick(random, ["hot", "cold", "cold,hot", ""]) : ""; // "" is any tier.
   return { replicas: random.below(4), tier, custom, delayedTimeoutMs: 60_000 };
 }
 
 /**
- * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. An
- * index is bound to its storage engine only after a copy is assigned. So `mustBind` always assigns
- * shard 0, and removes the index if no healthy node has that engine.
+ * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node.
+ * The storage engine of an index is fixed only after a copy is assigned. So with `mustFixEngine`,
+ * this function always assigns shard 0, or removes the index if no healthy node has its engine.
  */
 function placeRandomly(
   cluster: PlannedCluster,
   random: Random,
-  { mustBind }: { mustBind: boolean },
+  { mustFixEngine }: { mustFixEngine: boolean },
 ): void {
   const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
   const leavesAllUnassigned = random.below(4) === 0;
@@ -163,12 +165,12 @@ function placeRandomly(
     const nodeIds = healthy
       .filter(({ engineKind }) => engineKind === index.engineKind)
       .map(({ nodeId }) => nodeId);
-    if (mustBind && nodeIds.length === 0) {
+    if (mustFixEngine && nodeIds.length === 0) {
       cluster.indices.delete(index.name);
       continue;
     }
     for (const shard of index.shards) {
-      const mustAssign = mustBind && shard.number === 0;
+      const mustAssign = mustFixEngine && shard.number === 0;
       if (!mustAssign && (leavesAllUnassigned || random.below(10) === 0)) continue;
       const placed = withRandomNodes(shard, nodeIds, random);
       const isRecovering = random.below(8) === 0;
@@ -207,13 +209,13 @@ function withRecovery(shard: ShardRecord, nodeIds: readonly string[], random: Ra
   const freeNodeIds = nodeIds.filter((id) => shard.copies.every((other) => other.nodeId !== id));
   if (role === "replica" && random.below(2) === 0) {
     const { slot, allocationId } = copy;
-    const base = { slot, role, allocationId, nodeId, relocatesSlot: -1 };
+    const base = { slot, role, allocationId, nodeId, relocatesSlot: -1 }; // -1: not a relocation.
     const initializing: ShardCopy = { ...base, ...recovery, state: "INITIALIZING" };
     const inSync = shard.inSync.filter((id) => id !== allocationId);
     return { ...shard, copies: shard.copies.with(position, initializing), inSync };
   }
   if (freeNodeIds.length === 0) return shard;
-  const slot = shard.copies.length;
+  const slot = shard.copies.length; // The target of the relocation is an additional copy.
   const relocating: ShardCopy = { ...copy, state: "RELOCATING", targetSlot: slot };
   const allocationId = `t${String(shard.number)}-${String(slot)}`;
   const base = { slot, role: "replica", allocationId, nodeId: pick(random, freeNodeIds) } as const;

@@ -1,4 +1,7 @@
-/** Builds the input of a placement rule (an allocation decider), and formats its decision. */
+/**
+ * Helpers for tests of placement rules (allocation deciders). They set up nodes and settings, build
+ * the input of a rule, which is called a "question", and format the decision of the rule.
+ */
 import { expect } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type {
@@ -13,7 +16,7 @@ import type { NodeIntentKind } from "../../../src/state/model/model.js";
 import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** Options for a rule's input ("question"): the shard copy to place, and the node statistics. */
+/** Selects the shard copy to place, and supplies the node statistics. */
 export interface QuestionOptions {
   /** Name of the index. */
   readonly name?: string;

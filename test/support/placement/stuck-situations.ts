@@ -44,20 +44,21 @@ export function stuckCluster(seed: number): PlacementCluster {
   return cluster;
 }
 
+/** Also gives some nodes a disk, and some shards of the stuck index a size. */
 function addNodes(cluster: PlacementCluster, random: Random): void {
   const count = 1 + random.below(nodesCountMax);
   for (let n = 1; n <= count; n += 1) {
     const base = nodeRegister(`n${String(n)}`, {
-      bindAddr: `10.0.0.${String(random.below(4) === 0 ? 1 : n)}`,
+      bindAddr: `10.0.0.${String(random.below(4) === 0 ? 1 : n)}`, // Some nodes share a host.
       capabilities: random.below(8) === 0 ? [] : ["peer_recovery", "fencing"],
     });
-    const zone = pick(random, ["a", "b", "b", ""]);
+    const zone = pick(random, ["a", "b", "b", ""]); // Repeated values are more likely.
     cluster.ok({
       ...base,
       attributes: {
         ...base.attributes,
         storageTier: pick(random, ["hot", "hot", "hot", "warm"]),
-        maxShards: pick(random, [0, 0, 0, 2, 3]),
+        maxShards: pick(random, [0, 0, 0, 2, 3]), // 0 means no limit.
         version: pick(random, ["1.0.0", "1.0.0", "1.1.0"]),
         labels: zone === "" ? {} : { zone },
       },
@@ -79,6 +80,7 @@ function addIndexThatUsesCapacity(cluster: PlacementCluster, random: Random): vo
 }
 
 function addStuckIndex(cluster: PlacementCluster, random: Random): void {
+  // "" allows any tier. No node has the tier "cold".
   const defaultTier = pick(random, ["", "", "hot", "warm", "warm,hot", "cold"]);
   cluster.ok(
     indexCreate(stuckIndex, {
@@ -119,19 +121,19 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
       const value = pick(random, values[attribute] ?? ["none"]);
       const filter = `${action}.${attribute}`;
       if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.${filter}`, value);
-      else setIndexSetting(cluster, `${indexPrefix}.${filter}`, value);
+      else setOnStuckIndex(cluster, `${indexPrefix}.${filter}`, value);
       return;
     }
     case 3:
       setClusterSetting(`${clusterPrefix}.total_shards_per_node`, String(1 + random.below(3)));
       return;
     case 4:
-      setIndexSetting(cluster, `${indexPrefix}.total_shards_per_node`, "1");
+      setOnStuckIndex(cluster, `${indexPrefix}.total_shards_per_node`, "1");
       return;
     case 5: {
       const value = pick(random, ["none", "primaries", "new_primaries"]);
       if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.enable`, value);
-      else setIndexSetting(cluster, `${indexPrefix}.enable`, value);
+      else setOnStuckIndex(cluster, `${indexPrefix}.enable`, value);
       return;
     }
     case 6:
@@ -145,8 +147,8 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
   }
 }
 
-function setIndexSetting(cluster: PlacementCluster, key: string, value: string): void {
-  if (!cluster.fixture.state.indices.has(stuckIndex)) return;
+function setOnStuckIndex(cluster: PlacementCluster, key: string, value: string): void {
+  if (!cluster.fixture.state.indices.has(stuckIndex)) return; // Not created yet.
   cluster.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 

@@ -1,4 +1,4 @@
-/** The leader runs placement queries as generators, in steps. These wrappers run all steps. */
+/** Synchronous versions of the placement queries, which the leader runs in steps as generators. */
 import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,

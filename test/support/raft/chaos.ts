@@ -6,12 +6,13 @@
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { isJoint, isMember, isVoter } from "../../../src/raft/membership.js";
-import type {
-  MemberId,
-  Membership,
-  MembershipChange,
-  MembershipStep,
-  RaftConfig,
+import {
+  type MemberId,
+  type Membership,
+  type MembershipChange,
+  type MembershipStep,
+  noMember,
+  type RaftConfig,
 } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
@@ -19,7 +20,7 @@ import type { SimMember } from "./sim-member.js";
 /** Number of faults, requests and Raft events in a run, by name. Tests check that each occurred. */
 export type ChaosCounts = Record<string, number>;
 
-/** Relative frequency and name of each action. An action is a method of {@link Chaos}. */
+/** Weight (relative frequency) and name of each action. An action is a method of {@link Chaos}. */
 const actions = [
   [500, "deliver"],
   [150, "tick"],
@@ -46,7 +47,7 @@ const actions = [
 
 type Action = (typeof actions)[number][1];
 
-/** A run scales each frequency by one of these factors, so that some runs combine rare actions. */
+/** A run scales each weight by one of these factors, so that some runs combine rare actions. */
 const weightFactors = [0, 1, 1, 1, 4] as const;
 
 /** The cluster needs these actions to make progress, so their factors are never zero. */
@@ -64,18 +65,22 @@ function pickConfig(random: Random): Partial<RaftConfig> {
     appendBytesMax,
     inflightCountMax: 1 + random.below(4),
     inflightBytesMax: appendBytesMax,
-    uncommittedBytesMax: oneInFour() ? 200 : 0,
+    uncommittedBytesMax: oneInFour() ? 200 : 0, // 0 means no limit.
     committedBytesMax: oneInFour() ? 10 : 1_000_000,
   };
 }
 
-/** `member.crash(0)` loses all pending writes. `member.restart(0)` keeps the applied entries. */
+/**
+ * One run with one seed. Below, `member.crash(n)` lets `n` pending writes reach the disk,
+ * `member.restart(n)` loses `n` applied entries, and `member.compact(n)` keeps `n` applied entries.
+ * `member.processReadys()` takes the output of the Raft core, and sends or queues it.
+ */
 export class Chaos {
   readonly cluster: RaftCoreCluster;
   readonly counts: ChaosCounts = {};
   readonly #random: Random;
   readonly #ids: readonly MemberId[];
-  /** Frequency of each of `actions` in this run. */
+  /** Weight of each of `actions` in this run. */
   readonly #weights: readonly number[];
   #payloadCount = 0;
 
@@ -114,11 +119,11 @@ export class Chaos {
     const payload = this.#nextPayload();
     const proposed = leader.node.propose([payload]);
     assert(proposed.ok, "a stable leader accepts proposals");
-    assert(this.cluster.read(leader.id) > 0, "a stable leader accepts reads");
+    assert(this.cluster.read(leader.id) > 0, "a stable leader accepts reads"); // 0: rejected.
     const readsBefore = this.cluster.completedReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
-      this.cluster.leader?.compact(0); // Keeps no applied entry.
+      this.cluster.leader?.compact(0);
     }
     assert(this.cluster.completedReads.length > readsBefore, "a read is answered");
     this.#assertAllCaughtUp();
@@ -202,6 +207,7 @@ export class Chaos {
     }
   }
 
+  /** Requests a transfer of the leadership to a random member. */
   transfer(): void {
     const to = this.#randomId();
     this.#runOn(this.#randomLiveMember(), (member) => {
@@ -227,10 +233,10 @@ export class Chaos {
   /** Makes one or two members start an election ("hup", like `MsgHup` in etcd). */
   campaign(): void {
     const count = 1 + this.#random.below(2);
-    for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
+    for (let at = 0; at < count; at += 1) this.#sendLocalToRandomMember("hup");
   }
 
-  /** Restarts a member at once after a power loss. Only pending writes can be lost. */
+  /** Crashes a member and restarts it at once. Only pending writes can be lost. */
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
@@ -240,8 +246,9 @@ export class Chaos {
     this.#count("bounce"); // This action's key in `counts`.
   }
 
+  /** Makes a follower forget its leader, so that it may vote at once, as in etcd. */
   forgetLeader(): void {
-    this.#stepRandomMember("forgetLeader");
+    this.#sendLocalToRandomMember("forgetLeader");
   }
 
   /** Runs without faults for a while, so that faults also hit healthy clusters. */
@@ -273,7 +280,7 @@ export class Chaos {
     this.#count("deposed"); // This action's key in `counts`.
   }
 
-  /** Lets two members campaign, while a third repeatedly crashes and loses unsynced data. */
+  /** Lets two members campaign, while a third repeatedly crashes and loses pending writes. */
   raceElections(): void {
     this.cluster.settle();
     const remaining = [...this.cluster.live];
@@ -291,7 +298,7 @@ export class Chaos {
       const roll = this.#random.below(10);
       if (roll < 6) this.#deliverRandom();
       else if (roll < 9) this.#persistOneOf([first, second]);
-      else this.#cutPower(victim);
+      else this.#restartLosingWrites(victim);
     }
     this.#count("storm"); // This action's key in `counts`.
   }
@@ -302,7 +309,7 @@ export class Chaos {
     });
   }
 
-  #stepRandomMember(kind: "hup" | "forgetLeader"): void {
+  #sendLocalToRandomMember(kind: "hup" | "forgetLeader"): void {
     this.#runOn(this.#randomLiveMember(), ({ node }) => {
       node.stepLocal({ kind });
     });
@@ -314,7 +321,7 @@ export class Chaos {
     });
   }
 
-  #cutPower(member: SimMember): void {
+  #restartLosingWrites(member: SimMember): void {
     if (!member.isUp) return;
     member.crash(0);
     member.restart(0);
@@ -362,15 +369,16 @@ export class Chaos {
   }
 
   #randomChange(member: SimMember | undefined): MembershipChange {
-    const joint = member !== undefined && isJoint(member.node.inspect().membership);
+    const isInJointConfig = member !== undefined && isJoint(member.node.inspect().membership);
     const kinds = ["addVoter", "addVoter", "addLearner", "remove", "update"] as const;
     const transitions = ["auto", "auto", "jointImplicit", "jointExplicit"] as const;
-    const count = joint ? 0 : 1 + this.#random.below(3);
+    // A joint configuration accepts only the empty change, which ends it.
+    const count = isInJointConfig ? 0 : 1 + this.#random.below(3);
     const steps: MembershipStep[] = Array.from({ length: count }, () => ({
       kind: this.#pick(kinds) ?? "update",
       member: this.#randomId(),
     }));
-    const transition = joint ? "auto" : (this.#pick(transitions) ?? "auto");
+    const transition = isInJointConfig ? "auto" : (this.#pick(transitions) ?? "auto");
     return { transition, steps, context: new Uint8Array(0) };
   }
 
@@ -415,10 +423,11 @@ export class Chaos {
       leader.compact(0);
       const { membership, commit, lastLogIndex, transferTarget } = leader.node.inspect();
       const isLeaderVoter = isVoter(membership, leader.id);
+      const isIdle = commit === lastLogIndex && transferTarget === noMember;
       // A removed leader may be configured not to step down. It then needs an explicit transfer.
-      if (!isLeaderVoter) leader.node.transferLeadership(membership.voters[0] ?? 0);
+      if (!isLeaderVoter) leader.node.transferLeadership(membership.voters[0] ?? noMember);
       else if (isJoint(membership)) this.#leaveJoint(leader);
-      else if (commit === lastLogIndex && transferTarget === 0 && tick > 100) {
+      else if (isIdle && tick > 100) {
         this.#stopNonMembers(membership);
         return leader;
       }
@@ -458,8 +467,8 @@ export class Chaos {
     for (const id of [...membership.voters, ...membership.learners]) {
       const member = this.cluster.member(id);
       assert(member.applied === commit, `member ${String(id)} has applied everything`);
-      const view = member.node.inspect();
-      assert(view.leader === leader.id, `member ${String(id)} follows the leader`);
+      const status = member.node.inspect();
+      assert(status.leader === leader.id, `member ${String(id)} follows the leader`);
     }
   }
 }
