@@ -1,4 +1,4 @@
-/** Runs the demo of `npm start`: a local cluster of masters and data nodes. */
+/** Runs the demo of `npm start`, a local cluster of masters and data nodes, as a child process. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -10,13 +10,14 @@ import { onTestFinished } from "vitest";
 import { type DemoPlan, makePlan, planFile } from "../../src/tooling/demo/plan.js";
 import { eventually, freePorts } from "./processes.js";
 
-const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
+const demoScript = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
 /** Chooses the ports of a demo. Avoids the default ports, which another test could be using. */
-export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
-  const isFree = (): Promise<boolean> => Promise.resolve(false); // Skips all default ports.
+export function planWithFreePorts(masterCount: number, nodeCount: number): Promise<DemoPlan> {
+  // `makePlan` calls `anyFree` only if a default port is taken, so report all of them as taken.
+  const isFree = (): Promise<boolean> => Promise.resolve(false);
   const anyFree = async (): Promise<number> => (await freePorts(1))[0] ?? 0;
-  return makePlan({ mode: "raft", masters, nodes }, { isFree, anyFree });
+  return makePlan({ mode: "raft", masters: masterCount, nodes: nodeCount }, { isFree, anyFree });
 }
 
 /** A demo in a temporary directory. Runs from construction until the test ends. */
@@ -29,8 +30,9 @@ export class RunningDemo {
 
   constructor(plan: DemoPlan, flags: readonly string[] = []) {
     writeFileSync(join(this.directory, planFile), JSON.stringify(plan));
-    const counts = [`--masters=${plan.masters.length}`, `--nodes=${plan.nodes.length}`];
-    const child = spawn(process.execPath, [program, "--dir", this.directory, ...counts, ...flags]);
+    const sizeFlags = [`--masters=${plan.masters.length}`, `--nodes=${plan.nodes.length}`];
+    const args = [demoScript, "--dir", this.directory, ...sizeFlags, ...flags];
+    const child = spawn(process.execPath, args);
     for (const stream of [child.stdout, child.stderr]) {
       stream.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
     }
@@ -43,20 +45,21 @@ export class RunningDemo {
     });
   }
 
-  async untilOutput(part: string): Promise<void> {
-    const check = (): true => {
-      if (this.output.includes(part)) return true;
+  async untilOutput(text: string): Promise<void> {
+    const assertPrinted = (): true => {
+      if (this.output.includes(text)) return true;
       throw new Error(this.output);
     };
-    await eventually(`the demo prints "${part}"`, check, 60_000);
+    await eventually(`the demo prints "${text}"`, assertPrinted, 60_000);
   }
 
   /** Kills a data node and erases its directory. The demo then restarts the node without data. */
   async loseNode(id: string): Promise<void> {
-    const pattern = `^quidditch-node --node-id ${id} `;
-    const pid = execFileSync("pgrep", ["-P", String(this.#child.pid), "-f", pattern]);
+    const commandPattern = `^quidditch-node --node-id ${id} `;
+    const pid = execFileSync("pgrep", ["-P", String(this.#child.pid), "-f", commandPattern]);
     process.kill(Number(pid), "SIGKILL");
-    // Must finish before the restart. Retries, because the dying node may still create a file.
+    // Erases the files before the demo restarts the node. The dying node may still create a file,
+    // which makes the retries necessary.
     rmSync(join(this.directory, id), { recursive: true, maxRetries: 5 });
     await this.untilOutput(`${id} exited with SIGKILL`);
   }

@@ -1,7 +1,7 @@
 /**
- * A vitest reporter that lists wrongly skipped tests in the file `--outputFile.skips`, for CI.
- * Tests that call `skipOptional` may be skipped, and so may slow scenarios without `--long`.
- * `note` is the reason that a running test gives for its skip. A slow scenario never starts.
+ * A vitest reporter for CI. It lists the tests that were skipped although they must run, in the
+ * file that the flag `--outputFile.skips` names. A test may be skipped if it calls `skipOptional`.
+ * A slow scenario (`it.runIf(runsSlowScenarios)`) may be skipped, except in `npm test -- --long`.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
@@ -9,10 +9,12 @@ import { relative } from "node:path";
 import { optionalPrefix } from "./optional-skips.ts";
 
 function isWronglySkipped(test) {
-  const { state, note } = test.result();
+  const { state, note } = test.result(); // `note` is the argument of `context.skip`.
   if (state !== "skipped" || note?.startsWith(optionalPrefix)) return false;
+  // A test that is skipped by its declaration never starts, and so has no note.
   const isSlowScenario = note === undefined && test.options.mode === "skip";
-  return !isSlowScenario || process.env.TEST_PART === "long";
+  const isLongRun = process.env.TEST_PART === "long";
+  return !isSlowScenario || isLongRun;
 }
 
 export default class SkipReporter {

@@ -1,7 +1,7 @@
 /**
  * Checks Raft's invariants after every step of a `RaftCoreCluster`: Election Safety, Log Matching,
  * Leader Completeness and State Machine Safety. It also checks that a quorum has each committed
- * entry on disk, and that all members have the same configuration at each log index.
+ * entry on disk, and that all members have the same membership at each log index.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { checkState, checkStep } from "../../../src/raft/invariants.js";
@@ -9,7 +9,8 @@ import { voteResult } from "../../../src/raft/quorum.js";
 import type { Entry, MemberId, Membership, RaftView } from "../../../src/raft/types.js";
 import type { MemberObserver, SimMember } from "./sim-member.js";
 
-interface WrittenEntry {
+/** An entry as it first appeared in any member's log. */
+interface KnownEntry {
   readonly data: string;
   /** Term of the preceding entry, if the log still has it. */
   readonly previousTerm: number | undefined;
@@ -18,10 +19,10 @@ interface WrittenEntry {
 /** Remembers all earlier steps, so a cluster must keep one checker across restarts of members. */
 export class ClusterChecker implements MemberObserver {
   readonly #leaderByTerm = new Map<number, MemberId>();
-  readonly #entriesByIndexAndTerm = new Map<string, WrittenEntry>();
+  readonly #entriesByIndexAndTerm = new Map<string, KnownEntry>();
   readonly #committedTermByIndex = new Map<number, number>();
-  readonly #membershipByIndex = new Map<number, string>();
-  readonly #appliedByIndex = new Map<number, string>();
+  readonly #membershipByIndex = new Map<number, string>(); // As JSON.
+  readonly #appliedByIndex = new Map<number, string>(); // Entries as text.
   readonly #lastViews = new Map<MemberId, RaftView>();
   readonly #memberOf: (id: MemberId) => SimMember | undefined;
   #commitMax = 0;
@@ -35,15 +36,15 @@ export class ClusterChecker implements MemberObserver {
     return this.#commitMax;
   }
 
-  /** Checks a member's Raft state (`view`) after one of its steps. */
+  /** Checks a member's Raft state after one of its steps. */
   observe(member: SimMember): void {
     const view = member.node.inspect();
     checkState(view);
-    const before = this.#lastViews.get(view.memberId);
-    if (before !== undefined) checkStep(before, view);
+    const previous = this.#lastViews.get(view.memberId);
+    if (previous !== undefined) checkStep(previous, view);
     this.#lastViews.set(view.memberId, view);
-    if (view.role === "leader") this.#checkLeader(member, view, before);
-    this.#checkCommit(member, view, before);
+    if (view.role === "leader") this.#checkLeader(member, view, previous);
+    this.#checkCommit(member, view, previous);
   }
 
   /** Discards the last observed state of a crashed member, which may lose unsynced entries. */
@@ -74,7 +75,7 @@ export class ClusterChecker implements MemberObserver {
     this.#appliedByIndex.set(entry.logIndex, text);
   }
 
-  /** Checks that all members have the same configuration at a log index. */
+  /** Records the membership at a log index, and checks that all members agree on it. */
   configured(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
     const known = this.#membershipByIndex.get(logIndex);
@@ -82,7 +83,7 @@ export class ClusterChecker implements MemberObserver {
     this.#membershipByIndex.set(logIndex, text);
   }
 
-  /** Returns the last configuration that `configured` recorded at or before `logIndex`. */
+  /** Returns the last membership that was recorded at or before `logIndex`. */
   membershipAt(logIndex: number): Membership {
     let at = logIndex;
     while (at > 0 && !this.#membershipByIndex.has(at)) at -= 1;
@@ -91,11 +92,12 @@ export class ClusterChecker implements MemberObserver {
   }
 
   /** Checks Election Safety, and for a newly elected leader also Leader Completeness. */
-  #checkLeader(member: SimMember, view: RaftView, before: RaftView | undefined): void {
+  #checkLeader(member: SimMember, view: RaftView, previous: RaftView | undefined): void {
     const known = this.#leaderByTerm.get(view.term);
     assert(known === undefined || known === view.memberId, `one leader in ${String(view.term)}`);
     this.#leaderByTerm.set(view.term, view.memberId);
-    if (before?.role === "leader" && before.term === view.term) return;
+    const wasAlreadyLeader = previous?.role === "leader" && previous.term === view.term;
+    if (wasAlreadyLeader) return;
     for (const [logIndex, term] of this.#committedTermByIndex) {
       const termInLog = member.node.termAt(logIndex);
       const isCompacted = logIndex < view.firstLogIndex;
@@ -103,22 +105,23 @@ export class ClusterChecker implements MemberObserver {
     }
   }
 
-  #checkCommit(member: SimMember, view: RaftView, before: RaftView | undefined): void {
-    const lastChecked = Math.max(before?.commit ?? 0, view.firstLogIndex - 1);
+  /** Checks that all members commit the same term at each log index. */
+  #checkCommit(member: SimMember, view: RaftView, previous: RaftView | undefined): void {
+    const lastChecked = Math.max(previous?.commit ?? 0, view.firstLogIndex - 1);
     for (let at = lastChecked + 1; at <= view.commit; at += 1) {
       const term = assertDefined(member.node.termAt(at), "committed entries are in the log");
       const known = this.#committedTermByIndex.get(at);
       assert(known === undefined || known === term, `same committed term at ${String(at)}`);
       this.#committedTermByIndex.set(at, term);
     }
-    const hasAdvanced = before !== undefined && view.commit > before.commit;
-    if (view.role === "leader" && before?.role === "leader" && hasAdvanced) {
-      this.#checkDurable(view, view.commit);
+    const hasAdvanced = previous !== undefined && view.commit > previous.commit;
+    if (view.role === "leader" && previous?.role === "leader" && hasAdvanced) {
+      this.#checkQuorumHasEntry(view, view.commit);
     }
     this.#commitMax = Math.max(this.#commitMax, view.commit);
   }
 
-  #checkDurable(view: RaftView, logIndex: number): void {
+  #checkQuorumHasEntry(view: RaftView, logIndex: number): void {
     const term = assertDefined(this.#committedTermByIndex.get(logIndex), "the commit was recorded");
     const { voters, votersOutgoing } = view.membership;
     const hasEntry = (id: MemberId): boolean =>

@@ -18,16 +18,17 @@ import type {
 import { ClusterChecker } from "./checker.js";
 import { type MemberCallbacks, SimMember } from "./sim-member.js";
 
-/** A ReadIndex request. `commitAtLeast` is the highest commit index when the request began. */
-interface PendingRead {
+/** A ReadIndex request. */
+interface StartedRead {
   readonly member: MemberId;
-  readonly commitAtLeast: number;
+  /** Highest commit index of any member when the request began. */
+  readonly commitAtStart: number;
 }
 
 export interface RaftCoreClusterOptions {
   readonly voters: readonly MemberId[];
   readonly learners?: readonly MemberId[];
-  /** Members that start without a configuration, and can be added later. */
+  /** Members that start outside the cluster, and can be added later. */
   readonly joiners?: readonly MemberId[];
   readonly seed: number;
   readonly config?: Partial<RaftConfig>;
@@ -50,10 +51,11 @@ export class RaftCoreCluster {
   readonly events: { readonly member: MemberId; readonly event: RaftEvent }[] = [];
   /** Messages in flight, oldest first. */
   inFlight: Message[] = [];
+  /** A hook that tests may replace. It runs for each sent message. */
   onSend: (message: Message) => void = () => undefined;
   readonly #cutLinks = new Set<string>();
-  readonly #reads = new Map<number, PendingRead>();
-  #requestId = 0;
+  readonly #reads = new Map<number, StartedRead>(); // By request ID.
+  #lastRequestId = 0;
 
   constructor(options: RaftCoreClusterOptions) {
     const { voters, learners = [], joiners = [], seed } = options;
@@ -83,7 +85,7 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  /** Leaves the opposite direction open. */
+  /** Drops all messages from `from` to `to`. The opposite direction stays open. */
   cutLink(from: MemberId, to: MemberId): void {
     this.#cutLinks.add(`${String(from)}>${String(to)}`);
   }
@@ -109,12 +111,12 @@ export class RaftCoreCluster {
 
   /** Starts a ReadIndex request on a member. Returns its ID, or 0 if the member rejects it. */
   read(id: MemberId): number {
-    this.#requestId += 1;
-    const requestId = this.#requestId;
+    this.#lastRequestId += 1;
+    const requestId = this.#lastRequestId;
     const result = this.member(id).node.readIndex(requestId);
     if (!result.ok) return 0;
-    const commitAtLeast = this.checker.commitMax;
-    this.#reads.set(requestId, { member: id, commitAtLeast });
+    const commitAtStart = this.checker.commitMax;
+    this.#reads.set(requestId, { member: id, commitAtStart });
     return requestId;
   }
 
@@ -138,7 +140,7 @@ export class RaftCoreCluster {
 
   /** Also restarts the member, because a core reads its disk only at startup. */
   #fillDisk(member: SimMember, { terms, term = Math.max(0, ...terms), commit = 0 }: DiskLog): void {
-    member.crash(0);
+    member.crash(0); // No pending write reaches the disk.
     member.disk.hardState = { term, vote: 0, commit };
     member.disk.entries = terms.map((entryTerm, at) => ({
       logIndex: at + 1,
@@ -146,7 +148,7 @@ export class RaftCoreCluster {
       kind: "normal",
       data: new Uint8Array([entryTerm]),
     }));
-    member.restart(0);
+    member.restart(0); // No applied entry is lost.
   }
 
   #callbacks(): MemberCallbacks {
@@ -157,9 +159,9 @@ export class RaftCoreCluster {
         this.inFlight.push(message);
       },
       onReadState: (member, read) => {
-        const pending = assertDefined(this.#reads.get(read.requestId), "the read was requested");
-        assert(pending.member === member.id, "a read completes on the member that started it");
-        assert(read.logIndex >= pending.commitAtLeast, "a read sees what was committed before it");
+        const started = assertDefined(this.#reads.get(read.requestId), "the read was requested");
+        assert(started.member === member.id, "a read completes on the member that started it");
+        assert(read.logIndex >= started.commitAtStart, "a read sees what was committed before it");
         this.completedReads.push({ ...read, member: member.id });
       },
       onEvent: (member, event) => this.events.push({ member: member.id, event }),

@@ -33,6 +33,7 @@ export interface ScriptedMemberOptions {
   readonly id?: MemberId;
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
+  /** Overrides `voters` and `learners`, for example with a joint configuration. */
   readonly membership?: Membership;
   /** Term of each log entry. The entries start after `snapshot`, or without one at index 1. */
   readonly terms?: readonly number[];
@@ -43,15 +44,15 @@ export interface ScriptedMemberOptions {
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** Fixed jitter of the election timeout. Ignored if `random` is set. */
+  /** Ticks added to the election timeout in place of a random number. Ignored with `random`. */
   readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
 /** Message type with this `kind`. Unlike `Extract`, also finds a type that has several kinds. */
-export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
+export type MessageOf<Kind, Each extends Message = Message> = Each extends { kind: infer Kinds }
   ? Kind extends Kinds
-    ? Any
+    ? Each
     : never
   : never;
 
@@ -63,7 +64,7 @@ type MessageBody<Kind extends Message["kind"]> = Omit<
   readonly term?: number;
 };
 
-/** Entries with the given terms after `prevLogIndex`, each with one byte of payload. */
+/** Builds an entry for each term, starting after `prevLogIndex`. Each has one byte of payload. */
 function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({
     logIndex: prevLogIndex + 1 + at,
@@ -105,10 +106,10 @@ export class ScriptedMember {
     const membership = options.membership ?? { ...emptyMembership, voters, learners };
     const snapshot: SnapshotMeta = { logIndex: 0, term: 0, ...options.snapshot, membership };
     const random = options.random ?? { uint32: () => 0, below: () => extraTimeoutTicks };
-    const config = { ...defaultRaftConfig(this.id, random), preVote: false, checkQuorum: false };
+    const defaults = { ...defaultRaftConfig(this.id, random), preVote: false, checkQuorum: false };
     const applied = options.applied ?? snapshot.logIndex;
     this.node = new RaftNode(
-      { ...config, ...options.config },
+      { ...defaults, ...options.config },
       {
         hardState: {
           term: options.term ?? Math.max(snapshot.term, ...terms, 0),
@@ -162,7 +163,7 @@ export class ScriptedMember {
 
   tick(count = 1): readonly Message[] {
     const sent: Message[] = [];
-    for (let at = 0; at < count; at += 1) {
+    for (let ticks = 0; ticks < count; ticks += 1) {
       this.node.tick();
       sent.push(...this.settle());
     }
@@ -230,7 +231,7 @@ export class ScriptedMember {
     return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }
 
-  /** Receives a heartbeat. `readRound` is 0 unless ReadIndex requests wait for it. */
+  /** `readRound` numbers the heartbeats that confirm ReadIndex requests. 0 = no request waits. */
   heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
     return this.receive(from, "heartbeat", { commit, readRound });
   }
@@ -248,7 +249,7 @@ export class ScriptedMember {
     const sent: Message[] = [];
     while (this.node.hasReady()) {
       const ready = this.takeReady();
-      this.node.persisted(ready.mark);
+      this.node.persisted(ready.mark); // `mark` is the sequence number of the `Ready`.
       sent.push(...ready.sendNow, ...ready.sendAfterPersist);
       this.apply(ready.committed);
     }
@@ -272,11 +273,11 @@ export class ScriptedMember {
     }
   }
 
-  /** Takes a snapshot of the applied state, and discards the log up to `logIndex`. */
-  compact(logIndex: number): void {
+  /** Takes a snapshot at the last applied entry, and discards the log up to `discardUpTo`. */
+  compact(discardUpTo: number): void {
     const { applied, membership } = this.view;
     const term = assertDefined(this.node.termAt(applied), "the applied entry is in the log");
-    this.node.compact({ logIndex: applied, term, membership }, logIndex);
+    this.node.compact({ logIndex: applied, term, membership }, discardUpTo);
   }
 }
 

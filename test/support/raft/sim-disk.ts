@@ -13,7 +13,7 @@ import type {
 } from "../../../src/raft/types.js";
 
 export class SimDisk {
-  hardState: HardState = { term: 0, vote: 0, commit: 0 };
+  hardState: HardState = { term: 0, vote: 0, commit: 0 }; // Vote 0 means no vote.
   snapshot: SnapshotMeta;
   /** Log entries. May include some that the snapshot already covers. */
   entries: Entry[] = [];
@@ -28,7 +28,7 @@ export class SimDisk {
     return Math.max(this.entries.at(-1)?.logIndex ?? 0, this.snapshot.logIndex);
   }
 
-  /** New entries overwrite the log from their first index. */
+  /** A snapshot in the batch replaces the log. Entries overwrite the log from their first index. */
   write(batch: Ready): void {
     if (batch.snapshot !== undefined) {
       this.snapshot = batch.snapshot;
@@ -63,7 +63,7 @@ export class SimDisk {
     this.hardState = { ...this.hardState, commit: this.#syncedCommit };
   }
 
-  /** Returns the state for a restart. `membership` is the configuration at the index `applied`. */
+  /** Returns the state for a restart. `membership` must be the one at the index `applied`. */
   restore(applied: number, membership: Membership): RestoredState {
     const { hardState, snapshot } = this;
     const entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);

@@ -18,7 +18,7 @@ import type {
 } from "../../../src/raft/types.js";
 import { SimDisk } from "./sim-disk.js";
 
-/** The methods of `ClusterChecker` that a member calls after its steps. */
+/** The methods of `ClusterChecker` that a member calls. checker.ts describes them. */
 export interface MemberObserver {
   observe(member: SimMember): void;
   forget(member: MemberId): void;
@@ -42,21 +42,22 @@ export class SimMember {
   isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
   pendingBatches: Ready[] = [];
-  toApply: Entry[] = []; // Committed entries.
+  toApply: Entry[] = []; // Committed, but not applied yet.
   /** Index of the last entry that the state machine has applied and made durable. */
   applied = 0;
   /** Applied entries by log index. Omits the entries that arrived as part of a snapshot. */
   readonly state: Map<number, Entry> = new Map();
   readonly #config: RaftConfig;
-  readonly #cluster: MemberCallbacks;
+  readonly #callbacks: MemberCallbacks;
 
-  constructor(config: RaftConfig, membership: Membership, cluster: MemberCallbacks) {
+  constructor(config: RaftConfig, membership: Membership, callbacks: MemberCallbacks) {
     this.id = config.memberId;
     this.disk = new SimDisk(membership);
     this.#config = config;
-    this.#cluster = cluster;
+    this.#callbacks = callbacks;
     this.node = new RaftNode(config, this.disk.restore(0, membership));
-    if (membership.voters.length > 0) cluster.checker.configured(0, membership);
+    const isFounder = membership.voters.length > 0; // A member that joins later knows no voters.
+    if (isFounder) callbacks.checker.configured(0, membership);
   }
 
   /** Takes every `Ready`. Sends the messages that need no disk write, and queues the other work. */
@@ -72,10 +73,10 @@ export class SimMember {
     for (const batch of batches) {
       this.disk.write(batch);
       if (batch.snapshot !== undefined) this.#installSnapshot(batch.snapshot);
-      for (const message of batch.sendAfterPersist) this.#cluster.send(message);
+      for (const message of batch.sendAfterPersist) this.#callbacks.send(message);
     }
     this.node.persisted(last.mark); // `mark` is the sequence number of the batch.
-    this.#cluster.checker.observe(this);
+    this.#callbacks.checker.observe(this);
   }
 
   /** Applies `count` entries. Notifies the core after each membership change and at the end. */
@@ -84,7 +85,7 @@ export class SimMember {
     for (const entry of entries) {
       assert(entry.logIndex === this.applied + 1, "entries are applied in order, each once");
       assert(this.disk.holds(entry.logIndex, entry.term), "only durable entries are applied");
-      this.#cluster.checker.applied(entry);
+      this.#callbacks.checker.applied(entry);
       this.applied = entry.logIndex;
       this.state.set(entry.logIndex, entry);
       if (entry.kind === "membership") this.#reportApplied();
@@ -102,7 +103,7 @@ export class SimMember {
     }
   }
 
-  /** Takes a snapshot. The core's log keeps the last `keepCount` applied entries. */
+  /** Takes a snapshot of newly applied state. The core keeps `keepCount` of the applied entries. */
   compact(keepCount: number): void {
     const logIndex = this.applied;
     if (logIndex <= this.disk.snapshot.logIndex || this.node.inspect().applied !== logIndex) return;
@@ -111,7 +112,7 @@ export class SimMember {
     const snapshot = { logIndex, term, membership: this.node.inspect().membership };
     this.disk.storeSnapshot(snapshot);
     this.node.compact(snapshot, Math.max(0, logIndex - keepCount));
-    this.#cluster.checker.observe(this);
+    this.#callbacks.checker.observe(this);
   }
 
   /** Crashes. The oldest `survivingCount` pending batches still reach the disk. */
@@ -120,7 +121,7 @@ export class SimMember {
     this.pendingBatches = [];
     this.toApply = [];
     this.isUp = false;
-    this.#cluster.checker.forget(this.id);
+    this.#callbacks.checker.forget(this.id);
   }
 
   /**
@@ -129,9 +130,9 @@ export class SimMember {
    */
   restart(lostAppliedCount: number): void {
     const { snapshot } = this.disk;
-    const keptIndex = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
-    this.applied = Math.max(snapshot.logIndex, keptIndex);
-    const { checker } = this.#cluster;
+    const lastKeptIndex = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
+    this.applied = Math.max(snapshot.logIndex, lastKeptIndex);
+    const { checker } = this.#callbacks;
     const isAtSnapshot = this.applied === snapshot.logIndex;
     const membership = isAtSnapshot ? snapshot.membership : checker.membershipAt(this.applied);
     this.node = new RaftNode(this.#config, this.disk.restore(this.applied, membership));
@@ -140,27 +141,28 @@ export class SimMember {
   }
 
   #processReady(ready: Ready): void {
-    for (const entry of ready.entries) this.#cluster.checker.persisted(this, entry);
-    for (const message of ready.sendNow) this.#cluster.send(message);
-    for (const read of ready.readStates) this.#cluster.onReadState(this, read);
-    for (const event of ready.events) this.#cluster.onEvent(this, event);
+    for (const entry of ready.entries) this.#callbacks.checker.persisted(this, entry);
+    for (const message of ready.sendNow) this.#callbacks.send(message);
+    for (const read of ready.readStates) this.#callbacks.onReadState(this, read);
+    for (const event of ready.events) this.#callbacks.onEvent(this, event);
     this.pendingBatches.push(ready);
     this.toApply.push(...ready.committed);
-    this.#cluster.checker.observe(this);
+    this.#callbacks.checker.observe(this);
   }
 
   #installSnapshot(snapshot: SnapshotMeta): void {
     this.toApply = this.toApply.filter(({ logIndex }) => logIndex > snapshot.logIndex);
     assert(this.toApply.length === 0, "no later entry is emitted before a snapshot is installed");
     this.applied = Math.max(this.applied, snapshot.logIndex);
-    this.#cluster.checker.configured(snapshot.logIndex, snapshot.membership);
+    this.#callbacks.checker.configured(snapshot.logIndex, snapshot.membership);
   }
 
+  /** Reports the applied index to the core, and the resulting membership to the checker. */
   #reportApplied(): void {
     this.node.applied(this.applied);
-    this.#cluster.checker.observe(this);
+    this.#callbacks.checker.observe(this);
     const last = assertDefined(this.state.get(this.applied), "the applied entry is in `state`");
     assert(last.logIndex === this.applied, "`state` stores each entry under its log index");
-    this.#cluster.checker.configured(this.applied, this.node.inspect().membership);
+    this.#callbacks.checker.configured(this.applied, this.node.inspect().membership);
   }
 }

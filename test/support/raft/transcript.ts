@@ -11,14 +11,14 @@ import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 import { parseChange } from "./scripted-member.js";
 
-/** Runs one command. `words` are its arguments. */
-type Command = (words: readonly string[]) => void;
+/** Runs one command. `words` are the words after the command's name. */
+type CommandHandler = (words: readonly string[]) => void;
 
-const transitions = ["auto", "jointImplicit", "jointExplicit"] as const; // Of membership changes.
+const membershipTransitions = ["auto", "jointImplicit", "jointExplicit"] as const;
 
 /** Runs a transcript. Returns its text with the actual output in place of the expected output. */
 export function runTranscript(text: string): string {
-  const transcript = new Transcript();
+  const runner = new TranscriptRunner();
   const blocks: string[] = [];
   for (const block of text.split("\n\n")) {
     const lines = block.split("\n").filter((line) => line !== "");
@@ -26,34 +26,35 @@ export function runTranscript(text: string): string {
     const output: string[] = [];
     for (const line of inputLines) {
       output.push(line);
-      if (line.startsWith(">")) output.push(...transcript.execute(line.slice(1).trim()));
+      if (line.startsWith(">")) output.push(...runner.execute(line.slice(1).trim()));
     }
     if (output.length > 0) blocks.push(output.join("\n"));
   }
   return `${blocks.join("\n\n")}\n`;
 }
 
-class Transcript {
+class TranscriptRunner {
   /** A placeholder until the `cluster` command runs. */
   #cluster = new RaftCoreCluster({ voters: [1], seed: 1 });
   /** Members with a slow disk. They neither persist nor apply entries. */
   readonly #slowMembers = new Set<MemberId>();
-  #output: string[] = [];
+  #output: string[] = []; // Lines of the current command.
   /** Highest log index printed as "applied", by member. */
   readonly #lastPrintedIndex = new Map<MemberId, number>();
   #printedEventsCount = 0;
   #printedReadsCount = 0;
 
-  readonly #commands: Readonly<Record<string, Command>> = {
+  /** The commands of a transcript. Members are named by ID, and links like `1->2`. */
+  readonly #commands: Readonly<Record<string, CommandHandler>> = {
     cluster: (words) => {
-      this.#create(words);
+      this.#createCluster(words);
     },
     campaign: ([id]) => {
       this.#member(id).node.stepLocal({ kind: "hup" }); // Starts an election, like etcd's MsgHup.
     },
     tick: ([id, count]) => {
       const members = id === "all" ? this.#cluster.live : [this.#member(id)];
-      for (let at = 0; at < Number(count ?? 1); at += 1) {
+      for (let ticks = 0; ticks < Number(count ?? 1); ticks += 1) {
         for (const member of members) {
           member.node.tick();
           this.#runPendingWork(member);
@@ -65,8 +66,9 @@ class Transcript {
       const result = this.#member(id).node.propose(payloads);
       if (!result.ok) this.#print(`refused: ${result.reason}`);
     },
+    // Changes the membership. `change 1 auto v4 r2` proposes on member 1: add voter 4, remove 2.
     change: ([id, transitionName, ...steps]) => {
-      const transition = transitions.find((name) => name === transitionName);
+      const transition = membershipTransitions.find((name) => name === transitionName);
       const change = parseChange(steps.join(" "), assertDefined(transition, "a known transition"));
       const result = this.#member(id).node.proposeMembership(change);
       if (!result.ok) this.#print(`refused: ${result.reason}`);
@@ -101,10 +103,10 @@ class Transcript {
     slow: ([id]) => this.#slowMembers.add(Number(id)),
     fast: ([id]) => this.#slowMembers.delete(Number(id)),
     crash: ([id]) => {
-      this.#member(id).crash(0);
+      this.#member(id).crash(0); // No pending write reaches the disk.
     },
     restart: ([id]) => {
-      this.#member(id).restart(0);
+      this.#member(id).restart(0); // No applied entry is lost.
     },
     compact: ([id, keepCount]) => {
       this.#member(id).compact(Number(keepCount ?? 0));
@@ -131,12 +133,12 @@ class Transcript {
     this.#output = [];
     handler(words);
     for (const member of this.#cluster.live) this.#runPendingWork(member);
-    this.#printNewOutput();
+    this.#printProgress();
     return this.#output;
   }
 
   /** Creates the cluster from words such as `voters=1,2,3` and `preVote=off`. */
-  #create(words: readonly string[]): void {
+  #createCluster(words: readonly string[]): void {
     const idLists = new Map<string, number[]>();
     const config: Partial<Record<keyof RaftConfig, boolean | number>> = {};
     for (const word of words) {
@@ -209,10 +211,11 @@ class Transcript {
     if (this.#slowMembers.has(member.id)) member.processReadys();
     else member.settle();
     this.#cluster.checker.observe(member);
-    this.#printNewOutput();
+    this.#printProgress();
   }
 
-  #printNewOutput(): void {
+  /** Prints the events, completed reads and applied entries that are new since the last call. */
+  #printProgress(): void {
     const { events, completedReads } = this.#cluster;
     for (const { member, event } of events.slice(this.#printedEventsCount)) {
       this.#print(`${String(member)}: ${event.event} ${showFields(event.fields)}`);
@@ -226,12 +229,12 @@ class Transcript {
   }
 
   #printApplied(member: SimMember): void {
-    const from = this.#lastPrintedIndex.get(member.id) ?? 0;
-    for (let at = from + 1; at <= member.applied; at += 1) {
+    const lastPrinted = this.#lastPrintedIndex.get(member.id) ?? 0;
+    for (let at = lastPrinted + 1; at <= member.applied; at += 1) {
       const entry = member.state.get(at);
       if (entry !== undefined) this.#print(`${String(member.id)}: applied ${showEntry(entry)}`);
     }
-    this.#lastPrintedIndex.set(member.id, Math.max(from, member.applied));
+    this.#lastPrintedIndex.set(member.id, Math.max(lastPrinted, member.applied));
   }
 
   #print(line: string): void {
@@ -265,6 +268,7 @@ function showMembership(membership: Membership): string {
 
 function showMessage(message: Message): string {
   const head = `${String(message.from)}->${String(message.to)} ${message.kind}`;
+  // Requests that a follower forwards to the leader have no term, which is encoded as 0.
   const term = message.term === 0 ? "" : ` term=${String(message.term)}`;
   return `${head}${term} ${showBody(message)}`.trimEnd();
 }
@@ -294,6 +298,7 @@ function showBody(message: Message): string {
   }
 }
 
+/** Continues `showBody`, for the kinds other than appends and votes. */
 function showOtherBody(
   message: Exclude<
     Message,

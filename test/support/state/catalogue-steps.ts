@@ -1,6 +1,6 @@
 /**
- * Turns random numbers into commands for the catalogue: tokens, templates, aliases and mappings.
- * The commands share a few names, so that they often refer to existing objects or conflict.
+ * Turns random numbers into commands for tokens, templates, aliases and mappings, which together
+ * are the "catalogue". The commands share a few names, so they often refer to existing objects.
  */
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -8,7 +8,7 @@ import { indexAliases, tokenSet } from "./commands.js";
 
 export const catalogueSteps = ["alias", "mapping", "token", "template"] as const;
 
-/** `a`, `b` and `c` are random (0 to 7). `a` picks the action, `b` the name, `c` the details. */
+/** Random integers from 0 to 7 pick the action (`a`), the name (`b`) and the details (`c`). */
 export interface CatalogueStep {
   readonly kind: (typeof catalogueSteps)[number];
   readonly a: number;
@@ -20,40 +20,45 @@ const fieldTypes = ["text", "keyword", "object"] as const;
 const roles = ["reader", "admin"] as const;
 
 export function catalogueCommand(
-  { kind, a: action, b: nameNumber, c: detail }: CatalogueStep,
+  { kind, a: actionRoll, b: nameRoll, c: detailRoll }: CatalogueStep,
   indexNames: readonly string[],
   nowMs: number,
 ): Command {
-  const indexName = indexNames[nameNumber % indexNames.length] ?? "";
+  const indexName = indexNames[nameRoll % indexNames.length] ?? "";
   switch (kind) {
     case "alias": {
-      const alias = `x${String(nameNumber % 2)}`;
-      const first = aliasAction(indexName, alias, action, detail);
+      const alias = `x${String(nameRoll % 2)}`;
+      const first = aliasAction(indexName, alias, actionRoll, detailRoll);
       // The offsets make the second action differ from the first.
-      const second = aliasAction(indexNames[detail % 2] ?? "", alias, action + 3, detail + 1);
+      const secondIndexName = indexNames[detailRoll % 2] ?? "";
+      const second = aliasAction(secondIndexName, alias, actionRoll + 3, detailRoll + 1);
       return indexAliases(first, second);
     }
     case "mapping": {
-      const type = fieldTypes[action % fieldTypes.length] ?? "text";
-      const mapping = JSON.stringify({ properties: { [`f${String(detail)}`]: { type } } });
+      const type = fieldTypes[actionRoll % fieldTypes.length] ?? "text";
+      const mapping = JSON.stringify({ properties: { [`f${String(detailRoll)}`]: { type } } });
       return { kind: "index.mappings", name: indexName, mapping };
     }
     case "token": {
-      const name = `t${String(nameNumber % 3)}`;
-      if (action === 0) return { kind: "token.delete", name };
-      const expiresAtMs = detail < 4 ? 0 : nowMs + 20 * detail; // 0 means never.
-      const formerUntilMs = nowMs + 30 * (detail % 4); // Expiry of the token's previous secret.
-      const role = roles[detail % 2] ?? "reader";
-      return tokenSet(name, action.toString(16), { role, expiresAtMs, formerUntilMs });
+      const name = `t${String(nameRoll % 3)}`;
+      if (actionRoll === 0) return { kind: "token.delete", name };
+      const expiresAtMs = detailRoll < 4 ? 0 : nowMs + 20 * detailRoll; // 0 means never.
+      const formerUntilMs = nowMs + 30 * (detailRoll % 4); // Expiry of the previous secret.
+      const role = roles[detailRoll % 2] ?? "reader";
+      const hashDigit = actionRoll.toString(16);
+      return tokenSet(name, hashDigit, { role, expiresAtMs, formerUntilMs });
     }
     case "template": {
-      const isComponent = detail % 2 === 0;
+      const isComponent = detailRoll % 2 === 0;
       const template = isComponent ? "component" : "index";
-      const name = "t"; // The only template name, so "none" below is a missing component.
-      if (action < 3) return { kind: "template.delete", template, names: [name] };
-      const indexTemplate = { composed_of: [action === 5 ? "none" : "t"], index_patterns: ["x"] };
-      const body = JSON.stringify(isComponent ? { template: {}, version: action } : indexTemplate);
-      return { kind: "template.set", template, name, body, mustBeNew: action === 7 };
+      const name = "t"; // Shared by the only component template and the only index template.
+      if (actionRoll < 3) return { kind: "template.delete", template, names: [name] };
+      const component = actionRoll === 5 ? "none" : "t"; // No template is named "none".
+      const content = isComponent
+        ? { template: {}, version: actionRoll }
+        : { composed_of: [component], index_patterns: ["x"] };
+      const body = JSON.stringify(content);
+      return { kind: "template.set", template, name, body, mustBeNew: actionRoll === 7 };
     }
   }
 }
@@ -66,6 +71,6 @@ function aliasAction(indexName: string, alias: string, roll: number, detail: num
     ...(detail % 3 === 0 ? {} : { isWriteIndex: detail % 3 === 1 }),
     ...(detail === 5 ? { isHidden: true } : {}),
   };
-  // "books" is also the name of an index, to provoke a conflict.
+  // The tests also have an index "books", so an alias with this name provokes a conflict.
   return { action: "add", indexName, alias: variant === 7 ? "books" : alias, filter: "", options };
 }

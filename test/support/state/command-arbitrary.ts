@@ -1,4 +1,4 @@
-/** Generates every kind of cluster state command, valid or not, to test encoding and decoding. */
+/** Generators (fast-check) of every kind of state command, valid or not, for tests of the codec. */
 import fc, { type Arbitrary } from "fast-check";
 
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
@@ -30,8 +30,9 @@ function fields<R extends object, O extends object>(
   return fc.tuple(fc.record(required), subset).map(([base, more]) => ({ ...more, ...(base as R) }));
 }
 
-/** `fc.constant` with a literal type. */
-const is = <const T>(value: T): Arbitrary<T> => fc.constant(value);
+/** Like `fc.constant`, but keeps the literal type. */
+const literal = <const T>(value: T): Arbitrary<T> => fc.constant(value);
+// The plain objects below are groups of fields, which several commands share.
 const precondition = { expectedVersion: count, expectedUuid: text };
 const shardRef = { indexName: text, indexUuid: text, shard: count };
 const intent = fc.constantFrom("drain", "exclude", "restart", "replace");
@@ -40,17 +41,17 @@ const process = fc.record({ nodeId: text, processUuid: text });
 const compression = fc.record({ codec: text, level: fc.maxSafeInteger() });
 const tiering = fc.record({ defaultTier: text, tierRules: dictionary(text) });
 
-const mapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>((tie) => ({
+const fieldMapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>((tie) => ({
   field: fc.record({
     type: text,
     index: flag,
     store: flag,
     analyzer: text,
-    properties: fc.oneof({ depthSize: "small" }, is({}), dictionary(tie("field"))),
+    properties: fc.oneof({ depthSize: "small" }, literal({}), dictionary(tie("field"))),
   }),
 })).field;
 
-const mappings = fc.oneof(dictionary(mapping), text); // gRPC fields, or OpenSearch's JSON.
+const mappings = fc.oneof(dictionary(fieldMapping), text); // gRPC fields, or OpenSearch's JSON.
 const role = fc.constantFrom("admin", "operator", "coordination", "node", "reader", "metrics");
 const template = fc.constantFrom("index", "component", "legacy");
 const aliasOptions = fields(
@@ -59,14 +60,14 @@ const aliasOptions = fields(
 );
 const aliasAction: Arbitrary<AliasAction> = fc.oneof(
   fc.record({
-    action: is("add"),
+    action: literal("add"),
     indexName: text,
     alias: text,
     filter: text,
     options: aliasOptions,
   }),
-  fc.record({ action: is("remove"), indexName: text, alias: text, mustExist: flag }),
-  fc.record({ action: is("removeIndex"), indexName: text }),
+  fc.record({ action: literal("remove"), indexName: text, alias: text, mustExist: flag }),
+  fc.record({ action: literal("removeIndex"), indexName: text }),
 );
 
 const newIndex = {
@@ -85,20 +86,20 @@ const newIndex = {
 };
 
 const slotRef = { ...shardRef, expectedShardVersion: count, slot: count };
-const copy = { ...slotRef, nodeId: text, allocationId: text };
-const forcedCopy = { ...copy, acceptDataLoss: flag };
+const copyOnNode = { ...slotRef, nodeId: text, allocationId: text };
+const forcedCopy = { ...copyOnNode, acceptDataLoss: flag };
 const assignment: Arbitrary<Assignment> = fc.oneof(
   fc.record({
-    action: is("assign"),
-    ...copy,
+    action: literal("assign"),
+    ...copyOnNode,
     source: fc.constantFrom("empty", "peer", "stale"),
   }),
-  fc.record({ action: is("resume"), ...slotRef }),
-  fc.record({ action: is("relocate"), ...copy }),
-  fc.record({ action: is("swapPrimary"), ...slotRef }),
-  fc.record({ action: is("cancel"), ...slotRef }),
-  fields({ action: is("stalePrimary"), ...forcedCopy }, { replacesActive: flag }),
-  fc.record({ action: is("emptyPrimary"), ...forcedCopy }),
+  fc.record({ action: literal("resume"), ...slotRef }),
+  fc.record({ action: literal("relocate"), ...copyOnNode }),
+  fc.record({ action: literal("swapPrimary"), ...slotRef }),
+  fc.record({ action: literal("cancel"), ...slotRef }),
+  fields({ action: literal("stalePrimary"), ...forcedCopy }, { replacesActive: flag }),
+  fc.record({ action: literal("emptyPrimary"), ...forcedCopy }),
 );
 
 const failureReason = fc.constantFrom("allocation_failed", "copy_missing", "primary_failed");
@@ -109,19 +110,19 @@ const failedItem = fields(
 
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
 
-/** Generators of the fields other than `kind`. A missing kind of command does not compile. */
+/** Generators of all fields except `kind`. The compiler requires one for each kind of command. */
 const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<K>, "kind">> } = {
   "cluster.init": fields({ clusterUuid: text, clusterName: text }, { featureVersion }),
   "cluster.upgrade": fc.record({ featureVersion }),
   "cluster.move": fc.record({ to: fc.constantFrom("raft", "kubernetes") }),
   "cluster.moveStep": fc.record({
     event: fc.oneof(
-      fc.record({ step: is("request") }),
-      fc.record({ step: is("cancel"), acceptsDataLoss: fc.boolean() }),
+      fc.record({ step: literal("request") }),
+      fc.record({ step: literal("cancel"), acceptsDataLoss: fc.boolean() }),
       ...(["close", "reopen", "expire", "finish", "dismiss"] as const).map((step) =>
-        fc.record({ step: is(step), id: count }),
+        fc.record({ step: literal(step), id: count }),
       ),
-      fc.record({ step: is("refuse"), id: count, reason: fc.string() }),
+      fc.record({ step: literal("refuse"), id: count, reason: fc.string() }),
     ),
   }),
   "cluster.backedUp": fc.record({ version: count }),
@@ -270,8 +271,8 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
 };
 
 export const commandArbitraries: Readonly<Record<string, Arbitrary<unknown>>> = Object.fromEntries(
-  Object.entries<Arbitrary<object>>(fieldsByKind).map(([kind, others]) => [
+  Object.entries<Arbitrary<object>>(fieldsByKind).map(([kind, arbitrary]) => [
     kind,
-    others.map((one) => ({ kind, ...one })),
+    arbitrary.map((otherFields) => ({ kind, ...otherFields })),
   ]),
 );

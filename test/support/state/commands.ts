@@ -13,10 +13,10 @@ import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js"
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
 import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
 
-/** The empty tier lets an index use every storage tier. */
+/** Tiering that lets an index use nodes of every storage tier. */
 export const anyTier: IndexSettings["tiering"] = { defaultTier: "", tierRules: {} };
 
-/** Uses the defaults of the server. */
+/** Returns the master's default settings for an index, with `overrides`. */
 export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSettings {
   return {
     numberOfShards: 1,
@@ -89,6 +89,7 @@ export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = 
   };
 }
 
+/** The leader's verdict that a node is offline. */
 export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}): NodeVerdict {
   return {
     kind: "node.verdict",
@@ -96,12 +97,12 @@ export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}
     nodeId,
     status: "offline",
     reason: "no answer",
-    incarnation: 1, // Identifies the registration of the node.
+    incarnation: 1, // Must match the node's count of registrations.
     ...overrides,
   };
 }
 
-/** An item of `shard.failed`. By default, the copy could not be created. */
+/** One failed copy in a `shard.failed` command. By default, the copy could not be created. */
 export function failedItem(
   ref: ShardRef,
   allocationId: string,
@@ -124,6 +125,7 @@ export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}
   };
 }
 
+/** Creates or replaces a token. The hash of its secret is one hexadecimal digit, repeated. */
 export function tokenSet(
   name: string,
   hashDigit: string,

@@ -28,16 +28,17 @@ import { optionsOf } from "../../../src/state/commands/aliases.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { outlineOf, templateKey } from "../../../src/state/model/template.js";
 
-/** `valid` is an earlier state without violations. Records shared with it need no new check. */
-export function checkState(state: ClusterState, valid?: ClusterState): string[] {
+/** Skips the records that `state` shares with `validState`, which has already passed this check. */
+export function checkState(state: ClusterState, validState?: ClusterState): string[] {
   const problems: string[] = [];
-  const earlier = valid !== undefined && valid.version <= state.version ? valid : undefined;
-  if (state.nodes !== earlier?.nodes) {
+  const isEarlier = validState !== undefined && validState.version <= state.version;
+  const checked = isEarlier ? validState : undefined;
+  if (state.nodes !== checked?.nodes) {
     for (const [key, node] of state.nodes.entries()) problems.push(...checkNode(key, node));
   }
   for (const [name, index] of state.indices.entries()) {
-    problems.push(...checkIndex(state, name, index, earlier));
-    const isUnchanged = state.nodes === earlier?.nodes && index === earlier.indices.get(name);
+    problems.push(...checkIndex(state, name, index, checked));
+    const isUnchanged = state.nodes === checked?.nodes && index === checked.indices.get(name);
     if (!isUnchanged) problems.push(...checkEngineKinds(state, index));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
@@ -54,13 +55,13 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   problems.push(...unless(state.intents.size <= limits.intentsCountMax, "intents", "overflow"));
   problems.push(
     ...checkBackups(state),
-    ...checkMoveRecords(state, earlier),
+    ...checkMoveRecords(state, checked),
     ...checkCatalogue(state),
   );
   return problems;
 }
 
-/** Returns the index's shards in another `state`. Empty if its UUID or settings differ there. */
+/** Returns the shards that an index has in `state`. Empty if its UUID or settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -107,6 +108,7 @@ function isNextVersion(before: ClusterState, after: ClusterState): boolean {
     : after.version === before.version + 1;
 }
 
+/** Checks one transition: the states before and after a command, and its list of changes. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "an unchanged state", "has changes");
   const problems = [
@@ -114,9 +116,10 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
     ...unless(changes.length > 0, "a transition", "has no changes"),
   ];
   // A switch between the backends (Raft and Kubernetes) must be the only change of the transition.
-  const isSwitch = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
+  const isInitialized = before.clusterUuid !== "";
+  const isSwitch = isInitialized && backendOf(before) !== backendOf(after);
   problems.push(...unless(!isSwitch || changes.length === 1, "a switch", "has other changes"));
-  // `state.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
+  // `after.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
   const moveChanges = changes.filter((change) => change.kind === "move");
   const expectedCount = Math.min(addedCount, limits.moveRecordsCountMax);
@@ -127,8 +130,8 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   for (const [name, index] of after.indices.entries()) {
     const earlier = before.indices.get(name);
     if (earlier === undefined || earlier.uuid !== index.uuid || earlier === index) continue;
-    const keepsKind = earlier.engineKind === index.engineKind;
-    if (!keepsKind && earlier.shards.some(({ everStarted }) => everStarted)) {
+    const keepsEngine = earlier.engineKind === index.engineKind;
+    if (!keepsEngine && earlier.shards.some(({ everStarted }) => everStarted)) {
       problems.push(`index ${name} changed its storage engine after a shard started`);
     }
     for (const [number, shard] of index.shards.entries()) {
@@ -143,7 +146,7 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
 
 function checkNode(key: string, node: NodeRecord): string[] {
   const where = `node ${key}`;
-  const { dangling } = node;
+  const { dangling } = node; // Shards on the node's disk that the cluster state does not know.
   const isSorted = dangling.every((item, position) => {
     const previous = dangling[position - 1];
     return previous === undefined || compareDangling(previous, item) < 0;
@@ -160,7 +163,7 @@ function checkIndex(
   state: ClusterState,
   name: string,
   index: IndexRecord,
-  valid: ClusterState | undefined,
+  checked: ClusterState | undefined,
 ): string[] {
   const where = `index ${name}`;
   const problems = [
@@ -169,26 +172,27 @@ function checkIndex(
     ...unless(index.shards.length === index.settings.numberOfShards, where, "lacks shards"),
     ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"), // It has a tombstone.
   ];
-  const copiesCount = 1 + index.settings.numberOfReplicas;
-  const validShards = shardsIn(valid, index);
+  const expectedCount = 1 + index.settings.numberOfReplicas;
+  const checkedShards = shardsIn(checked, index);
   for (const [number, shard] of index.shards.entries()) {
-    const isUnchanged = shard === validShards[number];
-    if (isUnchanged && state.nodes === valid?.nodes) continue;
-    const label = `shard ${name}/${String(number)}`;
-    for (const copy of shard.copies) problems.push(...checkNodeOfCopy(label, copy, state));
+    const isUnchanged = shard === checkedShards[number];
+    if (isUnchanged && state.nodes === checked?.nodes) continue;
+    const whereShard = `shard ${name}/${String(number)}`;
+    for (const copy of shard.copies) problems.push(...checkNodeOfCopy(whereShard, copy, state));
     if (isUnchanged) continue;
-    const copies = shard.copies.filter((copy) => !isRelocationTarget(copy));
+    const nonTargets = shard.copies.filter((copy) => !isRelocationTarget(copy));
     problems.push(
-      ...unless(shard.number === number, label, "has another number"),
-      ...unless(shard.version <= state.version, label, "is newer than the state"),
-      ...unless(copies.length === copiesCount, label, "has a wrong number of copies"),
-      ...checkCopies(label, shard),
-      ...checkInSync(label, shard),
+      ...unless(shard.number === number, whereShard, "has another number"),
+      ...unless(shard.version <= state.version, whereShard, "is newer than the state"),
+      ...unless(nonTargets.length === expectedCount, whereShard, "has a wrong number of copies"),
+      ...checkCopies(whereShard, shard),
+      ...checkInSync(whereShard, shard),
     );
   }
   return problems;
 }
 
+/** A slot identifies a copy within its shard. Superseded copies only await their deletion. */
 function checkCopies(where: string, shard: ShardRecord): string[] {
   const { copies, superseded } = shard;
   const slots = copies.map((copy) => copy.slot);
@@ -205,7 +209,7 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
     ...unless(isUnique(nodeIds), where, "has two copies on a node"),
     ...unless(superseded.length <= limits.supersededPerShardCountMax, where, "superseded overflow"),
     ...copies.flatMap((copy) => checkRelocation(where, shard, copy)),
-    ...copies.flatMap((copy) => checkSource(where, shard, copy)),
+    ...copies.flatMap((copy) => checkRecoverySource(where, shard, copy)),
     ...copies.flatMap((copy) => checkNoPlaceFlag(where, shard, copy)),
   ];
 }
@@ -217,6 +221,7 @@ function checkNoPlaceFlag(where: string, shard: ShardRecord, copy: ShardCopy): s
   return unless(isNew, where, "has noPlace on a copy that is not a new primary");
 }
 
+/** The source and the target of a relocation must refer to each other's slots. */
 function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   const inSlot = (slot: number): ShardCopy | undefined =>
     shard.copies.find((other) => other.slot === slot);
@@ -235,10 +240,10 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 
 /**
  * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
- * After the first start, a primary initializes only if an operator forced it. `former` is then the
- * lost primary. It must stay in-sync until the forced one has started.
+ * After the first start, a primary initializes only if an operator forced it to replace a lost one.
+ * `former` is then the lost primary, which must stay in-sync until the forced one has started.
  */
-function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
+function checkRecoverySource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
   const { former, source, role } = copy;
   if (role === "replica") {
@@ -312,17 +317,17 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
  * `state.moves` is a ring buffer of the newest shard moves. Each record links to the previous one
  * of its shard. This chain of links must have no gap within the buffer.
  */
-function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined): string[] {
+function checkMoveRecords(state: ClusterState, checked: ClusterState | undefined): string[] {
   const { moves, lastMoveSeq } = state;
-  const size = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
-  const problems = unless(moves.size === size, "the ring of moves", "has a wrong size");
-  // If records were only appended since `valid`, the chains of unchanged shards need no check.
-  let isAppended = valid !== undefined && valid.lastMoveSeq <= lastMoveSeq;
-  const isSame = moves === valid?.moves && lastMoveSeq === valid.lastMoveSeq;
-  for (const [key, move] of isSame ? [] : moves.entries()) {
-    const isInRange = move.seq > lastMoveSeq - size && move.seq <= lastMoveSeq;
-    if (isInRange && move === valid?.moves.get(key)) continue;
-    if (move.seq <= (valid?.lastMoveSeq ?? 0)) isAppended = false;
+  const expectedSize = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
+  const problems = unless(moves.size === expectedSize, "the ring of moves", "has a wrong size");
+  // If records were only appended since `checked`, the chains of unchanged shards need no check.
+  let isOnlyAppended = checked !== undefined && checked.lastMoveSeq <= lastMoveSeq;
+  const isUnchanged = moves === checked?.moves && lastMoveSeq === checked.lastMoveSeq;
+  for (const [key, move] of isUnchanged ? [] : moves.entries()) {
+    const isInRange = move.seq > lastMoveSeq - expectedSize && move.seq <= lastMoveSeq;
+    if (isInRange && move === checked?.moves.get(key)) continue;
+    if (move.seq <= (checked?.lastMoveSeq ?? 0)) isOnlyAppended = false;
     const where = `move ${key}`;
     problems.push(
       ...unless(key === moveKey(move.seq), where, "is under another key"),
@@ -332,15 +337,15 @@ function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined):
       ...unless(move.reason.length <= limits.moveReasonLengthMax, where, "has an overlong reason"),
     );
   }
-  return [...problems, ...checkChains(state, isAppended ? valid : undefined)];
+  return [...problems, ...checkChains(state, isOnlyAppended ? checked : undefined)];
 }
 
-function checkChains(state: ClusterState, valid: ClusterState | undefined): string[] {
+function checkChains(state: ClusterState, checked: ClusterState | undefined): string[] {
   const problems: string[] = [];
   for (const index of state.indices.values()) {
-    const validShards = shardsIn(valid, index);
+    const checkedShards = shardsIn(checked, index);
     for (const [number, shard] of index.shards.entries()) {
-      if (shard !== validShards[number]) problems.push(...checkChain(state, index, shard));
+      if (shard !== checkedShards[number]) problems.push(...checkChain(state, index, shard));
     }
   }
   return problems;
@@ -358,7 +363,7 @@ function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord)
   while (seq !== 0 && move?.seq === seq) {
     const isOwn = move.indexUuid === index.uuid && move.shard === shard.number;
     problems.push(...unless(isOwn, where, "have one of another shard"));
-    if (move.previous >= seq) return problems;
+    if (move.previous >= seq) return problems; // `checkMoveRecords` reports this bad link.
     seq = move.previous;
     move = state.moves.get(moveKey(seq));
   }
@@ -374,12 +379,12 @@ function checkHasMoveRecord(where: string, before: ShardRecord, after: ShardReco
       .map((copy) => `${copy.allocationId}@${copy.nodeId}`)
       .sort(compareStrings)
       .join();
-  const isSame = placementOf(before) === placementOf(after);
+  const isSamePlacement = placementOf(before) === placementOf(after);
   const isSamePrimary = primaryOf(before)?.slot === primaryOf(after)?.slot;
   const isRecorded = after.lastMoveSeq > before.lastMoveSeq;
   return [
     ...unless(after.lastMoveSeq >= before.lastMoveSeq, where, "lost its newest move"),
-    ...unless(isRecorded || (isSame && isSamePrimary), where, "moved without a record"),
+    ...unless(isRecorded || (isSamePlacement && isSamePrimary), where, "moved without a record"),
   ];
 }
 
@@ -409,10 +414,10 @@ function checkShardChange(where: string, before: ShardRecord, after: ShardRecord
 /** A forced primary gets a new term. Once it has started, it is the only in-sync copy. */
 function checkForced(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const isNewlyForced = formerPrimaries(after).length > formerPrimaries(before).length;
-  const forced = before.copies.find((copy) => "former" in copy);
-  const isStarted = forced !== undefined && activePrimaryId(after) === forced.allocationId;
+  const forcedCopy = before.copies.find((copy) => "former" in copy);
+  const isStarted = forcedCopy !== undefined && activePrimaryId(after) === forcedCopy.allocationId;
   const hasNewTerm = after.primaryTerm > before.primaryTerm;
-  const isOnlyInSync = after.inSync.join() === forced?.allocationId;
+  const isOnlyInSync = after.inSync.join() === forcedCopy?.allocationId;
   return [
     ...unless(!isNewlyForced || hasNewTerm, where, "was forced a primary in the same term"),
     ...unless(!isStarted || isOnlyInSync, where, "has others in-sync with a forced primary"),
@@ -455,6 +460,7 @@ function checkTokens({ tokens }: ClusterState): string[] {
   const hashes = new Set<string>();
   for (const [name, token] of tokens.entries()) {
     if (token.name !== name) problems.push(`token ${name} is under another name`);
+    // The placeholder for a missing previous secret is unique, and so never counts as shared.
     for (const hash of [token.hash, token.former?.hash ?? `placeholder of ${name}`]) {
       if (hashes.has(hash)) problems.push(`token ${name} shares a secret`);
       hashes.add(hash);
@@ -489,8 +495,8 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
   }
   for (const alias of Object.keys(aliases)) {
     if (state.indices.has(alias)) problems.push(`${where}: alias ${alias} is also an index`);
-    const allOptions = indexNamesOfAlias(state, alias).flatMap((other) => {
-      const record = state.indices.get(other);
+    const allOptions = indexNamesOfAlias(state, alias).flatMap((indexName) => {
+      const record = state.indices.get(indexName);
       return record === undefined ? [] : [optionsOf(record, alias)];
     });
     const writers = allOptions.filter((options) => options.isWriteIndex === true);

@@ -1,4 +1,4 @@
-/** Checks the secret of an access token at a given time. */
+/** Finds out if the secret of an access token is valid, expired or unknown at a given time. */
 import { TokenReader, type TokenVerdict } from "../../../../src/security/access/tokens.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 

@@ -1,25 +1,25 @@
 /**
- * Builds X.509 certificates in DER. Tests use it for cases that `quidditch-admin tls issue` never
- * produces: missing key usages, expired CAs, weak keys and intermediate CAs.
+ * Builds X.509 certificates for cases that `quidditch-admin tls issue` never produces: missing key
+ * usages, expired CAs, weak keys and intermediate CAs.
  */
 import { generateKeyPairSync, randomBytes, type KeyPairKeyObjectResult } from "node:crypto";
 
 import * as der from "../../../../src/security/tls/der.js";
 
 /** Key usages (RFC 5280, 4.2.1.3) as the first byte of the bit string. */
-const keyUsages = { digitalSignature: 0x80, keyCertSign: 0x04, crlSign: 0x02 } as const;
+const keyUsageBits = { digitalSignature: 0x80, keyCertSign: 0x04, crlSign: 0x02 } as const;
 
 export interface CertificateOptions {
   readonly name: string; // Common name (CN) of the subject.
   /** Omitted for a self-signed certificate. */
   readonly issuer?: IssuedCertificate | undefined;
   readonly isCa?: boolean;
-  readonly keyUsages?: readonly (keyof typeof keyUsages)[];
+  readonly keyUsages?: readonly (keyof typeof keyUsageBits)[];
   /** If omitted, the certificate has no extKeyUsage extension, and so allows any purpose. */
   readonly extendedUsages?: readonly ("serverAuth" | "clientAuth")[] | undefined;
   /** Subject alternative name, such as `quidditch://c/master/m1`. */
   readonly uri?: string | undefined;
-  /** Start and end of the validity, in days from now. */
+  /** Start and end of the validity, in days from now. Default: from -1 (yesterday) to 40. */
   readonly fromDays?: number;
   readonly toDays?: number;
   readonly keys?: KeyPairKeyObjectResult;
@@ -27,11 +27,10 @@ export interface CertificateOptions {
   readonly serial?: string;
 }
 
-/** `cert` and `key` are in PEM format. */
 export interface IssuedCertificate {
   readonly name: string;
-  readonly cert: string;
-  readonly key: string;
+  readonly cert: string; // PEM.
+  readonly key: string; // The private key of `keys`, as PEM.
   readonly keys: KeyPairKeyObjectResult;
 }
 
@@ -58,15 +57,16 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
 function extensionsOf(options: CertificateOptions): Buffer[] {
   const { isCa = false, uri } = options;
   const usages = options.keyUsages ?? (isCa ? ["keyCertSign", "crlSign"] : ["digitalSignature"]);
-  const usageBits = usages.reduce((sum, usage) => sum | keyUsages[usage], 0);
-  const extended = (options.extendedUsages ?? []).map(der.objectId);
-  const constraints = isCa ? [der.tagged(der.tags.boolean, Buffer.from([0xff]))] : [];
+  const usageByte = usages.reduce((bits, usage) => bits | keyUsageBits[usage], 0);
+  const purposeIds = (options.extendedUsages ?? []).map(der.objectId);
+  const derTrue = der.tagged(der.tags.boolean, Buffer.from([0xff]));
+  const constraints = isCa ? [derTrue] : []; // The field `cA`, which defaults to false.
   return [
     der.extension("basicConstraints", der.sequence(...constraints)),
-    der.extension("keyUsage", der.bitString(Buffer.from([usageBits]), 0)),
-    ...(extended.length === 0
+    der.extension("keyUsage", der.bitString(Buffer.from([usageByte]), 0)), // 0 unused bits.
+    ...(purposeIds.length === 0
       ? []
-      : [der.extension("extendedKeyUsage", der.sequence(...extended))]),
+      : [der.extension("extendedKeyUsage", der.sequence(...purposeIds))]),
     ...(isCa ? [] : [der.alternativeNames(uri, ["localhost", "127.0.0.1"])]),
   ];
 }

@@ -11,13 +11,16 @@ import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
- * Name of a test certificate. The last three are invalid. The cluster's CA (folder "own") issues
- * all except `stranger`, which is from a foreign CA (folder "other").
+ * Owner of a test certificate: the masters `m1` and `m2`, one caller for each of three other roles,
+ * and three masters with invalid certificates. The cluster's CA issues all certificates except that
+ * of `stranger`, which is from a foreign CA.
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
 
 const clusterName = "c";
+const clusterCaFolder = "own";
+const foreignCaFolder = "other";
 const dayMs = 86_400_000;
 const roleByHolder: Readonly<Record<Holder, Role>> = {
   m1: "master",
@@ -35,31 +38,33 @@ export class Certificates {
 
   constructor() {
     const now = (): number => Date.now();
-    CertificateAuthority.create(join(this.directory, "own"), clusterName, now);
-    CertificateAuthority.create(join(this.directory, "other"), clusterName, now);
+    CertificateAuthority.create(join(this.directory, clusterCaFolder), clusterName, now);
+    CertificateAuthority.create(join(this.directory, foreignCaFolder), clusterName, now);
     for (const holder of Object.keys(roleByHolder) as Holder[]) this.issue(holder);
     this.revoke("revoked");
   }
 
   /** Issues or renews a certificate. */
   issue(holder: Holder): void {
-    const caFolder = join(this.directory, holder === "stranger" ? "other" : "own");
+    const caFolder = holder === "stranger" ? foreignCaFolder : clusterCaFolder;
     const nowMs = holder === "expired" ? Date.now() - 2 * dayMs : Date.now();
     const request = { role: roleByHolder[holder], name: holder, hosts: ["127.0.0.1"] };
-    const authority = CertificateAuthority.open(caFolder, () => nowMs);
+    const authority = CertificateAuthority.open(join(this.directory, caFolder), () => nowMs);
     authority.issue({ ...request, days: holder === "expired" ? 1 : 40 });
   }
 
   revoke(holder: Holder): void {
-    CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
+    const caPath = join(this.directory, clusterCaFolder);
+    CertificateAuthority.open(caPath, () => Date.now()).revoke(holder);
   }
 
-  /** Returns a file's path. The file `authority` is the certificate of the cluster's CA. */
+  /** Returns the path of a holder's file. `authority` is the certificate of the cluster's CA. */
   path(holder: Holder, file: keyof typeof fileNames): string {
-    if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
+    const fileName = fileNames[file];
+    if (holder !== "stranger") return join(this.directory, clusterCaFolder, holder, fileName);
     // The stranger trusts the cluster's CA, but has a certificate from another CA.
-    if (file === "authority") return join(this.directory, "own", fileNames[file]);
-    return join(this.directory, "other", holder, fileNames[file]);
+    if (file === "authority") return join(this.directory, clusterCaFolder, fileName);
+    return join(this.directory, foreignCaFolder, holder, fileName);
   }
 
   /** Returns the TLS credentials of a client. Without `holder`, it has no client certificate. */
@@ -76,13 +81,13 @@ export class Certificates {
     deps: { readonly clock: Clock; readonly log: Logger },
     holder: Holder = "m1",
   ): Promise<DaemonTls> {
-    const listener = {
+    const listenerTls = {
       mode,
       caFile: this.path(holder, "authority"),
       keyFile: this.path(holder, "key"),
       certFile: this.path(holder, "certificate"),
       revokedFile: this.path(holder, "revoked"),
-      // Names of the settings, for error messages.
+      // Names of the settings (not cryptographic keys), for error messages.
       keys: {
         ca: "tls.ca_file",
         cert: "tls.grpc.cert_file",
@@ -90,7 +95,7 @@ export class Certificates {
         revoked: "tls.revoked_file",
       },
     };
-    const tls = { raft: listener, grpc: listener, http: listener };
+    const tls = { raft: listenerTls, grpc: listenerTls, http: listenerTls };
     const config = { clusterName, nodeId: holder, tls };
     return DaemonTls.open(config, deps);
   }

@@ -59,12 +59,13 @@ export class MasterFiles {
     return { mode: "required", caFile: ca, certFile: cert, keyFile: key, revokedFile: revoked };
   }
 
-  /** Raft and gRPC use these files. HTTP does too, by default. */
+  /** Returns a master's TLS settings. All ports use these files, unless `http` has other ones. */
   config(http: ListenerTls = this.listener()): TlsConfig {
     const listener = this.listener();
     return { tls: { raft: listener, grpc: listener, http }, clusterName: "c", nodeId: "m1" };
   }
 
+  /** Loads the files as a master does at startup. */
   open(
     deps: Parameters<typeof DaemonTls.open>[1],
     config: TlsConfig = this.config(),

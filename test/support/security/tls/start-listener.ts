@@ -4,7 +4,7 @@ import { createHttpServer } from "../../../../src/api/http/server.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { freePorts } from "../../processes.js";
 import { GrpcHarness, type FakeLog } from "../../api/grpc-harness.js";
-import * as members from "../../net/peers/members.js";
+import * as peers from "../../net/peers/members.js";
 import type { Protocol } from "./try-connect.js";
 
 /** `members` is the listener for Raft traffic between masters. */
@@ -18,8 +18,9 @@ export interface RunningListener {
 }
 
 /**
- * The cleanups close `tls` and the server. For `members`, also call `members.closeAll` afterwards.
- * `admission` authenticates and authorizes gRPC and HTTP requests.
+ * Passes functions that close `tls` and the server to `addCleanup`. To stop a `members` listener,
+ * the test must call `closeAll` of net/peers/members.ts. The optional `admission` authenticates and
+ * authorizes gRPC and HTTP requests.
  */
 export async function startTlsListener(
   kind: ListenerKind,
@@ -33,7 +34,7 @@ export async function startTlsListener(
   if (kind === "members") {
     const [port = 0] = await freePorts(1);
     const memberId = 1;
-    await members.listen(memberId, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
+    await peers.listen(memberId, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
     return { port, protocol: "http2" };
   }
   const admissionOption = admission === undefined ? {} : { admission };
