@@ -8,14 +8,14 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 
 import type { MasterClient } from "./master-client.js";
 
-/** A call that is repeated. `round` counts the repetitions from 0. */
+/** A call that the load repeats. `round` counts from 0, and stays the same for retries. */
 type Call = (client: MasterClient, round: number) => Promise<unknown>;
 
 /** The constructor starts the load. `stop` also closes the clients. */
 export class SteadyLoad {
   /** Errors of the calls that got PERMISSION_DENIED, or that failed on every master. */
   readonly failures: string[] = [];
-  /** Counts only successful calls. */
+  /** Number of successful calls. */
   callsCount = 0;
   readonly #clients: readonly MasterClient[];
   readonly #loops: Promise<unknown>;
@@ -24,9 +24,9 @@ export class SteadyLoad {
   constructor(clients: readonly MasterClient[], extraCalls: readonly Call[] = []) {
     this.#clients = clients;
     this.#loops = Promise.all([
-      this.#repeat((client) => client.state("CONSISTENCY_LINEARIZABLE", 3_000)),
-      this.#repeat(createOrDeleteIndex),
-      ...extraCalls.map((call) => this.#repeat(call)),
+      this.#repeatUntilStopped((client) => client.state("CONSISTENCY_LINEARIZABLE", 3_000)),
+      this.#repeatUntilStopped(createOrDeleteIndex),
+      ...extraCalls.map((call) => this.#repeatUntilStopped(call)),
     ]);
   }
 
@@ -36,7 +36,7 @@ export class SteadyLoad {
     for (const client of this.#clients) client.close();
   }
 
-  async #repeat(call: Call): Promise<void> {
+  async #repeatUntilStopped(call: Call): Promise<void> {
     for (let round = 0; !this.#isStopped; round += 1) {
       const attemptErrors: string[] = [];
       // Tries each master twice.
@@ -60,7 +60,7 @@ export class SteadyLoad {
   }
 }
 
-/** Each index gets a new name, because Go data nodes reject a reused one. */
+/** Each index gets a new name, because the data nodes written in Go reject a reused name. */
 async function createOrDeleteIndex(client: MasterClient, round: number): Promise<void> {
   try {
     if (round % 2 === 0) await client.createIndex(`short-${String(round)}`, { timeoutMs: 3_000 });

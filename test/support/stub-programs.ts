@@ -17,17 +17,17 @@ cat > /dev/null
 echo quidditchindex/books
 `;
 
-/** `run` gets an environment in which `programs` are stubs. Returns the argv of each stub call. */
+/** Runs `action` with `programs` replaced by stubs. Returns the argv of each call of a stub. */
 export async function recordCalls(
   programs: readonly string[],
-  run: (env: Readonly<Record<string, string>>) => Promise<unknown>,
+  action: (env: Readonly<Record<string, string>>) => Promise<unknown>,
 ): Promise<readonly (readonly string[])[]> {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-stand-ins-"));
   try {
     for (const name of programs) writeFileSync(join(folder, name), stubScript, { mode: 0o755 });
-    const file = join(folder, "calls");
-    await run({ PATH: `${folder}:/usr/bin:/bin`, CALLS: file });
-    const text = existsSync(file) ? readFileSync(file, "utf8").trimEnd() : "";
+    const callsFile = join(folder, "calls");
+    await action({ PATH: `${folder}:/usr/bin:/bin`, CALLS: callsFile });
+    const text = existsSync(callsFile) ? readFileSync(callsFile, "utf8").trimEnd() : "";
     return text.split("\n").map((line) => line.split("\t"));
   } finally {
     rmSync(folder, { recursive: true });

@@ -7,16 +7,16 @@ import { existsSync } from "node:fs";
 import { enableCompileCache, registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-// Caches the removal of types, which takes about a second per process. Changed files bypass it.
+// Caches each unchanged file without its types, which saves about a second per process.
 enableCompileCache(fileURLToPath(new URL("../../node_modules/.cache/node", import.meta.url)));
 
 registerHooks({
-  resolve(specifier, context, next) {
+  resolve(specifier, context, nextResolve) {
     const isLocalJs = /^\.{1,2}\/.*\.js$/.test(specifier) || /^file:.*\.js$/.test(specifier);
     if (isLocalJs) {
       const tsUrl = new URL(specifier.replace(/\.js$/, ".ts"), context.parentURL);
-      if (existsSync(tsUrl)) return next(tsUrl.href, context);
+      if (existsSync(tsUrl)) return nextResolve(tsUrl.href, context);
     }
-    return next(specifier, context);
+    return nextResolve(specifier, context);
   },
 });

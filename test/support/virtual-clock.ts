@@ -1,8 +1,8 @@
-/** The clock of the tests. Time stands still until a test advances it. */
+/** A fake clock for tests. By default, time stands still until a test advances it. */
 import type { Clock, TimerHandle } from "../../src/base/clock.js";
 
 interface Timer {
-  readonly atMs: number;
+  readonly dueMs: number;
   readonly callback: () => void;
 }
 
@@ -18,7 +18,7 @@ export class VirtualClock implements Clock {
   #pausedUntilMs = 0;
   /** Sorted by descending due time, so the last one fires next. Ties fire in creation order. */
   readonly #timers: Timer[] = [];
-  readonly #deferred: (() => void)[] = [];
+  readonly #deferredCallbacks: (() => void)[] = [];
 
   /** A clock with a fixed date, for runs that must depend only on their seed. */
   static repeatable(nowMs = 0): VirtualClock {
@@ -50,13 +50,13 @@ export class VirtualClock implements Clock {
 
   after(delayMs: number, callback: () => void): TimerHandle {
     if (this.#skipsWaits) return this.#skipWait(delayMs, callback);
-    const timer = { atMs: this.nowMs + Math.max(0, delayMs), callback };
+    const timer = { dueMs: this.nowMs + Math.max(0, delayMs), callback };
     // Binary search for the position in the sorted list.
     let low = 0;
     let high = this.#timers.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#timers[middle]?.atMs ?? 0) > timer.atMs) low = middle + 1;
+      if ((this.#timers[middle]?.dueMs ?? 0) > timer.dueMs) low = middle + 1;
       else high = middle;
     }
     this.#timers.splice(low, 0, timer);
@@ -68,19 +68,19 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** Replaces `setImmediate`. The callback runs in the next {@link settle}. */
+  /** A substitute for `setImmediate`. The callback runs in the next {@link settle}. */
   readonly defer = (callback: () => void): void => {
-    this.#deferred.push(callback);
+    this.#deferredCallbacks.push(callback);
   };
 
   /** Runs deferred callbacks and promise callbacks until none is left. No time passes. */
   async settle(): Promise<void> {
     do {
-      for (const callback of this.#deferred.splice(0)) callback();
+      for (const callback of this.#deferredCallbacks.splice(0)) callback();
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
-    } while (this.#deferred.length > 0);
+    } while (this.#deferredCallbacks.length > 0);
   }
 
   /** Fires the timers that are due within `byMs`, and calls `settle` after each. */
@@ -146,12 +146,12 @@ export class VirtualClock implements Clock {
   /** Fires the next timer. If none is due by `endMs`, advances to `endMs` and returns false. */
   #fireNextTimer(endMs: number): boolean {
     const next = this.#timers.at(-1);
-    if (next === undefined || next.atMs > endMs) {
+    if (next === undefined || next.dueMs > endMs) {
       this.nowMs = Math.max(this.nowMs, endMs);
       return false;
     }
     this.#timers.pop();
-    this.nowMs = Math.max(this.nowMs, next.atMs);
+    this.nowMs = Math.max(this.nowMs, next.dueMs);
     next.callback();
     return true;
   }
@@ -169,7 +169,7 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Returns a function that reports whether `promise` has settled, for `advanceUntil`. */
+/** Returns a condition for `advanceUntil`: true once `promise` is resolved or rejected. */
 export function settledProbe(promise: Promise<unknown>): () => boolean {
   let isSettled = false;
   const onSettled = (): void => {

@@ -11,11 +11,12 @@ function varint(value: bigint): Buffer {
   return Buffer.from([...bytes, Number(rest)]);
 }
 
-const numbers = fc.oneof(
+const anyInteger = fc.oneof(
   fc.bigInt({ min: 0n, max: 9n }),
   fc.constantFrom(-1n, 2n ** 31n, 2n ** 53n, 2n ** 63n), // Limits of integer types.
 );
-const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
+/** Includes an index name, a node ID and a wildcard, because random text is rarely valid. */
+const anyText = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
 /** Most fields of the gRPC API have the numbers 1 to 12. A few have 100 and above. */
 const fieldNumber = fc.oneof(
@@ -24,26 +25,29 @@ const fieldNumber = fc.oneof(
 );
 
 /** Generates one field. A length-delimited field contains a text or a `nested` message. */
-function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
-  const textBytes = texts.map((text) => Buffer.from(text));
+function anyField(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
+  const textBytes = anyText.map((text) => Buffer.from(text));
   const eightBytes = fc.uint8Array({ minLength: 8, maxLength: 8 });
   return fc.oneof(
-    fc.tuple(fieldNumber, numbers).map(([n, value]) => tagged(n, wireType.varint, varint(value))),
+    fc
+      .tuple(fieldNumber, anyInteger)
+      .map(([n, value]) => encodeField(n, wireType.varint, varint(value))),
     fc
       .tuple(fieldNumber, fc.oneof(textBytes, nested))
-      .map(([n, bytes]) => tagged(n, wireType.bytes, varint(BigInt(bytes.length)), bytes)),
-    fc.tuple(fieldNumber, eightBytes).map(([n, bytes]) => tagged(n, wireType.fixed64, bytes)),
+      .map(([n, bytes]) => encodeField(n, wireType.bytes, varint(BigInt(bytes.length)), bytes)),
+    fc.tuple(fieldNumber, eightBytes).map(([n, bytes]) => encodeField(n, wireType.fixed64, bytes)),
   );
 }
 
 /** Encodes a field: its tag, then `parts`. The invalid field number 0 becomes 1. */
-function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
-  const tag = Math.max(1, number) * 8 + type;
+function encodeField(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
+  const tag = Math.max(1, number) * 8 + type; // The lowest 3 bits are the wire type.
   return Buffer.concat([varint(BigInt(tag)), ...parts]);
 }
 
+/** In `fc.letrec`, `tie("fields")` refers to the generator itself, which nests the messages. */
 export const anyProtobufMessage: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => {
   const nested = fc.oneof({ depthSize: "small" }, fc.constant(Buffer.alloc(0)), tie("fields"));
-  const fieldList = fc.array(field(nested), { maxLength: 6 });
+  const fieldList = fc.array(anyField(nested), { maxLength: 6 });
   return { fields: fieldList.map((all) => Buffer.concat(all)) };
 }).fields;

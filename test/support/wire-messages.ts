@@ -16,7 +16,7 @@ export function receivedRequest(
   return requestDeserialize(requestSerialize(request));
 }
 
-/** Returns a response as the client receives it. If `response` is a Buffer, only decodes it. */
+/** Returns a response as the client receives it. A Buffer counts as an encoded response. */
 export function receivedResponse(
   service: ServiceDefinition,
   method: string,

@@ -19,6 +19,7 @@ import { StateFixture } from "./state-fixture.js";
 
 const indexName = "logs";
 const replicas = 1;
+/** The copy that the events "assign" and "move" create. No situation has a copy on n4. */
 const newCopy = { nodeId: "n4", allocationId: "new" };
 
 /** Setup of each situation, on the nodes n1 to n5. Slot 0 starts as the primary. */
@@ -67,7 +68,7 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
   },
 };
 
-/** The command of each event. Some address a slot or a node without a copy. */
+/** Builds the command of each event. Some address a slot or a node without a copy. */
 const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 goes offline": () => nodeOffline("n1"),
   "n2 goes offline": () => nodeOffline("n2"),
@@ -102,17 +103,21 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   delete: () => ({ kind: "index.delete", name: indexName }),
 };
 
-/** Returns one line for each event that changes the shard, then the no-ops and rejected events. */
+/**
+ * Returns the initial shard, then one line for each event that changes it. The last lines list the
+ * events without an effect ("nothing"), and the rejected events by error code.
+ */
 export function describeTransitions(situation: string): string {
   const lines: string[] = [];
   const eventsByGroup = new Map<string, string[]>();
-  const initialText = shardText(inSituation(situation).shard(indexName));
+  const initialText = shardText(clusterInSituation(situation).shard(indexName));
   for (const [eventName, commandOf] of Object.entries(events)) {
-    const cluster = inSituation(situation);
-    const text = outcome(cluster, commandOf(cluster));
+    const cluster = clusterInSituation(situation);
+    const text = applyAndDescribe(cluster, commandOf(cluster));
     // Either the whole cluster state is unchanged ("="), or only this shard.
     const isUnchanged = text === "=" || text === `${initialText} | no history`;
-    if (!isUnchanged && !text.startsWith("!")) {
+    const isRejected = text.startsWith("!");
+    if (!isUnchanged && !isRejected) {
       lines.push(`${eventName}: ${text}`);
       continue;
     }
@@ -127,7 +132,7 @@ export function describeTransitions(situation: string): string {
   return [`initial: ${initialText}`, ...lines, ...eventsByGroup.keys()].join("\n");
 }
 
-function inSituation(situation: string): StateFixture {
+function clusterInSituation(situation: string): StateFixture {
   const cluster = StateFixture.withNodes(5);
   situations[situation]?.(cluster);
   return cluster;
@@ -135,23 +140,23 @@ function inSituation(situation: string): StateFixture {
 
 /**
  * Applies a command. Returns "=" if the state is unchanged, "! CODE" for a rejection, or else
- * "SHARD | HISTORY". HISTORY lists the new move records, which log changes of copies.
+ * "SHARD | HISTORY". HISTORY lists the new `MoveRecord`s, which log any change of a copy.
  */
-function outcome(cluster: StateFixture, command: Command): string {
+function applyAndDescribe(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
   const { result } = cluster.apply(command);
   const verdict = result.ok ? result.items[0] : result; // An accepted batch may reject its item.
   if (verdict?.ok === false) return `! ${verdict.code}`;
   if (cluster.state === before) return "=";
-  const moves = moveRecordsText(before, cluster.state);
+  const history = historyText(before, cluster.state);
   const index = cluster.state.indices.get(indexName);
   const shard = index?.shards[0];
   if (index === undefined || shard === undefined)
-    return `index deleted, ${tombstoneText(cluster.state)} | ${moves}`;
-  return `${shardText(shard)} | ${moves}`;
+    return `index deleted, ${tombstoneText(cluster.state)} | ${history}`;
+  return `${shardText(shard)} | ${history}`;
 }
 
-/** Returns one event for each of the slots 0 to 2, with names such as "start 0". */
+/** Returns one event per slot, such as "start 0". Slot 2 is unused or a relocation target. */
 function perSlot(
   eventName: string,
   commandOf: (cluster: StateFixture, slot: number) => Command,
@@ -183,6 +188,7 @@ function forcePrimary(
   return cluster.assignCommand(indexName, { action, slot, ...to, acceptDataLoss: true });
 }
 
+/** Returns the unknown ID "none" if the slot has no copy, or its copy was never assigned. */
 function allocationIdIn(cluster: StateFixture, slot: number): string {
   const copy = cluster.shard(indexName).copies.find((other) => other.slot === slot);
   return copy === undefined || copy.allocationId === "" ? "none" : copy.allocationId;
@@ -241,7 +247,7 @@ function stateText(copy: ShardCopy): string {
   switch (copy.state) {
     case "UNASSIGNED":
       return `U[${copy.reason}${copy.failedAttempts > 0 ? ` x${String(copy.failedAttempts)}` : ""}]`;
-    case "INITIALIZING":
+    case "INITIALIZING": // `relocatesSlot` is -1 unless the copy is a relocation target.
       return copy.relocatesSlot >= 0 ? "T" : `I[${copy.source}]`;
     case "STARTED":
       return "*";
@@ -250,7 +256,7 @@ function stateText(copy: ShardCopy): string {
   }
 }
 
-function moveRecordsText(before: ClusterState, after: ClusterState): string {
+function historyText(before: ClusterState, after: ClusterState): string {
   const count = after.lastMoveSeq - before.lastMoveSeq;
   const records = Array.from({ length: count }, (_, offset) =>
     after.moves.get(moveKey(before.lastMoveSeq + 1 + offset)),

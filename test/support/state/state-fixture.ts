@@ -1,6 +1,7 @@
 /**
  * A cluster state to which unit tests apply commands directly, without Raft. The invariants are
- * checked after each command. A `slot` is the number of a copy within its shard.
+ * checked after each command. In parameters, `name` is the name of an index, `shard` is a shard
+ * number, and `slot` is the number of a copy within its shard.
  */
 import { expect } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -48,10 +49,10 @@ export class StateFixture {
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #shardsByNode = Holdings.of(initialState());
-  #idsCount = 0;
+  #lastIdNumber = 0; // Shared by allocation IDs and UUIDs.
   #lastValidState: ClusterState | undefined;
   /** Allocation ID of every primary that has been active, by `indexUuid/shard/term`. */
-  readonly #primaries = new Map<string, string>();
+  readonly #primaryIdByTerm = new Map<string, string>();
 
   /** Returns a cluster with the registered data nodes n1, n2, … */
   static withNodes(count: number): StateFixture {
@@ -63,7 +64,7 @@ export class StateFixture {
   static from(state: ClusterState, previous?: StateFixture): StateFixture {
     const cluster = new StateFixture();
     // Continues the counter of `previous`, so that no ID or UUID is issued twice.
-    if (previous !== undefined) cluster.#idsCount = previous.#idsCount;
+    if (previous !== undefined) cluster.#lastIdNumber = previous.#lastIdNumber;
     cluster.state = state;
     cluster.#hash = hashState(state, textHash);
     cluster.#shardsByNode = Holdings.of(state);
@@ -80,17 +81,17 @@ export class StateFixture {
   apply(command: Command): Applied {
     this.nowMs += 10;
     const before = this.state;
-    const context = this.#context();
+    const context = this.#nextContext();
     const heldBy = (nodeId: string): readonly HeldShard[] => this.#shardsByNode.heldBy(nodeId);
     const applied = apply(before, command, context, heldBy);
     this.#shardsByNode.follow(applied.changes);
     const delta = { before, after: applied.state, changes: applied.changes };
     if (this.isThorough) this.#checkCodecAndDerivedData(command, { applied, delta, context });
-    const checked = this.isThorough ? undefined : this.#lastValidState;
-    expect([...checkState(applied.state, checked), ...checkDelta(delta)]).toEqual([]);
+    const alreadyChecked = this.isThorough ? undefined : this.#lastValidState;
+    expect([...checkState(applied.state, alreadyChecked), ...checkDelta(delta)]).toEqual([]);
     if (!applied.result.ok) expect(applied.state).toBe(before);
     this.state = applied.state;
-    this.#checkPrimaries(checked);
+    this.#checkOnePrimaryPerTerm(alreadyChecked);
     this.#lastValidState = applied.state;
     return applied;
   }
@@ -172,7 +173,7 @@ export class StateFixture {
       kind: "shard.assign",
       epoch: this.epoch,
       reason: "test",
-      plan: "",
+      plan: "", // Not part of an allocation plan.
       origin: "operator",
       assignments: [assignment],
     };
@@ -205,14 +206,14 @@ export class StateFixture {
 
   /** Returns a new allocation ID. */
   freshId(): string {
-    this.#idsCount += 1;
-    return `a${String(this.#idsCount)}`;
+    this.#lastIdNumber += 1;
+    return `a${String(this.#lastIdNumber)}`;
   }
 
-  #context(): ApplyContext {
-    this.#idsCount += 1;
+  #nextContext(): ApplyContext {
+    this.#lastIdNumber += 1;
     const uuidLength = 22;
-    const uuid = `u${String(this.#idsCount)}`.padEnd(uuidLength, "_");
+    const uuid = `u${String(this.#lastIdNumber)}`.padEnd(uuidLength, "_");
     return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.backend) };
   }
 
@@ -236,19 +237,19 @@ export class StateFixture {
     expect(this.#hash).toBe(hashState(applied.state, textHash));
   }
 
-  /** Checks that no shard has ever had two primaries in one term. */
-  #checkPrimaries(checked: ClusterState | undefined): void {
+  /** Compares with all earlier states. Skips the shards that are the same in `alreadyChecked`. */
+  #checkOnePrimaryPerTerm(alreadyChecked: ClusterState | undefined): void {
     for (const index of this.state.indices.values()) {
-      const checkedShards = shardsIn(checked, index);
+      const checkedShards = shardsIn(alreadyChecked, index);
       for (const shard of index.shards) {
         if (shard === checkedShards[shard.number]) continue;
         const primary = primaryOf(shard);
         if (primary === undefined || !isActive(primary)) continue;
         const key = `${index.uuid}/${String(shard.number)}/${String(shard.primaryTerm)}`;
-        const firstId = this.#primaries.get(key) ?? primary.allocationId;
+        const firstId = this.#primaryIdByTerm.get(key) ?? primary.allocationId;
         // The `if` avoids the cost of `expect` in the usual case.
         if (primary.allocationId !== firstId) expect(primary.allocationId).toBe(firstId);
-        this.#primaries.set(key, firstId);
+        this.#primaryIdByTerm.set(key, firstId);
       }
     }
   }

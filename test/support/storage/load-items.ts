@@ -1,7 +1,7 @@
 /** Reads all items (key-value pairs) of a `StateStore`, which keeps the cluster state on disk. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** With the kind "rebuild", the store must be rebuilt from a snapshot and the log. */
+/** The kind "rebuild" means that the store is unusable, and must be rebuilt from other files. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;
@@ -12,9 +12,9 @@ export async function loadItems(
   hashItems: (items: ReadonlyMap<string, string>) => string,
 ): Promise<LoadedItems> {
   const items = new Map<string, string>();
-  const loaded = await store.load(async (reader) => {
+  const result = await store.load(async (reader) => {
     for await (const page of reader.pages()) for (const [key, value] of page) items.set(key, value);
     return hashItems(items);
   });
-  return loaded.kind === "loaded" ? { ...loaded, items } : loaded;
+  return result.kind === "loaded" ? { ...result, items } : result;
 }

@@ -51,13 +51,12 @@ interface Inode {
 interface OpenFile {
   readonly path: string;
   readonly inode: Inode;
-  /** True if each write is synced before it returns. */
-  readonly isDurable: boolean;
+  readonly syncsEachWrite: boolean;
 }
 
 type DirectoryChange =
-  | { readonly kind: "link"; readonly path: string; readonly inode: Inode }
-  | { readonly kind: "directory"; readonly path: string }
+  | { readonly kind: "createFile"; readonly path: string; readonly inode: Inode }
+  | { readonly kind: "createDirectory"; readonly path: string }
   | { readonly kind: "unlink"; readonly path: string }
   | { readonly kind: "rename"; readonly from: string; readonly to: string };
 
@@ -83,38 +82,39 @@ export class MemoryDisk implements Disk {
   onMutation: ((call: DiskCall, path: string) => void) | undefined;
   /** Offsets of the sectors that fail with EIO when read, by path. */
   readonly unreadable: Map<string, Set<number>> = new Map<string, Set<number>>();
-  #current: Tree = { files: new Map(), directories: new Set(["/"]) };
-  #durable: Tree = { files: new Map(), directories: new Set(["/"]) };
+  /** The entries that calls see. Those of `#durableTree` survive any crash. */
+  #currentTree: Tree = { files: new Map(), directories: new Set(["/"]) };
+  #durableTree: Tree = { files: new Map(), directories: new Set(["/"]) };
   #unsyncedChanges: DirectoryChange[] = [];
   readonly #openFiles = new Map<FileId, OpenFile>();
   #nextFileId = 3; // A file descriptor. 0 to 2 are the standard streams.
 
   constructor() {
     this.background = {
-      open: deferred(() => this.open.bind(this)),
-      close: deferred(() => this.close.bind(this)),
+      open: asAsync(() => this.open.bind(this)),
+      close: asAsync(() => this.close.bind(this)),
       pread: (file, target, position) => Promise.resolve(this.pread(file, target, position)),
-      pwrite: deferred(() => this.pwrite.bind(this)),
-      fdatasync: deferred(() => this.fdatasync.bind(this)),
-      syncDirectory: deferred(() => this.syncDirectory.bind(this)),
-      rename: deferred(() => this.rename.bind(this)),
-      unlink: deferred(() => this.unlink.bind(this)),
-      remove: deferred(() => this.remove.bind(this)),
+      pwrite: asAsync(() => this.pwrite.bind(this)),
+      fdatasync: asAsync(() => this.fdatasync.bind(this)),
+      syncDirectory: asAsync(() => this.syncDirectory.bind(this)),
+      rename: asAsync(() => this.rename.bind(this)),
+      unlink: asAsync(() => this.unlink.bind(this)),
+      remove: asAsync(() => this.remove.bind(this)),
     };
   }
 
   open(path: string, mode: OpenMode): FileId {
-    let inode = this.#current.files.get(path);
+    let inode = this.#currentTree.files.get(path);
     if (mode === "create") {
       if (inode !== undefined) throw systemError("EEXIST", path);
-      if (!this.#current.directories.has(dirname(path))) throw systemError("ENOENT", path);
+      if (!this.#currentTree.directories.has(dirname(path))) throw systemError("ENOENT", path);
       this.#beginMutation("create", path);
       inode = { current: new Sectors(), durable: new Sectors(), dirty: new Set() };
-      this.#changeDirectory({ kind: "link", path, inode });
+      this.#changeDirectory({ kind: "createFile", path, inode });
     }
     if (inode === undefined) throw systemError("ENOENT", path);
     const file = this.#nextFileId++;
-    this.#openFiles.set(file, { path, inode, isDurable: mode === "durable" });
+    this.#openFiles.set(file, { path, inode, syncsEachWrite: mode === "durable" });
     return file;
   }
 
@@ -127,7 +127,7 @@ export class MemoryDisk implements Disk {
   }
 
   pread(file: FileId, target: Uint8Array, position: number): number {
-    const { path, inode } = this.#openFile(file);
+    const { path, inode } = this.#requireOpenFile(file);
     for (const offset of this.unreadable.get(path) ?? []) {
       const overlaps = offset < position + target.byteLength && position < offset + sectorBytes;
       if (overlaps) throw systemError("EIO", path);
@@ -136,7 +136,7 @@ export class MemoryDisk implements Disk {
   }
 
   pwrite(file: FileId, source: Uint8Array, position: number): void {
-    const { inode, path, isDurable } = this.#openFile(file);
+    const { inode, path, syncsEachWrite } = this.#requireOpenFile(file);
     try {
       this.#beginMutation("write", path);
     } catch (error) {
@@ -147,18 +147,19 @@ export class MemoryDisk implements Disk {
       }
       throw error;
     }
-    const grownBytes = position + source.byteLength - inode.current.byteLength;
-    if (grownBytes > 0 && grownBytes > this.freeBytes()) throw systemError("ENOSPC", path);
+    const growthBytes = position + source.byteLength - inode.current.byteLength;
+    if (growthBytes > 0 && growthBytes > this.freeBytes()) throw systemError("ENOSPC", path);
     writeUnsynced(inode, source, position);
-    if (isDurable) this.fdatasync(file);
+    if (syncsEachWrite) this.fdatasync(file);
   }
 
   fdatasync(file: FileId): void {
-    const { inode, path } = this.#openFile(file);
+    const { inode, path } = this.#requireOpenFile(file);
     try {
       this.#beginMutation("sync", path);
     } catch (error) {
-      if (!(error instanceof DiskCrash)) inode.dirty.clear(); // As in Linux, no retry.
+      // As in Linux, a later sync does not retry the sectors of a failed one.
+      if (!(error instanceof DiskCrash)) inode.dirty.clear();
       throw error;
     }
     if (this.failNextSync) {
@@ -176,26 +177,27 @@ export class MemoryDisk implements Disk {
     const isInDirectory = (change: DirectoryChange): boolean =>
       dirname(change.kind === "rename" ? change.to : change.path) === path;
     for (const change of this.#unsyncedChanges.filter(isInDirectory))
-      applyChange(this.#durable, change);
+      applyChange(this.#durableTree, change);
     this.#unsyncedChanges = this.#unsyncedChanges.filter((change) => !isInDirectory(change));
   }
 
   /** Renames a file, or a directory with its content. */
   rename(from: string, to: string): void {
     this.#beginMutation("rename", from);
-    const exists = this.#current.files.has(from) || this.#current.directories.has(from);
-    if (!exists || !this.#current.directories.has(dirname(to))) throw systemError("ENOENT", from);
+    const { files, directories } = this.#currentTree;
+    const exists = files.has(from) || directories.has(from);
+    if (!exists || !directories.has(dirname(to))) throw systemError("ENOENT", from);
     this.#changeDirectory({ kind: "rename", from, to });
   }
 
   unlink(path: string): void {
     this.#beginMutation("unlink", path);
-    if (!this.#current.files.has(path)) throw systemError("ENOENT", path);
+    if (!this.#currentTree.files.has(path)) throw systemError("ENOENT", path);
     this.#changeDirectory({ kind: "unlink", path });
   }
 
   list(path: string): string[] {
-    const { files, directories } = this.#current;
+    const { files, directories } = this.#currentTree;
     if (!directories.has(path)) throw systemError("ENOENT", path);
     const names = [...files.keys(), ...directories]
       .filter((entry) => entry !== path && dirname(entry) === path)
@@ -204,15 +206,15 @@ export class MemoryDisk implements Disk {
   }
 
   makeDirectory(path: string): void {
-    if (this.#current.directories.has(path)) return;
+    if (this.#currentTree.directories.has(path)) return;
     if (path !== dirname(path)) this.makeDirectory(dirname(path));
-    this.#changeDirectory({ kind: "directory", path });
+    this.#changeDirectory({ kind: "createDirectory", path });
   }
 
   /** Removes a file, or a directory with its content. */
   remove(path: string): void {
     this.#beginMutation("remove", path);
-    const { files, directories } = this.#current;
+    const { files, directories } = this.#currentTree;
     const allPaths = [...files.keys(), ...directories];
     const removed = allPaths.filter((entry) => entry.startsWith(`${path}/`));
     if (files.has(path) || directories.has(path)) removed.push(path);
@@ -220,20 +222,20 @@ export class MemoryDisk implements Disk {
   }
 
   stat(path: string): FileStat | undefined {
-    const inode = this.#current.files.get(path);
+    const inode = this.#currentTree.files.get(path);
     if (inode !== undefined) return { bytes: inode.current.byteLength, isDirectory: false };
-    return this.#current.directories.has(path) ? { bytes: 0, isDirectory: true } : undefined;
+    return this.#currentTree.directories.has(path) ? { bytes: 0, isDirectory: true } : undefined;
   }
 
   freeBytes(): number {
     let used = 0;
-    for (const { current } of this.#current.files.values()) used += current.byteLength;
+    for (const { current } of this.#currentTree.files.values()) used += current.byteLength;
     return Math.max(0, this.capacityBytes - used);
   }
 
   /** Simulates a power loss. Returns the disk as a new process finds it. */
   crash(random: Random, style: CrashStyle = "any"): MemoryDisk {
-    const tree = copyOf(this.#durable);
+    const tree = copyTree(this.#durableTree);
     const keptCount = survivingChangesCount(this.#unsyncedChanges.length, random, style);
     for (const change of this.#unsyncedChanges.slice(0, keptCount)) applyChange(tree, change);
     const after = new MemoryDisk();
@@ -249,7 +251,7 @@ export class MemoryDisk implements Disk {
   restart(): MemoryDisk {
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
-    const copies = new Map<Inode, Inode>(); // Each inode is copied only once.
+    const copies = new Map<Inode, Inode>(); // Both trees must share one copy of each inode.
     const copyInode = (inode: Inode): Inode => {
       const existing = copies.get(inode);
       if (existing !== undefined) return existing;
@@ -258,20 +260,20 @@ export class MemoryDisk implements Disk {
       copies.set(inode, copy);
       return copy;
     };
-    after.#current = copyOf(this.#current, copyInode);
-    after.#durable = copyOf(this.#durable, copyInode);
+    after.#currentTree = copyTree(this.#currentTree, copyInode);
+    after.#durableTree = copyTree(this.#durableTree, copyInode);
     after.#unsyncedChanges = this.#unsyncedChanges.map((change) =>
-      change.kind === "link" ? { ...change, inode: copyInode(change.inode) } : change,
+      change.kind === "createFile" ? { ...change, inode: copyInode(change.inode) } : change,
     );
     return after;
   }
 
   get paths(): string[] {
-    return [...this.#current.files.keys()].sort();
+    return [...this.#currentTree.files.keys()].sort();
   }
 
   bytesOf(path: string): Uint8Array {
-    return assertDefined(this.#current.files.get(path), `${path} exists`).current.bytes();
+    return assertDefined(this.#currentTree.files.get(path), `${path} exists`).current.bytes();
   }
 
   /** Replaces a file's bytes durably. This is not a mutating call, so it cannot fail or crash. */
@@ -287,30 +289,31 @@ export class MemoryDisk implements Disk {
   #putSectors(path: string, durable: Sectors): void {
     const inode: Inode = { current: durable.copy(), durable, dirty: new Set() };
     this.makeDirectory(dirname(path));
-    this.#current.files.set(path, inode);
-    this.#durable.files.set(path, inode);
+    this.#currentTree.files.set(path, inode);
+    this.#durableTree.files.set(path, inode);
   }
 
   /** Removes a file durably. This is not a mutating call. */
   deleteFile(path: string): void {
-    this.#current.files.delete(path);
-    this.#durable.files.delete(path);
+    this.#currentTree.files.delete(path);
+    this.#durableTree.files.delete(path);
   }
 
   #syncAllDirectories(): void {
-    for (const change of this.#unsyncedChanges) applyChange(this.#durable, change);
+    for (const change of this.#unsyncedChanges) applyChange(this.#durableTree, change);
     this.#unsyncedChanges = [];
   }
 
   #changeDirectory(change: DirectoryChange): void {
-    applyChange(this.#current, change);
+    applyChange(this.#currentTree, change);
     this.#unsyncedChanges.push(change);
   }
 
-  #openFile(file: FileId): OpenFile {
+  #requireOpenFile(file: FileId): OpenFile {
     return assertDefined(this.#openFiles.get(file), "only open files are used");
   }
 
+  /** Counts a mutating call, and throws if the test has planned a crash or a failure for it. */
   #beginMutation(call: DiskCall, path: string): void {
     this.mutations += 1;
     if (this.crashAt !== undefined && this.mutations >= this.crashAt) throw new DiskCrash();
@@ -319,9 +322,8 @@ export class MemoryDisk implements Disk {
   }
 }
 
-/** `call` must look up its method each time, because a test can replace the method. */
-/** Looks up the method at each call, because tests replace methods to inject faults. */
-function deferred<Args extends unknown[], Result>(
+/** Delays a method by a microtask. Looks it up at each call, because tests replace methods. */
+function asAsync<Args extends unknown[], Result>(
   methodOf: () => (...args: Args) => Result,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => {
@@ -338,7 +340,7 @@ function writeUnsynced(inode: Inode, source: Uint8Array, position: number): void
   }
 }
 
-function copyOf(tree: Tree, copyInode: (inode: Inode) => Inode = (inode) => inode): Tree {
+function copyTree(tree: Tree, copyInode: (inode: Inode) => Inode = (inode) => inode): Tree {
   const files = new Map<string, Inode>();
   for (const [path, inode] of tree.files) files.set(path, copyInode(inode));
   return { files, directories: new Set(tree.directories) };
@@ -346,10 +348,10 @@ function copyOf(tree: Tree, copyInode: (inode: Inode) => Inode = (inode) => inod
 
 function applyChange({ files, directories }: Tree, change: DirectoryChange): void {
   switch (change.kind) {
-    case "link":
+    case "createFile":
       files.set(change.path, change.inode);
       return;
-    case "directory":
+    case "createDirectory":
       directories.add(change.path);
       return;
     case "unlink":
@@ -368,16 +370,16 @@ function renameInTree({ files, directories }: Tree, from: string, to: string): v
     files.set(to, inode);
     return;
   }
-  const moved = (path: string): string => to + path.slice(from.length);
+  const newPathOf = (path: string): string => to + path.slice(from.length);
   for (const [path, child] of [...files]) {
     if (!path.startsWith(`${from}/`)) continue;
     files.delete(path);
-    files.set(moved(path), child);
+    files.set(newPathOf(path), child);
   }
   for (const path of [...directories]) {
     if (path !== from && !path.startsWith(`${from}/`)) continue;
     directories.delete(path);
-    directories.add(moved(path));
+    directories.add(newPathOf(path));
   }
 }
 
@@ -412,6 +414,7 @@ function keptSectors(
     case "reordered":
       return dirty.slice(random.below(dirty.length + 1));
     case "any":
+      // One crash in four loses all sectors, which independent draws would rarely do.
       return random.below(4) === 0 ? [] : dirty.filter(() => random.below(2) === 1);
   }
 }

@@ -46,11 +46,11 @@ export class Sectors {
     const end = Math.min(position + target.byteLength, this.#byteLength);
     const targetBuffer = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
     for (let at = position; at < end;) {
-      const inSector = at % sectorBytes;
-      const length = Math.min(sectorBytes - inSector, end - at);
-      const sector = this.#sectors[(at - inSector) / sectorBytes];
+      const start = at % sectorBytes; // Offset within the sector.
+      const length = Math.min(sectorBytes - start, end - at);
+      const sector = this.#sectors[(at - start) / sectorBytes];
       if (sector === undefined) targetBuffer.fill(0, at - position, at - position + length);
-      else targetBuffer.write(sector.slice(inSector, inSector + length), at - position, "latin1");
+      else targetBuffer.write(sector.slice(start, start + length), at - position, "latin1");
       at += length;
     }
     return Math.max(0, end - position);
@@ -59,10 +59,10 @@ export class Sectors {
   write(source: Uint8Array, position: number): void {
     this.grow(position + source.byteLength);
     for (let written = 0; written < source.byteLength;) {
-      const inSector = (position + written) % sectorBytes;
-      const part = source.subarray(written, written + sectorBytes - inSector);
-      const sectorIndex = (position + written - inSector) / sectorBytes;
-      this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, inSector);
+      const start = (position + written) % sectorBytes; // Offset within the sector.
+      const part = source.subarray(written, written + sectorBytes - start);
+      const sectorIndex = (position + written - start) / sectorBytes;
+      this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, start);
       written += part.byteLength;
     }
   }
@@ -72,7 +72,7 @@ export class Sectors {
     this.#byteLength = Math.max(this.#byteLength, byteLength);
   }
 
-  /** Copies the sector at the byte `offset` from another file. */
+  /** Replaces the sector that starts at the byte `offset` with the same sector of another file. */
   copySector(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }
@@ -86,11 +86,11 @@ function patchSector(
 ): Sector | undefined {
   const bytes = Buffer.from(part.buffer, part.byteOffset, part.byteLength);
   if (part.byteLength === sectorBytes) return isZero(part) ? undefined : bytes.toString("latin1");
-  if (sector === undefined) scratch.fill(0);
-  else scratch.write(sector, "latin1");
-  scratch.set(part, start);
-  return scratch.toString("latin1");
+  if (sector === undefined) patchBuffer.fill(0);
+  else patchBuffer.write(sector, "latin1");
+  patchBuffer.set(part, start);
+  return patchBuffer.toString("latin1");
 }
 
 /** Reused by `patchSector`, to avoid an allocation for each write. */
-const scratch = Buffer.alloc(sectorBytes);
+const patchBuffer = Buffer.alloc(sectorBytes);

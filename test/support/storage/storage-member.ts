@@ -1,7 +1,7 @@
 /**
- * Runs the storage layer of one member for crash tests. The test makes the calls that Raft would
- * make. The state is a map of strings. The state store keeps its pairs, called items, on
- * disk. The committed entries are fixed, so the state at every log index is known in advance.
+ * Runs the storage of one Raft member for crash tests: write-ahead log (`wal`), snapshots and state
+ * store. The test makes the calls that Raft would make. The state is a map of strings, whose pairs
+ * are called items. The committed entries are fixed, so the state at every log index is known.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { FatalError } from "../../../src/base/errors.js";
@@ -53,14 +53,15 @@ function applyEntry(items: Map<string, string>, entry: Entry): string {
   return key;
 }
 
-/** Serves as the hash of the items. The state store accepts any string as a hash. */
-function sortedJson(items: ReadonlyMap<string, string>): string {
+/** Returns the sorted items as JSON. The state store accepts any string as a hash. */
+function hashItems(items: ReadonlyMap<string, string>): string {
   return JSON.stringify([...items].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
+/** Returns the record that the state store saves with the items. `meta` is arbitrary. */
 function appliedAt(logIndex: number, items: ReadonlyMap<string, string>): AppliedState {
   const term = logIndex === 0 ? 0 : termAt(logIndex);
-  return { logIndex, term, hash: sortedJson(items), meta: `at ${logIndex}` };
+  return { logIndex, term, hash: hashItems(items), meta: `at ${logIndex}` };
 }
 
 /** Returns a snapshot file as another member would send it. It fits in one chunk. */
@@ -95,7 +96,7 @@ async function readSnapshotItems(store: SnapshotStore, id: string): Promise<Map<
 
 interface OpenedStorage {
   readonly lock: ProcessLock;
-  readonly store: StateStore;
+  readonly stateStore: StateStore;
   readonly snapshots: SnapshotStore;
   readonly wal: Wal;
   readonly recovered: RecoveredLog;
@@ -111,9 +112,9 @@ export class StorageMember {
   #items: Map<string, string>;
   #appliedLogIndex: number;
   #commitLogIndex: number;
-  readonly #entries: Map<number, Entry>;
+  readonly #entryByLogIndex: Map<number, Entry>;
   #lastAppendSeq = 0;
-  #failure: FatalError | undefined;
+  #logFailure: FatalError | undefined;
   /** Number of appends that the log has reported as durable. */
   acknowledgedCount = 0;
 
@@ -127,13 +128,14 @@ export class StorageMember {
     this.#items = base.items;
     this.#appliedLogIndex = base.logIndex;
     this.#commitLogIndex = Math.max(storage.recovered.hardState.commit, base.logIndex);
-    this.#entries = new Map(storage.recovered.entries.map((entry) => [entry.logIndex, entry]));
+    const { entries } = storage.recovered;
+    this.#entryByLogIndex = new Map(entries.map((entry) => [entry.logIndex, entry]));
     storage.wal.onDurable((seq) => {
       assert(seq === this.#lastAppendSeq, "appends become durable one by one");
       this.acknowledgedCount += 1;
     });
     storage.wal.onError((error) => {
-      this.#failure = error;
+      this.#logFailure = error;
     });
   }
 
@@ -152,9 +154,9 @@ export class StorageMember {
       writeBootstrapRecord(disk, dataDirectory, { clusterUuid, members: founders });
     else assert(bootstrapRecord.clusterUuid === clusterUuid, "a bootstrap record never changes");
     const bootId = readBootId(disk);
-    const store = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });
+    const stateStore = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
-    const stored = await loadItems(store, sortedJson);
+    const stored = await loadItems(stateStore, hashItems);
     const snapshot = await newestReadableSnapshot(snapshots);
     const storedLogIndex = stored.kind === "loaded" ? stored.applied.logIndex : 0;
     const { wal, recovered } = openInlineWal({
@@ -165,6 +167,7 @@ export class StorageMember {
       // Opening fails if the log ends before an index that the state store has applied.
       witnesses: [{ source: "the state store", logIndex: storedLogIndex }],
       snapshot: snapshot.logIndex === 0 ? undefined : snapshot,
+      // Runs the disk work at once, so that `append` is synchronous.
       schedule: (work) => {
         work();
       },
@@ -174,9 +177,10 @@ export class StorageMember {
     // Applying resumes from the newer of the state store and the snapshot.
     const base = isStoreCurrent ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
     assert(base.logIndex >= recovered.floorLogIndex, "no unapplied entry was compacted away");
-    if (!isStoreCurrent) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
+    if (!isStoreCurrent)
+      await stateStore.replaceAll(base.items, appliedAt(base.logIndex, base.items));
     const newestSnapshotLogIndex = snapshot.logIndex;
-    const storage = { lock, store, snapshots, wal, recovered, newestSnapshotLogIndex };
+    const storage = { lock, stateStore, snapshots, wal, recovered, newestSnapshotLogIndex };
     return new StorageMember(storage, base);
   }
 
@@ -199,10 +203,11 @@ export class StorageMember {
     this.#throwIfLogFailed();
     // As in Raft, new entries replace all entries from the index of the first one on.
     const firstNewIndex = batch.entries[0]?.logIndex;
-    for (const logIndex of this.#entries.keys()) {
-      if (firstNewIndex !== undefined && logIndex >= firstNewIndex) this.#entries.delete(logIndex);
+    for (const logIndex of this.#entryByLogIndex.keys()) {
+      const isReplaced = firstNewIndex !== undefined && logIndex >= firstNewIndex;
+      if (isReplaced) this.#entryByLogIndex.delete(logIndex);
     }
-    for (const entry of batch.entries) this.#entries.set(entry.logIndex, entry);
+    for (const entry of batch.entries) this.#entryByLogIndex.set(entry.logIndex, entry);
     if (batch.snapshot === undefined)
       this.#commitLogIndex = batch.hardState?.commit ?? this.#commitLogIndex;
     else this.#commitLogIndex = batch.snapshot.logIndex;
@@ -214,7 +219,7 @@ export class StorageMember {
     const puts = this.catchUp();
     if (before === this.#appliedLogIndex && !sync) return;
     const applied = appliedAt(this.#appliedLogIndex, this.#items);
-    await this.#storage.store.write({ puts, deletes: [], applied }, { sync });
+    await this.#storage.stateStore.write({ puts, deletes: [], applied }, { sync });
   }
 
   /** Applies the committed entries in memory only. Returns the changed items. */
@@ -222,7 +227,7 @@ export class StorageMember {
     const puts = new Map<string, string>();
     while (this.#appliedLogIndex < this.#commitLogIndex) {
       this.#appliedLogIndex += 1;
-      const entry = this.#entries.get(this.#appliedLogIndex);
+      const entry = this.#entryByLogIndex.get(this.#appliedLogIndex);
       const key = applyEntry(this.#items, assertDefined(entry, "the log has the entry"));
       puts.set(key, this.#items.get(key) ?? "");
     }
@@ -233,6 +238,7 @@ export class StorageMember {
     return writeSnapshot(this.#storage.snapshots, this.#appliedLogIndex);
   }
 
+  /** Discards the log entries up to and including `logIndex`. */
   truncatePrefix(logIndex: number): void {
     this.#storage.wal.truncatePrefix(logIndex);
     this.#throwIfLogFailed();
@@ -249,27 +255,28 @@ export class StorageMember {
     this.#storage.snapshots.confirmUsable(id);
   }
 
-  /** Installs a received snapshot: first in the log, then in the store. */
+  /** Installs a received snapshot: first in the log, then in the state store. */
   async install(logIndex: number): Promise<void> {
     const snapshot: LogMarker = { logIndex, term: termAt(logIndex) };
     this.append({ entries: [], snapshot });
     this.#items = stateAt(logIndex);
     this.#appliedLogIndex = logIndex;
-    await this.#storage.store.replaceAll(this.#items, appliedAt(logIndex, this.#items));
+    await this.#storage.stateStore.replaceAll(this.#items, appliedAt(logIndex, this.#items));
   }
 
   async close(): Promise<void> {
     await this.#storage.wal.close();
     this.#throwIfLogFailed();
-    await this.#storage.store.close();
+    await this.#storage.stateStore.close();
     await this.#storage.lock.release();
   }
 
   #throwIfLogFailed(): void {
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#logFailure !== undefined) throw this.#logFailure;
   }
 }
 
+/** Returns the empty state at log index 0 if no snapshot is readable. */
 async function newestReadableSnapshot(
   snapshots: SnapshotStore,
 ): Promise<{ items: Map<string, string>; logIndex: number; term: number }> {

@@ -13,8 +13,8 @@ import { entryText, type LogContent, expectedContents } from "./wal-fixtures.js"
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
 /** Sets the Linux boot ID on `disk`. The state store detects a reboot by a change of this ID. */
-export function setBootId(disk: MemoryDisk, name: string): void {
-  disk.putFile(bootIdPath, Buffer.from(`${name}\n`));
+export function setBootId(disk: MemoryDisk, bootId: string): void {
+  disk.putFile(bootIdPath, Buffer.from(`${bootId}\n`));
 }
 
 export function bootedDisk(): MemoryDisk {
@@ -38,9 +38,9 @@ export interface DurableData {
 
 /** Tracks which writes were reported durable, and must therefore survive a crash. */
 export class DurabilityRecord {
-  /** Content of the log after each append, in order. The last may not be durable yet. */
-  readonly contents: LogContent[] = [...expectedContents([])];
-  /** Length of the durable prefix of `contents`, which starts with the empty log. */
+  /** Content of the log after each write, in order. The last may not be durable yet. */
+  readonly contents: LogContent[] = [...expectedContents([])]; // Only the empty log.
+  /** Length of the durable prefix of `contents`. */
   durableCount = 1;
   /** Log index of the newest snapshot that was reported complete. */
   snapshotLogIndex = 0;
@@ -50,10 +50,11 @@ export class DurabilityRecord {
   }
 
   get durableData(): DurableData {
-    const permitted = this.contents.slice(this.durableCount - 1);
-    return { contents: permitted, snapshotLogIndex: this.snapshotLogIndex };
+    const possibleContents = this.contents.slice(this.durableCount - 1);
+    return { contents: possibleContents, snapshotLogIndex: this.snapshotLogIndex };
   }
 
+  /** Records the content that the log will have after the next write. */
   beginWrite(content: LogContent): void {
     this.contents.push(content);
   }
@@ -68,7 +69,7 @@ export class StorageWorkload {
   readonly durability: DurabilityRecord = new DurabilityRecord();
   readonly #disk: MemoryDisk;
   readonly #peerSnapshots: ReadonlyMap<number, Uint8Array>;
-  #running: StorageMember | undefined;
+  #member: StorageMember | undefined;
 
   constructor(disk: MemoryDisk, peerSnapshots: ReadonlyMap<number, Uint8Array>) {
     this.#disk = disk;
@@ -86,58 +87,59 @@ export class StorageWorkload {
 
   /** Undefined while the member opens its storage, and after a stop. */
   get running(): StorageMember | undefined {
-    return this.#running;
+    return this.#member;
   }
 
   get member(): StorageMember {
-    return assertDefined(this.#running, "the member is open");
+    return assertDefined(this.#member, "the member is open");
   }
 
   async run(): Promise<void> {
     await this.#start();
-    this.#append({ hardState: { term: 1, vote: 5, commit: 0 } }); // Votes are arbitrary member IDs.
+    // `vote` is an arbitrary member ID, or 0 for no vote.
+    this.#append({ hardState: { term: 1, vote: 5, commit: 0 } });
     this.#append({ entries: [1, 2, 3].map(committedEntry) });
     this.#append({ entries: [uncommittedEntry(4), uncommittedEntry(5), uncommittedEntry(6)] });
     this.#append({ hardState: { term: 2, vote: 0, commit: 2 } });
     this.#append({ entries: committedEntries(4, 5) });
-    await this.#commitTo(5, { sync: false });
+    await this.#commitAndApply(5, { sync: false });
     this.#append({ entries: committedEntries(6, 20) });
-    await this.#commitTo(20, { sync: true });
+    await this.#commitAndApply(20, { sync: true });
     await this.#takeSnapshot();
     this.#truncatePrefix(15);
     this.#append({ entries: committedEntries(21, 40) });
-    await this.#commitTo(40, { sync: false });
+    await this.#commitAndApply(40, { sync: false });
     await this.#restart();
-    await this.#commitTo(40, { sync: true });
+    await this.#commitAndApply(40, { sync: true });
     await this.#takeSnapshot();
     this.#truncatePrefix(36);
     this.#append({ entries: committedEntries(41, 50) });
-    await this.#commitTo(50, { sync: true });
+    await this.#commitAndApply(50, { sync: true });
     await this.#takeSnapshot();
     this.#append({ entries: [uncommittedEntry(51), uncommittedEntry(52)] });
     await this.#receiveSnapshot(80);
     await this.member.install(80);
     this.durability.markDurable();
     this.#append({ entries: committedEntries(81, 88) });
-    await this.#commitTo(88, { sync: true });
+    await this.#commitAndApply(88, { sync: true });
     await this.#takeSnapshot();
     this.#truncatePrefix(88);
     await this.#receiveSnapshot(120);
-    await this.#restart(); // Installs the snapshot at index 120.
+    await this.#restart(); // Recovery installs the snapshot at index 120.
     this.durability.markDurable();
     this.#append({ entries: committedEntries(121, 125) });
-    await this.#commitTo(125, { sync: false });
+    await this.#commitAndApply(125, { sync: false });
     await this.#stop();
   }
 
   async #start(): Promise<void> {
-    this.#running = await openMember(this.#disk);
+    this.#member = await openMember(this.#disk);
     this.member.catchUp();
   }
 
   async #stop(): Promise<void> {
     const { member } = this;
-    this.#running = undefined;
+    this.#member = undefined;
     await member.close();
   }
 
@@ -149,7 +151,8 @@ export class StorageWorkload {
   #append(step: { readonly hardState?: HardState; readonly entries?: readonly Entry[] }): void {
     const { hardState, entries = [] } = step;
     const { last } = this.durability;
-    const first = entries[0]; // Replaces the entries from its index on. They start at floor + 1.
+    // New entries replace the old ones from their index on. `last.entries[0]` is at floor + 1.
+    const first = entries[0];
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
     const entryTexts = [...kept, ...entries.map(entryText)];
@@ -158,7 +161,8 @@ export class StorageWorkload {
     this.durability.markDurable();
   }
 
-  async #commitTo(commit: number, options: { readonly sync: boolean }): Promise<void> {
+  /** Commits up to the log index `commit`. With `sync`, also syncs the state store. */
+  async #commitAndApply(commit: number, options: { readonly sync: boolean }): Promise<void> {
     const term = termAt(commit);
     if (this.durability.last.commit < commit)
       this.#append({ hardState: { term, vote: 3, commit } });

@@ -27,7 +27,10 @@ export const directory = "/data/wal";
 /** Two sectors of header, and space for a few batches. */
 export const smallSegmentBytes: number = 8 * sectorBytes;
 
-/** `witnesses` are log indices that other files record as durable. The log must not end earlier. */
+/**
+ * Opens or creates the log in `directory`. Opening fails if the log ends before one of `witnesses`,
+ * the log indices that other files record as durable. `snapshot` is the newest valid snapshot.
+ */
 export function openSmallLog(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
@@ -47,7 +50,7 @@ export function openBlockingLog(options: OpenLogOptions): BlockingLog {
   return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
 }
 
-/** `WalWriter` only yields disk operations. This class runs them synchronously. */
+/** Wraps a `WalWriter`, whose methods only yield disk operations, and runs these synchronously. */
 class BlockingWriter {
   readonly #writer: WalWriter;
   readonly #disk: Disk;
@@ -80,7 +83,7 @@ class BlockingWriter {
   }
 }
 
-/** Each payload depends on the log index and the term. Every fifth entry has another kind. */
+/** Builds entries with arbitrary, repeatable payloads. Every fifth has the kind "membership". */
 export function entriesOf(
   firstLogIndex: number,
   count: number,
@@ -137,7 +140,8 @@ export function expectedContents(batches: readonly WalBatch[]): LogContent[] {
       floor = snapshot.logIndex;
       kept = [];
     }
-    const firstNew = entries[0]; // Replaces `kept` from its index on. `kept[0]` is at floor + 1.
+    // New entries replace the old ones from their index on. `kept[0]` is at floor + 1.
+    const firstNew = entries[0];
     if (firstNew !== undefined) kept = kept.slice(0, firstNew.logIndex - floor - 1);
     const texts = [...kept, ...entries.map(entryText)];
     const { term, vote, commit } = hardState ?? content;

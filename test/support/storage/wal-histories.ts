@@ -1,4 +1,7 @@
-/** Writes random write-ahead logs and damages their files (segments), to test the recovery. */
+/**
+ * Writes random write-ahead logs and damages their files (segments), to test the recovery. An
+ * append (`WalBatch`) is encoded as records. A batch is the records of one write to the disk.
+ */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
 import { checksum } from "../../../src/storage/bytes.js";
@@ -18,18 +21,18 @@ import { sectorBytes } from "./sectors.js";
 import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js";
 
 /** Byte offsets of two fields in a segment's header, and of one in a record's header. */
-const headerVersionOffset = 8;
-const headerCrcOffset = 508;
+const segmentVersionOffset = 8;
+const segmentCrcOffset = 508;
 const recordCrcOffset = 76;
-/** Unassigned values for the type code that starts each record and each batch of records. */
+/** Each record and each batch starts with a type code (kind). No release uses these codes. */
 const unknownKinds = { record: 7, batch: 9 } as const;
 
 /** Returns a valid sequence of `count` appends. */
-function randomBatches(random: Random, count: number): WalBatch[] {
+function randomAppends(random: Random, count: number): WalBatch[] {
   let term = 1;
   let lastLogIndex = 0;
   let commit = 0;
-  const batches: WalBatch[] = [];
+  const appends: WalBatch[] = [];
   for (let seq = 1; seq <= count; seq += 1) {
     if (random.below(4) === 0) term += 1;
     const overwrittenCount = random.below(5) === 0 ? random.below(4) : 0;
@@ -41,21 +44,21 @@ function randomBatches(random: Random, count: number): WalBatch[] {
     const vote = random.below(3);
     const hasHardState = entries.length === 0 || random.below(3) === 0;
     if (hasHardState) commit = Math.min(lastLogIndex, commit + random.below(4));
-    batches.push({ seq, entries, hardState: hasHardState ? { term, vote, commit } : undefined });
+    appends.push({ seq, entries, hardState: hasHardState ? { term, vote, commit } : undefined });
   }
-  return batches;
+  return appends;
 }
 
-/** Writes a log of at least three segments, and closes it cleanly. Returns the appended batches. */
+/** Writes a log of at least three segments, and closes it cleanly. Returns its appends. */
 export function writeRandomLog(disk: MemoryDisk, random: Random): readonly WalBatch[] {
-  const batches = randomBatches(random, 12 + random.below(10));
+  const appends = randomAppends(random, 12 + random.below(10));
   const { writer } = openSmallLog(disk);
-  for (const [n, batch] of batches.entries()) {
-    appendAll(writer, [batch]);
+  for (const [n, append] of appends.entries()) {
+    appendAll(writer, [append]);
     if (n === 2 || n === 6) writer.rotate(); // Starts a new segment.
   }
   writer.close();
-  return batches;
+  return appends;
 }
 
 export function segmentPaths(disk: MemoryDisk): string[] {
@@ -96,15 +99,16 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   const sequence = Number.parseInt(fileName.slice(0, 16), 16);
   disk.damage(path, (bytes) => {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    view.setUint32(headerVersionOffset, view.getUint32(headerVersionOffset, true) + 1, true);
-    const crc = checksum(bytes.subarray(0, headerCrcOffset), sectorSeed(sequence, 0));
-    view.setUint32(headerCrcOffset, crc, true);
+    view.setUint32(segmentVersionOffset, view.getUint32(segmentVersionOffset, true) + 1, true);
+    const crc = checksum(bytes.subarray(0, segmentCrcOffset), sectorSeed(sequence, 0));
+    view.setUint32(segmentCrcOffset, crc, true);
     return bytes;
   });
 }
 
 /** Imitates a future release: appends a batch of one record, with an unknown code in `part`. */
 export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): void {
+  // Reads the log without checking its owner (`identity`) or its minimum length (`witnesses`).
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
   const { hardState } = scan.state;
@@ -133,7 +137,7 @@ export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): v
 
 export type Damage = (disk: MemoryDisk, random: Random) => void;
 
-function randomSegment(disk: MemoryDisk, random: Random): string {
+function randomSegmentPath(disk: MemoryDisk, random: Random): string {
   return pick(random, segmentPaths(disk));
 }
 
@@ -147,7 +151,7 @@ function randomSectorOffset(disk: MemoryDisk, path: string, random: Random): num
 export const damages: Readonly<Record<string, Damage>> = {
   none: () => undefined,
   flippedBit: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     disk.damage(path, (bytes) => {
       const at = random.below(Math.max(1, writtenEnd(bytes)));
       bytes[at] = (bytes[at] ?? 0) ^ (1 << random.below(8));
@@ -155,7 +159,7 @@ export const damages: Readonly<Record<string, Damage>> = {
     });
   },
   zeroedSectors: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     const at = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => bytes.fill(0, at, at + sectorBytes * (1 + random.below(3))));
   },
@@ -167,45 +171,47 @@ export const damages: Readonly<Record<string, Damage>> = {
       return bytes.fill(0, Math.max(sectorBytes, end - zeroedBytes), end);
     });
   },
-  // Fills a sector with garbage.
+  // Fills a sector with garbage: one random byte, repeated.
   foreignSector: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     const at = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => bytes.fill(1 + random.below(255), at, at + sectorBytes));
   },
-  // Copies one sector over another.
+  // Copies one sector over another. The source stays unchanged.
   movedSector: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     const from = randomSectorOffset(disk, path, random);
     const to = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => {
-      bytes.set(bytes.slice(from, from + sectorBytes).subarray(0, bytes.byteLength - to), to);
+      const sector = bytes.slice(from, from + sectorBytes);
+      bytes.set(sector.subarray(0, bytes.byteLength - to), to); // `to` may be the end of the file.
       return bytes;
     });
   },
   cutFile: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     disk.damage(path, (bytes) => bytes.slice(0, random.below(bytes.byteLength)));
   },
   lostSegment: (disk, random) => {
-    disk.deleteFile(randomSegment(disk, random));
+    disk.deleteFile(randomSegmentPath(disk, random));
   },
   repeatedSegment: (disk, random) => {
-    const path = randomSegment(disk, random);
-    // The copy has the same sequence number, but another first log index in its name.
+    const path = randomSegmentPath(disk, random);
+    // A name is SEQUENCE-FIRST_LOG_INDEX.wal. The copy differs only in the second part.
     const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
     disk.putFile(copyPath, disk.bytesOf(path).slice());
   },
-  // Copies one segment over another.
+  // Copies one segment over another. The source stays unchanged.
   swappedSegment: (disk, random) => {
-    const bytes = disk.bytesOf(randomSegment(disk, random)).slice();
-    disk.damage(randomSegment(disk, random), () => bytes);
+    const bytes = disk.bytesOf(randomSegmentPath(disk, random)).slice();
+    disk.damage(randomSegmentPath(disk, random), () => bytes);
   },
+  // Marks a segment as written in a newer format.
   newerSegment: (disk, random) => {
-    raiseHeaderVersion(disk, randomSegment(disk, random));
+    raiseHeaderVersion(disk, randomSegmentPath(disk, random));
   },
   unreadableSector: (disk, random) => {
-    const path = randomSegment(disk, random);
+    const path = randomSegmentPath(disk, random);
     disk.unreadable.set(path, new Set([randomSectorOffset(disk, path, random)]));
   },
 };

@@ -1,9 +1,9 @@
-/** A launcher is a shell script in dist/ that starts one of the programs with Node.js. */
+/** Reads the flags of a launcher: a shell script in dist/ that starts a program with Node.js. */
 import { execFileSync } from "node:child_process";
 
-/** Returns the Node.js flags of a launcher, by running it with `echo` in place of Node.js. */
-export function nodeFlagsOf(launcher: string): string[] {
+/** Runs the launcher with `echo` in place of Node.js, and returns the flags that `echo` prints. */
+export function nodeFlagsOf(launcherPath: string): string[] {
   const env = { PATH: "/usr/bin:/bin", QUIDDITCH_NODE: "/bin/echo" };
-  const words = execFileSync(launcher, { env, encoding: "utf8" }).split(" ");
+  const words = execFileSync(launcherPath, { env, encoding: "utf8" }).split(" ");
   return words.filter((word) => word.startsWith("--"));
 }

@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 
 /** Mounts the overlay in $1, binds the folder $2 into it, and runs $3... in the chroot. */
 const enterScript = `
@@ -22,7 +22,10 @@ mount --bind "$shared" "$work/root$shared"
 rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
-/** Returns an argv prefix. `work` is an empty folder. Only writes below `shared` persist. */
+/**
+ * Returns the words to put before a command, so that it runs in the overlay. The overlay is mounted
+ * in the empty folder `work`. Only writes below the folder `shared` reach the real file system.
+ */
 export function overlayCommand(work: string, shared: string): readonly [string, ...string[]] {
   // "own-root" becomes $0, the script's name in error messages.
   return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
@@ -34,7 +37,7 @@ export async function overlayUnavailableReason(
   shared: string,
 ): Promise<string | undefined> {
   const [program, ...args] = [...overlayCommand(work, shared), "true"];
-  return await run(program, args).then(
+  return await execFileAsync(program, args).then(
     () => undefined,
     (error: unknown) => `needs root and the overlay file system: ${String(error)}`,
   );
