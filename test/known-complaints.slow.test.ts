@@ -57,13 +57,13 @@ describe("shard placement", patient, () => {
   it("a new index is spread evenly, even if a newly added node is empty", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
-    await harness.join(harness.addNode("n5", true));
+    await harness.join(harness.createNode("n5", true));
     await harness.clock.advance(5_000);
-    expect(harness.perNode("docs")[4]).toBe(0);
+    expect(harness.startedPerNode("docs")[4]).toBe(0);
     harness.recoveryMs = 50;
     await harness.createIndex("new", { numberOfShards: 10, numberOfReplicas: 1 });
     await harness.clock.advance(minuteMs);
-    expect(harness.perNode("new")).toEqual([4, 4, 4, 4, 4]);
+    expect(harness.startedPerNode("new")).toEqual([4, 4, 4, 4, 4]);
     expect(harness.primariesPerNode("new")).toEqual([2, 2, 2, 2, 2]);
   });
 
@@ -76,7 +76,7 @@ describe("shard placement", patient, () => {
     await harness.createIndex("docs", { numberOfShards: 8 });
     await harness.clock.advance(minuteMs);
     for (const id of ["n3", "n4"]) {
-      const node = harness.addNode(id, true);
+      const node = harness.createNode(id, true);
       node.bytesOf = bytesOf;
       await harness.join(node);
     }
@@ -87,15 +87,15 @@ describe("shard placement", patient, () => {
     }
     await createMany(harness, 12);
     for (const id of ["n1", "n2", "n3", "n4"]) {
-      expect(harness.node(id).shards).toHaveLength(5);
+      expect(harness.node(id).loadedShardKeys).toHaveLength(5);
       const cpuPercent = id === "n1" ? 97 : 20;
       harness.node(id).cpuLoad = { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
     }
     await harness.clock.advance(10 * minuteMs);
-    expect(harness.node("n1").shards.length).toBeLessThan(5);
+    expect(harness.node("n1").loadedShardKeys.length).toBeLessThan(5);
     await harness.createIndex("new", { numberOfShards: 3 });
     await harness.clock.advance(5_000);
-    expect(harness.perNode("new")).toEqual([0, 1, 1, 1]);
+    expect(harness.startedPerNode("new")).toEqual([0, 1, 1, 1]);
   });
 
   // Reported in os#12250, os#16470, os#17373, os#22467.
@@ -126,7 +126,7 @@ describe("node maintenance", patient, () => {
       await comeBack(harness, id);
       await harness.clock.advance(20_000);
     }
-    expect(harness.states("docs")).toBe("STARTED 120");
+    expect(harness.stateCounts("docs")).toBe("STARTED 120");
     expect(placesOf(harness)).toEqual(places);
     expect(actionsOf(harness)).not.toContain("relocate");
   });
@@ -143,7 +143,7 @@ describe("node maintenance", patient, () => {
       await harness.clock.advance(1_000);
       expect(clusterHealth(harness.plane.fixture.state).status).not.toBe("RED");
     }
-    expect(harness.states("docs")).toContain("UNASSIGNED");
+    expect(harness.stateCounts("docs")).toContain("UNASSIGNED");
     for (const id of together) await comeBack(harness, id);
     await harness.clock.advance(20_000);
     expect(clusterHealth(harness.plane.fixture.state).status).toBe("GREEN");
@@ -166,7 +166,7 @@ describe("node maintenance", patient, () => {
     const [stuck] = progressOf(harness).stuck;
     expect(stuck).toMatchObject({ indexName: "wide", decision: { code: "same_shard" } });
     expect(stuck?.advice).toMatchObject({ kind: "fix", changes: [{ kind: "add_node", count: 1 }] });
-    await harness.join(harness.addNode("n4", true));
+    await harness.join(harness.createNode("n4", true));
     await harness.clock.advance(30_000);
     expect(progressOf(harness)).toMatchObject({ isEmpty: true, fractionDone: 1 });
   });
@@ -178,7 +178,7 @@ describe("node maintenance", patient, () => {
     await harness.propose({ kind: "cluster.settings", changes });
     await harness.createIndex("docs", { numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
-    expect(harness.states("docs")).toBe("STARTED 2, UNASSIGNED 1");
+    expect(harness.stateCounts("docs")).toBe("STARTED 2, UNASSIGNED 1");
     const { view, leaderStats } = leaderQueriesOf(harness);
     const query = { indexName: "docs", shard: 0, slot: 2 };
     expect(explained(harness, 2).next).toMatchObject({ kind: "wait", why: { code: "filter" } });
@@ -206,23 +206,23 @@ describe("shard recovery", patient, () => {
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(minuteMs);
     const { nodeId } = harness.plane.fixture.copy("docs", 1);
-    expect(harness.states("docs")).toBe("INITIALIZING 1, STARTED 1");
+    expect(harness.stateCounts("docs")).toBe("INITIALIZING 1, STARTED 1");
     harness.recoveryMs = 50;
     await harness.clock.advance(limits.recoveryIdleMs);
-    expect(harness.states("docs")).toBe("STARTED 2");
+    expect(harness.stateCounts("docs")).toBe("STARTED 2");
     expect(harness.plane.fixture.copy("docs", 1).nodeId).not.toBe(nodeId);
-    expect(harness.node(nodeId).shards).toEqual([]);
+    expect(harness.node(nodeId).loadedShardKeys).toEqual([]);
   });
 
   // Reported in pd#4136.
   it("a slow recovery does not time out while it makes progress", async () => {
     const harness = await withDocs(3, 4);
-    const node = harness.addNode("n4", true);
+    const node = harness.createNode("n4", true);
     node.bytesOf = () => harness.clock.nowMs;
     harness.recoveryMs = limits.recoveryIdleMs + 5 * minuteMs;
     await harness.join(node);
     await harness.clock.advance(2.5 * harness.recoveryMs);
-    expect(harness.perNode("docs")).toEqual([2, 2, 2, 2]);
+    expect(harness.startedPerNode("docs")).toEqual([2, 2, 2, 2]);
     expect(actionsOf(harness).filter((action) => action === "relocate")).toHaveLength(2);
     expect(harness.plane.appliedCommands.some(({ kind }) => kind === "shard.failed")).toBe(false);
   });
@@ -231,14 +231,14 @@ describe("shard recovery", patient, () => {
   it("slow rebalancing does not delay the shards of a new index", async () => {
     const harness = await withDocs(4, 40);
     harness.recoveryMs = 10 * hourMs;
-    await harness.join(harness.addNode("n5", true));
+    await harness.join(harness.createNode("n5", true));
     await harness.clock.advance(5_000);
-    expect(harness.states("docs")).toContain("RELOCATING");
+    expect(harness.stateCounts("docs")).toContain("RELOCATING");
     harness.recoveryMs = 50;
     await harness.createIndex("new", { numberOfShards: 10, numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
-    expect(harness.states("new")).toBe("STARTED 20");
-    expect(harness.states("docs")).toContain("RELOCATING");
+    expect(harness.stateCounts("new")).toBe("STARTED 20");
+    expect(harness.stateCounts("docs")).toContain("RELOCATING");
   });
 
   // Reported in druid#12881.
@@ -246,16 +246,16 @@ describe("shard recovery", patient, () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.
-      harness.node(id).failures.push("connection lost", "connection lost");
+      harness.node(id).errorsToReturn.push("connection lost", "connection lost");
     }
-    await harness.join(harness.addNode("n4", true));
+    await harness.join(harness.createNode("n4", true));
     for (let seconds = 0; seconds < 60; seconds += 1) {
       await harness.clock.advance(1_000);
       const { relocationsCount = 0 } = harness.controller.stats().session ?? {};
       expect(harness.copies("docs").length).toBe(24 + relocationsCount);
     }
-    expect(harness.perNode("docs")).toEqual([6, 6, 6, 6]);
-    expect(["n1", "n2", "n3", "n4"].map((id) => harness.node(id).shards.length)).toEqual([
+    expect(harness.startedPerNode("docs")).toEqual([6, 6, 6, 6]);
+    expect(["n1", "n2", "n3", "n4"].map((id) => harness.node(id).loadedShardKeys.length)).toEqual([
       ...[6, 6, 6, 6],
     ]);
   });
@@ -269,7 +269,7 @@ describe("the rebalancing planner", patient, () => {
     for (let i = 0; i < 1_500; i += 1) cluster.addIndex(`i${String(i)}`, 10);
     cluster.placeAll(createRandom(1));
     const planner = new Planner();
-    planner.feed(cluster.feed());
+    planner.feed(cluster.allFeedItems());
     for (const id of ["x1", "x2", "x3"]) planner.feed(cluster.addNode(id));
     planner.begin({ nowMs: 0 });
     let slicesCount = 1;
@@ -295,7 +295,7 @@ describe("the rebalancing planner", patient, () => {
     const harness = await LeaderFixture.start({ capable: 4, startPlanner });
     await harness.createIndex("docs", { numberOfShards: 20, numberOfReplicas: 1 });
     await harness.clock.advance(20_000);
-    expect(harness.states("docs")).toBe("STARTED 40");
+    expect(harness.stateCounts("docs")).toBe("STARTED 40");
     await harness.createIndex("new", { numberOfShards: 10 });
     await harness.clock.advance(50);
     expect(harness.shardRequests().filter((order) => order.includes("create new/"))).toHaveLength(
@@ -412,15 +412,15 @@ describe("the masters", patient, () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
-    for (const at of members.members) await members.stop(at);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) await members.stop(at);
+    for (const at of members.founderIndexes) {
       // Restarts alone, configured as the only master.
       await members.restart(at, { peers: [] });
       const alone = codeOf(members.plane(at).propose(indexCreate("alone"), call));
       expect(await members.settle(alone)).toBe("no_leader");
       await members.stop(at);
     }
-    for (const at of members.members) await members.restart(at, { peers: [] });
+    for (const at of members.founderIndexes) await members.restart(at, { peers: [] });
     await members.leader();
     await members.settle(members.plane(1).propose(indexCreate("after"), call));
     await members.waitForAgreement();
@@ -527,7 +527,7 @@ async function withDocs(nodes: number, numberOfShards: number): Promise<LeaderFi
   const harness = await LeaderFixture.start({ capable: nodes });
   await harness.createIndex("docs", { numberOfShards, numberOfReplicas: 1 });
   await harness.clock.advance(minuteMs);
-  expect(harness.states("docs")).toBe(`STARTED ${String(2 * numberOfShards)}`);
+  expect(harness.stateCounts("docs")).toBe(`STARTED ${String(2 * numberOfShards)}`);
   return harness;
 }
 

@@ -53,7 +53,7 @@ async function placeMillion(run: Run): Promise<Verdict[]> {
       planner.close();
     },
   });
-  const items = cluster.feed();
+  const items = cluster.allFeedItems();
   collectGarbage();
   const delay = monitorEventLoopDelay({ resolution: 1 });
   delay.enable();
@@ -101,7 +101,7 @@ function placedAgain(cluster: PlannedCluster): {
   readonly imbalance: number;
 } {
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   const { imbalanceAfter } = planAll(planner);
   const counts = [...planner.copiesPerNode().values()];
   const count = counts.reduce((sum, one) => sum + one, 0);
@@ -115,7 +115,7 @@ function memoryPerCopy(): number {
   for (let i = 0; i < 100; i += 1) cluster.addIndex(`index-${String(i)}`, 1_000);
   const before = process.memoryUsage();
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   const after = process.memoryUsage();
   planAll(planner);
   return (after.arrayBuffers - before.arrayBuffers) / (100 * 1_000 * 2);
@@ -126,7 +126,7 @@ function doubleNodes(): Verdict[] {
   cluster.addNodes(3);
   for (let i = 0; i < 300; i += 1) cluster.addIndex(`index-${String(i)}`, 100);
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   for (let moves = planAll(planner).moves; moves.length > 0; moves = planAll(planner).moves) {
     for (const move of moves) feedMove(cluster, planner, move);
   }
@@ -205,7 +205,7 @@ function loseNode(): Verdict[] {
   for (let i = 0; i < 1_000; i += 1) cluster.addIndex(`index-${String(i)}`, 500);
   cluster.placeAll(createRandom(seed));
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   for (let moves = planAll(planner).moves; moves.length > 0; moves = planAll(planner).moves) {
     for (const move of moves) feedMove(cluster, planner, move);
   }

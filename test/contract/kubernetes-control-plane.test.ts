@@ -16,7 +16,7 @@ async function fixtureOf(
 ): Promise<ControlPlaneFixture> {
   const cluster = await KubernetesCluster.start(world, options);
   return {
-    planes: cluster.indexes.map((at) => cluster.plane(at)),
+    planes: cluster.masterNumbers.map((at) => cluster.plane(at)),
     settle: (call) => cluster.settle(call),
     until: (what, probe) => world.until(what, probe),
     isolate: (at) => {

@@ -4,7 +4,7 @@ import { controlPlaneContract } from "./control-plane.suite.js";
 
 controlPlaneContract("Raft", async (size) => {
   const cluster = await SimCluster.start({ size });
-  const planes = cluster.members.map((at) => cluster.plane(at));
+  const planes = cluster.founderIndexes.map((at) => cluster.plane(at));
   return {
     planes,
     settle: (call) => cluster.settle(call),

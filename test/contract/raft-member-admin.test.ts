@@ -5,7 +5,7 @@ import { memberAdminContract } from "./member-admin.suite.js";
 memberAdminContract("raft", async () => {
   const cluster = await SimCluster.formed({ size: 3 });
   return {
-    admins: cluster.members.map((at) => cluster.admin(at)),
+    admins: cluster.founderIndexes.map((at) => cluster.admin(at)),
     newcomer: async () => {
       await cluster.startJoining(3);
       return cluster.addressOf(3);

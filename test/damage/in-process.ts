@@ -46,7 +46,7 @@ export async function prepareBase(seed: number): Promise<Base> {
     }
     await cluster.waitForAgreement();
     const indices = indicesOf(cluster.plane(0).local().state);
-    for (const at of cluster.members) await cluster.stop(at);
+    for (const at of cluster.founderIndexes) await cluster.stop(at);
     cluster.copyDataTo(folder);
     const remove = (): void => {
       rmSync(join(folder, ".."), { recursive: true, force: true });
@@ -104,10 +104,10 @@ class Trial {
     const others = this.#cluster.others(victim);
     await this.#startVictim();
     for (const at of others) await this.#cluster.restart(at);
-    await this.#cluster.leader(this.#ended === undefined ? this.#cluster.members : others);
+    await this.#cluster.leader(this.#ended === undefined ? this.#cluster.founderIndexes : others);
     await this.#cluster.until("the damaged member runs or has ended", () => this.#isDecided());
     await this.#restartWhenAsked();
-    const running = this.#ended === undefined ? this.#cluster.members : others;
+    const running = this.#ended === undefined ? this.#cluster.founderIndexes : others;
     await this.#cluster.waitForAgreement(running);
     const name = `after-${String(this.#of.random.below(1000))}`;
     const at = running[this.#of.random.below(running.length)] ?? 0;
@@ -127,7 +127,7 @@ class Trial {
 
   #howItRuns(): Verdict | Promise<Verdict> {
     const { base, victim, flip } = this.#of;
-    const said = this.#cluster.events.filter(({ at }) => at === victim);
+    const said = this.#cluster.logFields.filter(({ at }) => at === victim);
     const dataDir = join(base.folder, `m${String(victim + 1)}`);
     return judgeRunning(said, flip) ?? judgeUnnoticed(dataDir, flip);
   }

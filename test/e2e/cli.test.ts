@@ -23,7 +23,7 @@ import { runCommandLine } from "../../src/cli/run.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { Admission } from "../../src/api/admission.js";
 import { startAdmin } from "../support/admin-program.js";
-import { liveCommands, unknownNames } from "../support/cli/live-commands.js";
+import { liveCommands, refusedCommands } from "../support/cli/live-commands.js";
 import { RecordedTerminal } from "../support/cli/recorded-terminal.js";
 import { runBlock } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
@@ -132,7 +132,7 @@ afterAll(async () => {
 
 describe("each quidditch-admin command", () => {
   it("reports its result as text and as JSON", { timeout: 2 * patienceMs }, async () => {
-    for (const { line, output, exit = exitCode.clean, json = line } of liveCommands) {
+    for (const { line, output, exit = exitCode.clean, lineForJson: json = line } of liveCommands) {
       const told = await run(line);
       expect([line, told.exit, output.test(told.text) || told.text]).toEqual([line, exit, true]);
       if (line.startsWith("plan --")) values["plan"] = /^plan (\w+)/.exec(told.text)?.[1] ?? "";
@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("quidditch-admin", () => {
-  it.each(unknownNames)("explains why it refuses the command '%s'", async (line, says) => {
+  it.each(refusedCommands)("explains why it refuses the command '%s'", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exitCode } from "../../src/base/errors.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { dataPaths, writeIdentity, type DataPaths } from "../../src/storage/data-directory.js";
-import { copyDirectory, logEnd } from "../support/cluster/damage.js";
+import { backUpDirectory, logEnd } from "../support/cluster/damage.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
@@ -49,7 +49,7 @@ describe("a master with a damaged data directory", () => {
       readdirSync(paths.snapshots).filter((name) => name.endsWith(".snap"));
     for (let n = 0; snapshots().length < 2; n += 1) await client.createIndex(`index-${String(n)}`);
     await cluster.master(0).stop();
-    putBack = copyDirectory(paths.directory);
+    putBack = backUpDirectory(paths.directory);
   }, 120_000);
 
   afterAll(async () => {

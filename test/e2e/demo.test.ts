@@ -48,7 +48,7 @@ describe("the demo cluster", () => {
       const loads = Object.entries(clients).map(([index, load]) =>
         load({ urls, index, word, documents: lastThirdAfter(packages, loss.promise) }),
       );
-      const results = Promise.all(loads.map((load) => load.found));
+      const results = Promise.all(loads.map((load) => load.matchingIds));
       const counts = (): number[] => loads.map((load) => load.acknowledgedCount());
       const isUnderway = (): true | undefined =>
         Math.min(...counts()) > packages.length / 10 || undefined;

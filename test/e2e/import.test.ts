@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it } from "vitest";
 
-import { startCoordination } from "../support/import/coordination.js";
+import { startCoordinationNode } from "../support/import/coordination.js";
 import { documentCounts, startOldCluster } from "../support/import/old-cluster.js";
 import { MasterClient } from "../support/master-client.js";
 import { runBlock } from "../support/page-commands.js";
@@ -121,7 +121,7 @@ it(
       "imported 0 indices (2 already existed). Now connect the coordination nodes",
     );
 
-    const { port } = await keep(startCoordination(cluster.directory, goNodes, ours.address));
+    const { port } = await keep(startCoordinationNode(cluster.directory, goNodes, ours.address));
     await old.stopMaster();
     const counted = async (name: string): Promise<number> => {
       const replaced = { "coordination-1:9200": `127.0.0.1:${String(port)}`, books: name };

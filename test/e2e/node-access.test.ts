@@ -76,7 +76,10 @@ async function allowedRoutes(client: TestClient, node: StartedNode): Promise<str
 
 /** Sends empty requests, which a handler rejects with another status than a denial. */
 async function allowedMethods(client: TestClient, node: StartedNode): Promise<string[]> {
-  const channel = new Client(node.grpcAddress.replace("127.0.0.1", "localhost"), client.channel);
+  const channel = new Client(
+    node.grpcAddress.replace("127.0.0.1", "localhost"),
+    client.grpcCredentials,
+  );
   const calls = methods.map(({ path }) => {
     const metadata = Metadata.fromHttp2Headers(client.headers);
     const same = (bytes: Buffer): Buffer => bytes;

@@ -15,7 +15,7 @@ import {
   makePythonStubs,
   skipWithoutPythonGrpc,
   python,
-  pythonPrograms,
+  pythonProgramsFolder,
 } from "../support/python-grpc.js";
 
 const run = promisify(execFile);
@@ -41,7 +41,7 @@ describe("a Python client", () => {
     client.close();
     const leader = state.master_node?.node_id;
     const follower = made.configs.findIndex((place) => place.nodeId !== leader);
-    const script = join(pythonPrograms, "client.py");
+    const script = join(pythonProgramsFolder, "client.py");
     const { stdout } = await run(python, [script, stubs, made.grpcAddress(follower)]);
     const seen = JSON.parse(stdout) as Record<string, unknown>;
     expect(seen).toMatchObject({

@@ -16,7 +16,7 @@ import {
   makePythonStubs,
   skipWithoutPythonGrpc,
   python,
-  pythonPrograms,
+  pythonProgramsFolder,
 } from "../support/python-grpc.js";
 
 /** One node's process, and the two services at its port. */
@@ -26,7 +26,7 @@ class PythonNode {
   readonly #orders: InstanceType<typeof wire.DataService>;
 
   constructor(cluster: ProcessCluster, stubs: string, nodeId: string, port: number) {
-    const program = join(pythonPrograms, "data_node.py");
+    const program = join(pythonProgramsFolder, "data_node.py");
     const place = [nodeId, String(port), join(cluster.directory, nodeId), cluster.grpcAddress(0)];
     const command = { program: python, args: ["-B", program, stubs, ...place] };
     this.process = new ManagedProcess(nodeId, command, join(cluster.directory, `${nodeId}.log`));

@@ -242,7 +242,7 @@ it(
     await load.stop();
     await documents?.stop();
     expect(load.failures).toEqual([]);
-    expect(load.callsCount).toBeGreaterThan(100);
+    expect(load.succeededCount).toBeGreaterThan(100);
     // Leadership was handed over by leaders that were restarted, and never lost.
     const lead = (await termOf(cluster)) - termBefore;
     expect(lead).toBeLessThanOrEqual(switched.restartsCount);

@@ -213,6 +213,6 @@ it(
     expect(await runAdmin("member", "list", ...endpoint)).toMatchObject({ code: 0 });
     await load.stop();
     expect(load.failures).toEqual([]);
-    expect(load.callsCount).toBeGreaterThan(100);
+    expect(load.succeededCount).toBeGreaterThan(100);
   },
 );

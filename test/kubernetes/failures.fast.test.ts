@@ -34,19 +34,19 @@ describe("acknowledged writes in Kubernetes mode", () => {
     await world.pass(4000);
     world.server.start();
     await world.pass(3000);
-    await rest.writers.finish();
+    await rest.writers.stopAndCheck();
     expect(rest.writers.longestGapMs).toBeLessThan(8000);
-    expect([...rest.writers.counts.keys()]).toEqual(["done"]);
+    expect([...rest.writers.countsByOutcome.keys()]).toEqual(["done"]);
   });
 
   it("are applied exactly once if etcd pauses with writes in flight", async () => {
     const { world, writers } = await begun();
-    world.server.stall();
+    world.server.stallEtcd();
     await world.pass(4000);
-    world.server.resume();
+    world.server.resumeEtcd();
     await world.pass(3000);
-    await writers.finish();
-    expect([...writers.counts.keys()]).toEqual(["done"]);
+    await writers.stopAndCheck();
+    expect([...writers.countsByOutcome.keys()]).toEqual(["done"]);
   });
 
   it("are applied exactly once if a partition delays a write of the leader", async () => {
@@ -60,7 +60,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     expect(masters.plane(next).leader().epoch).toBeGreaterThan(epoch);
     masters.heal();
     await masters.settle(late);
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are applied exactly once if the leader pauses for 15 s", async () => {
@@ -70,7 +70,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     await world.pass(15_000);
     masters.resume(old);
     await world.pass(2000);
-    await writers.finish();
+    await writers.stopAndCheck();
     expect(writers.acknowledgedCount).toBeGreaterThan(100);
   });
 
@@ -81,17 +81,17 @@ describe("acknowledged writes in Kubernetes mode", () => {
     await world.pass(8000);
     await masters.restart(old);
     await world.pass(2000);
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are applied exactly once if a lagging master needs log entries that were overwritten", async () => {
     const { world, masters, writers } = await begun(8);
-    const [, , last = 2] = masters.indexes;
+    const [, , last = 2] = masters.masterNumbers;
     masters.cut(last);
     await world.pass(5000);
     masters.heal();
     await world.pass(2000);
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are applied exactly once if etcd is compacted while a master is cut off", async () => {
@@ -102,7 +102,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     world.server.compact();
     masters.heal();
     await world.pass(3000);
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are applied exactly once if the API server rewrites all objects unchanged", async () => {
@@ -113,12 +113,12 @@ describe("acknowledged writes in Kubernetes mode", () => {
     world.server.rewriteObjects();
     for (const client of world.clients) client.reset("the connection was reset");
     await world.pass(8000);
-    expect(masters.indexes.map((at) => masters.member(at).waitsBecause)).toEqual([
+    expect(masters.masterNumbers.map((at) => masters.member(at).waitsBecause)).toEqual([
       undefined,
       undefined,
       undefined,
     ]);
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are applied exactly once if requests and responses are lost, late or repeated", async () => {
@@ -137,33 +137,33 @@ describe("acknowledged writes in Kubernetes mode", () => {
       });
     }
     await world.pass(5000);
-    await writers.finish();
+    await writers.stopAndCheck();
     expect(masters.fatal).toEqual([]);
   });
 
   it("are applied exactly once if etcd is full for a while", async () => {
     const { world, masters, writers } = await begun();
     await writers.stop();
-    world.server.isFull = true;
+    world.server.isEtcdFull = true;
     const full = codeOf(
       masters.plane(0).propose(indexCreate("full"), { ...caller, budgetMs: 2000 }),
     );
     expect(await masters.settle(full)).toBe("no_leader");
     const { state } = await masters.settle(masters.plane(0).read("linearizable", caller));
     expect(state.indices.has("full")).toBe(false);
-    world.server.isFull = false;
+    world.server.isEtcdFull = false;
     expect(
       await masters.settle(codeOf(masters.plane(0).propose(indexCreate("free"), caller))),
     ).toBe("none");
-    await writers.finish();
+    await writers.stopAndCheck();
   });
 
   it("are all applied, with progress on every master, if all masters write continuously", async () => {
     const masters = await start();
     await masters.leader();
-    const done = masters.indexes.map(() => 0);
+    const done = masters.masterNumbers.map(() => 0);
     const endMs = masters.environment.clock.monotonicMs() + 2000;
-    const lanes = masters.indexes.map(async (at) => {
+    const lanes = masters.masterNumbers.map(async (at) => {
       for (let no = 0; masters.environment.clock.monotonicMs() < endMs; no += 1) {
         await masters.propose(at, indexCreate(`storm-${String(at)}-${String(no)}`));
         done[at] = no + 1;
@@ -222,7 +222,7 @@ describe("a master that stores its log in Kubernetes", () => {
     await masters.leader();
     const { server, clock } = masters.environment;
     server.retryAfterMs = 3000;
-    server.throttledCount = 1;
+    server.requestsToThrottleCount = 1;
     const answer = server.respond.bind(server);
     const asked: number[] = [];
     server.respond = (method, path, text) => {
@@ -240,7 +240,7 @@ describe("a master that stores its log in Kubernetes", () => {
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("ahead"), caller));
     await masters.untilAgreed();
-    for (const at of masters.indexes) {
+    for (const at of masters.masterNumbers) {
       const { clock } = masters.environment;
       expect(Math.abs(masters.plane(at).nowMs() - clock.wallMs())).toBeLessThan(5000);
     }
@@ -322,7 +322,7 @@ describe("masters that store their log in custom resources", () => {
 });
 
 async function expectStopped(masters: Cluster): Promise<void> {
-  for (const at of masters.indexes) {
+  for (const at of masters.masterNumbers) {
     const plane = masters.plane(at);
     const refused = plane.propose(indexCreate(`refused-${String(at)}`), caller);
     const ended = await masters.settle(

@@ -97,7 +97,7 @@ describe("a connection to the simulated API server", () => {
     const ends: (number | string)[] = [];
     client.watch(path, "100", { onObject: () => undefined, onEnd: (why) => ends.push(why) });
     await time.advance(10);
-    server.stall();
+    server.stallEtcd();
     const waiting = create(client, "waiting");
     await time.advance(10);
     server.stop();
@@ -107,7 +107,7 @@ describe("a connection to the simulated API server", () => {
     await time.advance(10);
     expect(await refused).toContain("refused");
     server.start();
-    server.resume();
+    server.resumeEtcd();
     const created = create(client, "created");
     await time.advance(10);
     expect(await created).toBe(201);
@@ -116,7 +116,7 @@ describe("a connection to the simulated API server", () => {
 
   it("receives status 429 with Retry-After when the server throttles requests", async () => {
     const { time, server, client } = open();
-    server.throttledCount = 1;
+    server.requestsToThrottleCount = 1;
     const answer = client.call("GET", path, { timeoutMs: 1000 });
     await time.advance(10);
     expect(await answer).toMatchObject({ status: 429, retryAfterMs: 1000 });

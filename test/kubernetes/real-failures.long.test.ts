@@ -58,7 +58,7 @@ function describeFailures(): void {
     await masters.untilAgreed();
   };
   const expectStopped = async (): Promise<void> => {
-    for (const at of masters.indexes) {
+    for (const at of masters.masterNumbers) {
       const name = `refused-${String(at)}`;
       expect(await codeOf(masters.plane(at).propose(indexCreate(name), caller))).not.toBe("none");
       expect(masters.plane(at).local().state.indices.has("kept")).toBe(true);
@@ -72,7 +72,7 @@ function describeFailures(): void {
       await server.kill("api");
       await server.restart("api");
       await world.pass(2000);
-      await writers.finish();
+      await writers.stopAndCheck();
     }, 90_000);
 
     it("are applied exactly once if etcd pauses with writes in flight", async () => {
@@ -81,7 +81,7 @@ function describeFailures(): void {
       await world.pass(4000);
       server.resume("etcd");
       await world.pass(1000);
-      await writers.finish();
+      await writers.stopAndCheck();
     }, 90_000);
 
     it("are applied exactly once if the leader is cut off with a write in flight", async () => {
@@ -91,7 +91,7 @@ function describeFailures(): void {
       await masters.leader(masters.others(old));
       masters.heal();
       await world.pass(500);
-      await writers.finish();
+      await writers.stopAndCheck();
     }, 90_000);
 
     it("are applied exactly once if etcd is compacted while a master is cut off", async () => {
@@ -103,7 +103,7 @@ function describeFailures(): void {
       await server.restart("api");
       masters.heal();
       await world.pass(1000);
-      await writers.finish();
+      await writers.stopAndCheck();
     }, 90_000);
 
     it("stay readable while etcd is full and new writes fail", async () => {

@@ -75,7 +75,7 @@ async function expectOnlyOneToWait(
   const proxy = environment.proxies[leader];
   if (proxy === undefined) throw new Error("the leader has no proxy");
   let rejected: RecordedRequest | undefined;
-  proxy.isRejected = (request) => {
+  proxy.shouldReject = (request) => {
     if (rejected !== undefined || request.kind !== kind) return false;
     rejected = request;
     return true;

@@ -9,7 +9,7 @@ import { loadConfig } from "../../src/config/load.js";
 import { clusterObjectName } from "../../src/kubernetes/client/paths.js";
 import {
   chartFolder,
-  helm,
+  helmExecutable,
   manifestsOf,
   masterWorkloadOf,
   helmMissingReason,
@@ -19,7 +19,7 @@ import {
 import type { Manifest } from "../support/manifests.js";
 
 beforeEach((context) => {
-  const { error } = spawnSync(helm, ["version"]);
+  const { error } = spawnSync(helmExecutable, ["version"]);
   if (error !== undefined) context.skip(helmMissingReason);
 });
 
@@ -27,7 +27,7 @@ beforeEach((context) => {
 function helmTemplate(release: string, ...values: readonly string[]): SpawnSyncReturns<string> {
   const sets = values.flatMap((value) => ["--set", value]);
   const args = ["template", release, chartFolder, "--kube-version", "1.33.0", ...sets];
-  return spawnSync(helm, args, { encoding: "utf8" });
+  return spawnSync(helmExecutable, args, { encoding: "utf8" });
 }
 
 function render(release: string, ...values: readonly string[]): readonly Manifest[] {
@@ -87,7 +87,9 @@ describe("the Helm chart", () => {
 describe("the hook Jobs of a Helm upgrade", () => {
   const commandsOf = (...values: string[]): (readonly string[])[] => {
     const args = ["template", "q", chartFolder, "--kube-version", "1.33.0", "--is-upgrade"];
-    const text = execFileSync(helm, [...args, "--set", values.join()], { encoding: "utf8" });
+    const text = execFileSync(helmExecutable, [...args, "--set", values.join()], {
+      encoding: "utf8",
+    });
     const jobs = manifestsOf(text).filter(({ kind }) => kind === "Job");
     return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
   };

@@ -16,7 +16,7 @@ import { runAdmin, type AdminRun } from "../support/admin-program.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import {
   chartFolder,
-  helm,
+  helmExecutable,
   manifestsOf,
   helmMissingReason,
   renderedManifests,
@@ -169,7 +169,9 @@ function suite(): void {
       const values = [`controlPlane.mode=${mode}`, "tls.existingSecret=masters"];
       const sets = values.flatMap((value) => ["--set", value]);
       const args = ["template", "secured", chartFolder, "--kube-version", "1.33.0", ...sets];
-      const { error, status, stdout, stderr } = spawnSync(helm, args, { encoding: "utf8" });
+      const { error, status, stdout, stderr } = spawnSync(helmExecutable, args, {
+        encoding: "utf8",
+      });
       if (error !== undefined) context.skip(helmMissingReason);
       expect(status, stderr).toBe(0);
       for (const object of manifestsOf(stdout)) {
@@ -211,12 +213,12 @@ function suite(): void {
   });
 
   it("lets the chart detect whether an upgrade needs a hook Job or would stop the cluster", async (context) => {
-    if (spawnSync(helm, ["version"]).error !== undefined) context.skip(helmMissingReason);
+    if (spawnSync(helmExecutable, ["version"]).error !== undefined) context.skip(helmMissingReason);
     const upgrade = (values: string, ...flags: readonly string[]): string => {
       const args = ["upgrade", "--install", "moving", chartFolder, "--namespace", namespace];
       const env = { KUBECONFIG: server.kubeconfig, HOME: tmpdir() };
       const all = [...args, "--set", values, ...flags];
-      const { status, stdout, stderr } = spawnSync(helm, all, { encoding: "utf8", env });
+      const { status, stdout, stderr } = spawnSync(helmExecutable, all, { encoding: "utf8", env });
       if (status !== 0) return stderr;
       return stdout.includes("pre-upgrade") ? "job" : "done";
     };

@@ -35,9 +35,9 @@ async function api(): Promise<Running> {
 
 async function peers(): Promise<Running> {
   const [port = 0] = await freePorts(1);
-  await members.listen(1, `127.0.0.1:${String(port)}`);
+  await members.startMember(1, `127.0.0.1:${String(port)}`);
   const path = "/quidditch.raft.PeerService/Probe";
-  return { port, path, messageBytesMax: peerMessageBytesMax, stop: members.closeAll };
+  return { port, path, messageBytesMax: peerMessageBytesMax, stop: members.closeMembers };
 }
 
 const listeners: readonly (readonly [string, () => Promise<Running>])[] = [
@@ -98,7 +98,7 @@ describe.each(listeners)("%s", (_, start) => {
 
   /** The status with which a call ends; undefined when it has none. */
   async function statusOf(client: RawClient, streamId: number): Promise<string | undefined> {
-    await client.find(
+    await client.waitForFrame(
       (seen) =>
         seen.streamId === streamId &&
         (seen.type === frameType.reset || (seen.flags & frameFlag.endStream) !== 0),
@@ -108,7 +108,7 @@ describe.each(listeners)("%s", (_, start) => {
     // Blocks name fields of earlier ones: each is read once, and in order.
     const blocks = client.frames.filter(({ type }) => type === frameType.headers);
     for (const { streamId: id, payload } of blocks.slice(codes.length)) {
-      codes.push([id, client.fields(payload)["grpc-status"]]);
+      codes.push([id, client.decodeHeaders(payload)["grpc-status"]]);
     }
     return codes.findLast(([id, code]) => id === streamId && code !== undefined)?.[1];
   }

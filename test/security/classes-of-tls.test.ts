@@ -26,7 +26,7 @@ afterAll(() => {
 
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
-  await members.closeAll();
+  await members.closeMembers();
 });
 
 const kinds = ["members", "gRPC", "HTTP"] as const;

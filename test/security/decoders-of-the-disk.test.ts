@@ -119,7 +119,7 @@ async function linesOf(cluster: StateFixture["state"]): Promise<unknown[]> {
 
 describe("file decoders", () => {
   it("read or cleanly reject fuzzed segments of the Raft log", async () => {
-    const written = wal.writtenDisk();
+    const written = wal.diskWithLog();
     const paths = segmentPaths(written);
     const { directory, identity, smallSegmentBytes: segmentBytes } = wal;
     const sizes = paths.map((path) => written.bytesOf(path).length);
@@ -133,7 +133,7 @@ describe("file decoders", () => {
         }),
       ),
       read: ({ path, bytes, keepsLength, length }) => {
-        const disk = wal.writtenDisk();
+        const disk = wal.diskWithLog();
         const padded = Buffer.concat([bytes, Buffer.alloc(length)]).subarray(0, length);
         disk.damage(path, () => (keepsLength ? padded : bytes));
         openLog({ disk, directory, identity, segmentBytes, witnesses: [], snapshot: undefined });

@@ -41,9 +41,9 @@ import type { MemberRequest } from "../../src/net/peers/types.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { corrupted, fuzzDecoder } from "../support/fuzz.js";
 import { EchoServer } from "../support/net/http2/echo-server.js";
-import { frame, preface, request, requestHeaders } from "../support/net/http2/raw-client.js";
+import { frame, preface, requestFrame, requestHeaders } from "../support/net/http2/raw-client.js";
 import { ScriptedServer, grpcResponse, okHeaders } from "../support/net/http2/scripted-server.js";
-import { headers, settled } from "../support/net/http2/scripted-server.js";
+import { headersFrame, waitForDelivery } from "../support/net/http2/scripted-server.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { anyMessage } from "../support/net/peers/messages.js";
 import { anyProtobufMessage } from "../support/wire-bytes.js";
@@ -67,7 +67,7 @@ describe("the HTTP/2 server", () => {
     const server = new EchoServer();
     const calls = fc.array(
       fc.oneof(
-        fc.nat(20).map((n) => request(2 * n + 1, n % 2 === 0)),
+        fc.nat(20).map((n) => requestFrame(2 * n + 1, n % 2 === 0)),
         fc.nat(20).map((n) => frame(frameType.data, n % 2, 2 * n + 1, Buffer.from("data"))),
         fc.nat(10).map((type) => frame(type, 0, type === 4 ? 0 : 1, Buffer.alloc(8))),
       ),
@@ -88,7 +88,7 @@ describe("the HTTP/2 server", () => {
         await turn();
         socket.destroy();
         await turn();
-        expect(server.openCount).toBe(0);
+        expect(server.openStreamsCount).toBe(0);
         const [failure] = server.failures;
         if (failure instanceof Error) throw failure;
         expect(failure).toBeUndefined();
@@ -158,8 +158,8 @@ describe("the leader's gRPC client", () => {
     const ids = fc.constantFrom(1, 1, 1, 3, 5);
     const frames = fc.oneof(
       { weight: 3, arbitrary: ids.map((id) => grpcResponse(id, "an answer")) },
-      ids.map((id) => headers(id, okHeaders)),
-      ids.map((id) => headers(id, [["grpc-status", "5"]], true)),
+      ids.map((id) => headersFrame(id, okHeaders)),
+      ids.map((id) => headersFrame(id, [["grpc-status", "5"]], true)),
       ids.map((id) => resetFrame(id, 7)),
       ids.map((id) => windowUpdateFrame(id, 100)),
       fc.nat(9).map((id) => goAwayFrame(id, 0, "bye")),
@@ -179,12 +179,12 @@ describe("the leader's gRPC client", () => {
         const client = new UnaryClient({ ...options, responseBytesMax: 32 * 1024, failureOf });
         const limits = { deadlineMs, signal: new AbortController().signal };
         const calls = [1, 2, 3].map(() => client.call(method, Buffer.from("?"), limits));
-        await settled();
+        await waitForDelivery();
         clock.advanceSync(deadlineMs);
         const results = await Promise.all(calls);
         expect(server.connections.length).toBeLessThanOrEqual(1 + results.length);
         client.close();
-        await settled();
+        await waitForDelivery();
         expect(server.connections.every(({ socket }) => socket.destroyed)).toBe(true);
         if (!results.some(({ ok }) => ok)) throw new MessageError(0, "no answer");
       },

@@ -72,7 +72,7 @@ afterAll(() => {
 });
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
-  await members.closeAll();
+  await members.closeMembers();
 });
 
 function filesOf(role: AccessRole | "client" | "master"): Files {

@@ -117,7 +117,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
     this.network.onReceived = (place, from) => {
       votes.onReceived(place, from);
     };
-    this.network.onGone = (place, member) => {
+    this.network.onResetSeen = (place, member) => {
       votes.onGone(place, member);
     };
     this.#raft.onMembersProposed = (place, entry) => {

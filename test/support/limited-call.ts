@@ -4,7 +4,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../src/base/clock.js";
 import { CallError } from "../../src/node-library/call-error.js";
 
-export interface Limits {
+export interface DeadlineAndSignal {
   /** Timeout from the start of the call, or Infinity for none. */
   readonly deadlineMs: number;
   /** Cancels the call. */
@@ -17,7 +17,7 @@ export interface Limits {
  */
 export function limitedCall<T>(
   clock: Clock,
-  limits: Limits,
+  limits: DeadlineAndSignal,
   call: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {

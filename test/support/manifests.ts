@@ -12,7 +12,7 @@ export function projectPath(path: string): string {
 
 export const chartFolder: string = projectPath("config/kubernetes");
 
-export const helm: string = globalThis.process.env["HELM"] ?? "helm";
+export const helmExecutable: string = globalThis.process.env["HELM"] ?? "helm";
 export const helmMissingReason = "needs Helm; HELM=/path/to/helm names it";
 
 type Labels = Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ interface PodSpec {
   readonly containers: readonly [Container];
 }
 
-export interface Rule {
+export interface RbacRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly resourceNames?: readonly string[];
@@ -60,7 +60,7 @@ export interface Manifest {
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly labels?: Labels };
   readonly data?: Readonly<Record<string, string>>;
-  readonly rules?: readonly Rule[];
+  readonly rules?: readonly RbacRule[];
   readonly subjects?: readonly { readonly name: string }[];
   readonly roleRef?: { readonly name: string };
   readonly spec?: {

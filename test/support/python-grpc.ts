@@ -13,7 +13,9 @@ const protoFolder = fileURLToPath(new URL("../../proto", import.meta.url));
 
 export const python = "/usr/bin/python3";
 
-export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
+export const pythonProgramsFolder: string = fileURLToPath(
+  new URL("../e2e/python", import.meta.url),
+);
 
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
@@ -35,7 +37,7 @@ export async function makePythonStubs(
   mkdirSync(stubFolder);
   const outputFlags = [`--python_out=${stubFolder}`, `--grpc_out=${stubFolder}`];
   // /usr/include has google/protobuf/*.proto.
-  const includeFlags = [`-I${protoFolder}`, `-I${pythonPrograms}`, "-I/usr/include"];
+  const includeFlags = [`-I${protoFolder}`, `-I${pythonProgramsFolder}`, "-I/usr/include"];
   const pluginFlag = `--plugin=protoc-gen-grpc=${grpcPlugin}`;
   await runProgram(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);
   return stubFolder;

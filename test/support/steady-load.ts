@@ -16,7 +16,7 @@ export class SteadyLoad {
   /** Errors of the calls that got PERMISSION_DENIED, or that failed on every master. */
   readonly failures: string[] = [];
   /** Number of successful calls. */
-  callsCount = 0;
+  succeededCount = 0;
   readonly #clients: readonly MasterClient[];
   readonly #loops: Promise<unknown>;
   #isStopped = false;
@@ -43,7 +43,7 @@ export class SteadyLoad {
       for (const client of [...this.#clients, ...this.#clients]) {
         try {
           await call(client, round);
-          this.callsCount += 1;
+          this.succeededCount += 1;
           attemptErrors.length = 0; // The earlier attempts do not count as a failure.
           break;
         } catch (thrown) {

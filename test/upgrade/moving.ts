@@ -94,7 +94,7 @@ async function play(scene: Scene, from: Backend, isCancelled: boolean): Promise<
     }
   }
   if (isCancelled) await mustRun(source, "cluster", "move", "--cancel");
-  proxy.isRejected = () => false;
+  proxy.shouldReject = () => false;
   if (from === "kubernetes") raft.startAll(flags);
   if (!isCancelled)
     await mustRun(source, "cluster", "move", "--to", from === "raft" ? "kubernetes" : "raft");
@@ -111,7 +111,7 @@ async function closeRaft({ raft, pod, proxy, flags, oldProgram }: Scene): Promis
   for (const master of [...raft.masters, ...pod.masters]) master.program = oldProgram;
   raft.startAll(flags);
   await create(raft, "before");
-  proxy.isRejected = ({ kind }) => kind === "POST leases" || kind === "PUT leases";
+  proxy.shouldReject = ({ kind }) => kind === "POST leases" || kind === "PUT leases";
   await runAdmin(
     "cluster",
     "move",

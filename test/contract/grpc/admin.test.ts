@@ -121,7 +121,7 @@ describe("ListMembers", () => {
   it("with local=true, returns the member's own list without contacting the leader", async () => {
     const { members } = await call("ListMembers", { local: true });
     expect(members).toMatchObject({ seen_by: "m1", members: [{}, {}, {}] });
-    expect(admin.listedCount).toBe(0);
+    expect(admin.membersCallsCount).toBe(0);
     admin.isInCluster = false;
     const refused = call("ListMembers", { local: true });
     await expect(refused).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
@@ -151,7 +151,7 @@ describe("ListMembers", () => {
 
   it("stops waiting for the leader before the caller's deadline expires", async () => {
     await call("ListMembers", {}, 3_000);
-    const leftMs = (admin.options[0]?.deadlineMs ?? 0) - harness.clock.monotonicMs();
+    const leftMs = (admin.receivedOptions[0]?.deadlineMs ?? 0) - harness.clock.monotonicMs();
     expect(leftMs).toBeGreaterThan(2_000);
     expect(leftMs).toBeLessThan(3_000);
   });
@@ -284,7 +284,7 @@ describe("changes to the Raft membership", () => {
     async (code, grpc) => {
       const text =
         "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
-      admin.failures.push(new MasterError(code, text));
+      admin.upcomingFailures.push(new MasterError(code, text));
       expect(await refused("RemoveMember", { member_id: 103 })).toEqual({
         code: grpc,
         errorCode: code,

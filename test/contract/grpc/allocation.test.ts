@@ -212,7 +212,7 @@ describe("recovering shard copies", () => {
     scene.createStartedIndex("shop", ["n1"]);
     scene.startMove("logs", "n2", "n3");
     scene.startMove("shop", "n1", "n2");
-    harness.deps.leaderQueries.recoveredByCopy.set("n3 logs/0", 250);
+    harness.deps.leaderQueries.recoveredBytesByCopy.set("n3 logs/0", 250);
     harness.deps.leaderQueries.statsOverrides = {
       shardBytes: (key) => (key === "logs/0" ? 1_000 : 0),
     };

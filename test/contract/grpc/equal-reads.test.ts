@@ -10,7 +10,7 @@ import {
 import { windowBytesDefault, windowBytesMax } from "../../../src/net/http2/limits.js";
 import { largeResponseBytes, unsentPerConnectionBytesMax } from "../../../src/api/limits.js";
 import { messages, wire } from "../../../src/net/protocol/load.js";
-import { RawClient, frame, request } from "../../support/net/http2/raw-client.js";
+import { RawClient, frame, requestFrame } from "../../support/net/http2/raw-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { largeState } from "../../support/api/large-state.js";
 
@@ -37,7 +37,7 @@ function call(streamId: number): Buffer {
   const message = method.requestSerialize({ include_routing: true });
   const body = Buffer.concat([Buffer.alloc(prefixBytes), message]);
   body.writeUInt32BE(message.length, 1);
-  const head = request(
+  const head = requestFrame(
     streamId,
     false,
     [["content-type", "application/grpc"]],

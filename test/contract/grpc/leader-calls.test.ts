@@ -238,7 +238,7 @@ describe("a follower that cannot append log entries to its disk", () => {
 
 describe("the leader", () => {
   it("finishes taking over after an election before it answers a query", async () => {
-    leader.deps.leaderQueries.missingViewsCount = 2;
+    leader.deps.leaderQueries.viewCallsToFailCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);
     expect(leader.deps.leaderQueries.viewReadsCount).toBe(3);

@@ -147,7 +147,7 @@ describe("GetClusterState", () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const first = await harness.ok("GetClusterState", everything);
     expect(first.nodes[0]?.last_seen).toBeNull();
-    harness.deps.nodeReports.lastSeen.set("n1", harness.clock.wallMs());
+    harness.deps.nodeReports.lastSeenMsByNode.set("n1", harness.clock.wallMs());
     harness.clock.advanceSync(10_000);
     const second = await harness.ok("GetClusterState", everything);
     expect(second.nodes[0]?.last_seen?.seconds).toBeGreaterThan(0);

@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { errorCode, frameType, pingFrame, resetFrame } from "../../../src/net/http2/frames.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { createGrpcServer, type GrpcApiServerOptions } from "../../../src/api/grpc/server.js";
-import { RawClient, frame, request } from "../../support/net/http2/raw-client.js";
+import { RawClient, frame, requestFrame } from "../../support/net/http2/raw-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
@@ -187,10 +187,13 @@ describe("the gRPC API", () => {
       const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
       const calls = Array.from({ length: 3000 }, (_, n) => {
         const id = 2 * n + 1;
-        return Buffer.concat([request(id, false, [type], path), resetFrame(id, errorCode.cancel)]);
+        return Buffer.concat([
+          requestFrame(id, false, [type], path),
+          resetFrame(id, errorCode.cancel),
+        ]);
       });
       client.send(...calls, pingFrame(Buffer.from("are you?"), false));
-      const answer = await client.find(({ type: kind }) => kind === frameType.ping);
+      const answer = await client.waitForFrame(({ type: kind }) => kind === frameType.ping);
       client.close();
       expect(answer?.payload.toString()).toBe("are you?");
       expect(client.frames.some(({ type: kind }) => kind === frameType.goAway)).toBe(false);
@@ -214,11 +217,11 @@ it("a stopping server still answers a call that arrives just after its first GOA
   const type = ["content-type", "application/grpc"] as const;
   const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
   const call = (id: number): Buffer =>
-    Buffer.concat([request(id, false, [type], path), frame(frameType.data, 1, id, noMessage)]);
+    Buffer.concat([requestFrame(id, false, [type], path), frame(frameType.data, 1, id, noMessage)]);
   client.send(call(1));
   await client.body(1);
   const stopped = harness.server.stop(5000);
-  await client.find(({ type: seen }) => seen === frameType.goAway);
+  await client.waitForFrame(({ type: seen }) => seen === frameType.goAway);
   client.send(call(3), client.pong());
   expect((await client.body(3)).length).toBeGreaterThan(noMessage.length);
   await stopped;

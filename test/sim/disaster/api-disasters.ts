@@ -267,7 +267,7 @@ class ApiDisasters {
     site.note(
       `deleted: ${victims.map(({ name, position }) => `${name}@${String(position)}`).join(" ")}`,
     );
-    site.server.throttledCount = 0;
+    site.server.requestsToThrottleCount = 0;
     for (const { path } of victims) site.server.respond("DELETE", path);
     if (kind === "deleteLogEndOffline") {
       site.world.after(step.lastsMs, () => {

@@ -65,7 +65,8 @@ export class ApiLosses {
       if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
         // The API accepts such a request, and masters apply it before they can detect the damage.
-        const isLate = site.server.sentMs <= this.#reopenedMs && position <= this.#endPosition;
+        const isLate =
+          site.server.currentRequestSentMs <= this.#reopenedMs && position <= this.#endPosition;
         if (isLate) site.entries.forgetApiPosition(position);
         this.#endPosition = Math.max(this.#endPosition, position);
         const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
@@ -139,7 +140,7 @@ export class ApiLosses {
     }
     // Before feature version 12, a request from before the deletion could create the object again.
     if (!hasTrace && !isRestore && !this.#reservesObjects) {
-      site.server.losesCreatesBeforeMs = site.world.nowMs;
+      site.server.dropsLogCreatesSentUntilMs = site.world.nowMs;
     }
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
   }

@@ -173,9 +173,9 @@ const effects: Readonly<Record<ApiFaultKind, Effect>> = {
     };
   },
   etcdStall: ({ server }) => {
-    server.stall();
+    server.stallEtcd();
     return () => {
-      server.resume();
+      server.resumeEtcd();
     };
   },
   compaction: ({ server }) => {
@@ -183,13 +183,13 @@ const effects: Readonly<Record<ApiFaultKind, Effect>> = {
     return undefined;
   },
   throttling: ({ server }, { amount }) => {
-    server.throttledCount = Math.ceil(amount * 10);
+    server.requestsToThrottleCount = Math.ceil(amount * 10);
     return undefined;
   },
   fullDatabase: ({ server }) => {
-    server.isFull = true;
+    server.isEtcdFull = true;
     return () => {
-      server.isFull = false;
+      server.isEtcdFull = false;
     };
   },
   nodeKill: ({ nodes }, { who }) => {

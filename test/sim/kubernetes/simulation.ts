@@ -98,7 +98,7 @@ class KubernetesSimulation extends StormRun<
   protected async calm(): Promise<void> {
     this.faults.heal();
     this.network.heal();
-    this.#server.throttledCount = 0;
+    this.#server.requestsToThrottleCount = 0;
     const some = this.masters.filter(() => chance(this.random, 0.5));
     const core = some.length === 0 ? this.masters.slice(0, 1) : some;
     for (const master of this.masters) {

@@ -4,7 +4,7 @@
  * with the same documents.
  */
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { contentOf } from "../../support/node-library/memory-engine.js";
+import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { exponential, pick, streamOf } from "../seeded.js";
@@ -171,7 +171,7 @@ function contentsOf(scene: Scene, shard: number): Promise<(string | undefined)[]
     const documents = await copy.log
       .use((store) => store.scan("", Infinity))
       .catch(() => undefined);
-    return documents && contentOf(documents).join(", ");
+    return documents && documentLinesOf(documents).join(", ");
   });
   return Promise.all(contents);
 }

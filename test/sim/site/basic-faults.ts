@@ -117,7 +117,7 @@ function open(site: Site): ActivePart {
   const onCalm = (): void => {
     for (const faults of [raft, link, pod]) faults.heal();
     network.heal();
-    server.throttledCount = 0;
+    server.requestsToThrottleCount = 0;
     nodes.reviveAll();
     for (const machine of machines) {
       machine.mendDisk();

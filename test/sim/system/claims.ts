@@ -21,7 +21,7 @@ export function protectedDocuments(
     ...[...state.tombstones.values()].flatMap(({ kept }) => kept?.uuid ?? []),
     ...others,
   ]);
-  return [...cluster.acknowledged.values()].filter(
+  return [...cluster.acknowledgedWrites.values()].filter(
     (one) => uuids.has(one.indexUuid) && !scene.isExcused(one),
   );
 }

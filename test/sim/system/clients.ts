@@ -90,7 +90,7 @@ async function write(scene: Scene, target: Target, wantsUuid: boolean): Promise<
     node.documents(one.indexUuid, one.shard).some((document) => document.id === id),
   );
   const { indexUuid } = holder ?? target;
-  scene.cluster.acknowledged.set(id, { indexUuid, shard, id, body: "x" });
+  scene.cluster.acknowledgedWrites.set(id, { indexUuid, shard, id, body: "x" });
   scene.acknowledgedAtMs.set(id, scene.nowMs);
   if (!isRouted) scene.coverage.count("write with old routing");
   if (scene.machines.isGo(node.nodeId)) scene.coverage.count("write to a Go node");

@@ -185,7 +185,7 @@ export class LibraryClients {
   ): void {
     const scene = this.#scene;
     const text = Buffer.from(bytes).toString();
-    const expected = [...scene.cluster.acknowledged.values()]
+    const expected = [...scene.cluster.acknowledgedWrites.values()]
       .filter((one) => one.indexUuid === indexUuid && one.shard === shard && !scene.isExcused(one))
       .filter(({ id }) => (scene.acknowledgedAtMs.get(id) ?? Infinity) < routedAtMs);
     const omitted = expected.find(({ id }) => !text.includes(`"${id} `));

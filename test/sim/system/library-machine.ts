@@ -25,7 +25,7 @@ import {
   LibraryNode,
   type LibraryNodeOptions,
 } from "../../support/node-library/library-node.js";
-import { contentOf } from "../../support/node-library/memory-engine.js";
+import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 
 type Equipment = Pick<SimulatedHardware, "diskBytes" | "copyBytes" | "recoveryMs">;
 
@@ -49,7 +49,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     this.nodeId = this.#node.nodeId;
     this.address = this.#node.address;
     cluster.nodes.set(this.nodeId, this);
-    cluster.files.set(this.nodeId, this.#node.files);
+    cluster.disks.set(this.nodeId, this.#node.files);
   }
 
   get isUp(): boolean {
@@ -113,7 +113,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
 
   /** The documents of a copy, with their terms, sequence numbers and versions. */
   contentOf(indexUuid: string, shard: number): string[] {
-    return contentOf(this.#stored(indexUuid, shard));
+    return documentLinesOf(this.#stored(indexUuid, shard));
   }
 
   /** A ballast of the size of the disk makes each write to it fail. */

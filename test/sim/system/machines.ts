@@ -151,7 +151,7 @@ export class Machines {
     const { cluster } = this.#scene;
     this.crash(nodeId);
     this.#scene.note(`${nodeId} loses its disk`);
-    cluster.files.get(nodeId)?.wipe();
+    cluster.disks.get(nodeId)?.wipe();
     this.#disks.set(nodeId, new Set());
   }
 
@@ -161,7 +161,7 @@ export class Machines {
     this.crash(nodeId);
     const documents = this.documentsOn(nodeId);
     this.#scene.note(`the disk of ${nodeId} is not mounted`);
-    const mount = this.#scene.cluster.files.get(nodeId)?.unmount();
+    const mount = this.#scene.cluster.disks.get(nodeId)?.hideFiles();
     this.#unmounted.add(nodeId);
     this.disturb(lastsMs);
     this.start(nodeId);

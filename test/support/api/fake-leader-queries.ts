@@ -20,13 +20,13 @@ export class FakeLeaderQueries implements LeaderQueries {
   plannedMoves: PendingMoves = noMoves;
   readonly statsByNode: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Bytes that each recovery has copied. Keys name the node and the shard: `n1 logs/0`. */
-  readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
+  readonly recoveredBytesByCopy: Map<string, number> = new Map<string, number>();
   /** Reported copies by node ID and shard (`logs/0`). Nodes without an entry sent no report. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;
   /** Number of upcoming calls of `view` that return undefined, as on a newly elected leader. */
-  missingViewsCount = 0;
+  viewCallsToFailCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
   constructor(controlPlane: FakeControlPlane) {
@@ -35,8 +35,8 @@ export class FakeLeaderQueries implements LeaderQueries {
 
   view(): ClusterView | undefined {
     this.viewReadsCount += 1;
-    if (this.missingViewsCount > 0) {
-      this.missingViewsCount -= 1;
+    if (this.viewCallsToFailCount > 0) {
+      this.viewCallsToFailCount -= 1;
       return undefined;
     }
     const { isSelf: isLeader } = this.#controlPlane.leaderView;
@@ -61,7 +61,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   }
 
   recoveredBytes(nodeId: string, { key: shard }: RecoveringCopy): number | undefined {
-    return this.recoveredByCopy.get(`${nodeId} ${shard}`);
+    return this.recoveredBytesByCopy.get(`${nodeId} ${shard}`);
   }
 
   reportedCopies(nodeId: string, shard: string): readonly NodeReportedCopy[] | undefined {

@@ -50,22 +50,22 @@ export class FakeMemberAdmin implements MemberAdmin {
     removed: [99], // IDs of former members.
   };
   /** Thrown by the next calls of `members` or `administer`, oldest first. */
-  readonly failures: MasterError[] = [];
+  readonly upcomingFailures: MasterError[] = [];
   readonly operations: MemberOperation[] = [];
   /** Options of all calls of `members` and `administer`, oldest first. */
-  readonly options: CallOptions[] = [];
+  readonly receivedOptions: CallOptions[] = [];
   /** If false, `known` returns undefined, as on a master that has not joined a cluster. */
   isInCluster = true;
   /** Number of calls of `members` so far. */
-  listedCount = 0;
+  membersCallsCount = 0;
   /** Hook that runs before `members` returns, so that a test can advance the time. */
   onList: () => void = () => undefined;
   #nextMemberId = 201;
 
   members(options: CallOptions): Promise<MembersView> {
-    this.listedCount += 1;
-    this.options.push(options);
-    const failure = this.failures.shift();
+    this.membersCallsCount += 1;
+    this.receivedOptions.push(options);
+    const failure = this.upcomingFailures.shift();
     if (failure !== undefined) return Promise.reject(failure);
     this.onList();
     return Promise.resolve(this.view);
@@ -78,8 +78,8 @@ export class FakeMemberAdmin implements MemberAdmin {
 
   administer(operation: MemberOperation, options: CallOptions): Promise<MemberOutcome> {
     this.operations.push(operation);
-    this.options.push(options);
-    const failure = this.failures.shift();
+    this.receivedOptions.push(options);
+    const failure = this.upcomingFailures.shift();
     if (failure !== undefined) return Promise.reject(failure);
     return Promise.resolve({ memberId: this.#apply(operation), after: this.view });
   }

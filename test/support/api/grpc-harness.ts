@@ -54,7 +54,7 @@ export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly registrationChecks: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
   /** Wall-clock time in ms of the last contact, by node ID. Only tests set it, not `heartbeat`. */
-  readonly lastSeen: Map<string, number> = new Map<string, number>();
+  readonly lastSeenMsByNode: Map<string, number> = new Map<string, number>();
   allowsRegistration: boolean = true;
   readonly respondingNodes: Set<string> = new Set<string>();
   reportedShards: readonly ReportedShardStats[] = [
@@ -71,7 +71,7 @@ export class FakeNodeReports {
   }
 
   lastSeenMs(nodeId: string): number | undefined {
-    return this.lastSeen.get(nodeId);
+    return this.lastSeenMsByNode.get(nodeId);
   }
 
   responds(nodeId: string): Promise<boolean> {

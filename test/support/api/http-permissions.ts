@@ -10,6 +10,6 @@ export const httpPermissions: ReadonlyMap<string, Permission> = new Map(
 );
 
 /** True if routes with this permission can change the cluster. `open` marks a public route. */
-export function isChange(permission: Permission | undefined): boolean {
+export function allowsChanges(permission: Permission | undefined): boolean {
   return permission !== undefined && !["open", "metrics", "read"].includes(permission);
 }

@@ -13,7 +13,7 @@ export interface LiveCommand {
   readonly output: RegExp;
   readonly exit?: ExitCode; // Default: success.
   /** Command line for the JSON run, if `line` cannot run twice. The test adds `--json`. */
-  readonly json?: string;
+  readonly lineForJson?: string;
 }
 
 export const liveCommands: readonly LiveCommand[] = [
@@ -26,11 +26,15 @@ export const liveCommands: readonly LiveCommand[] = [
   {
     line: "member add {peer4} --learner",
     output: /^added m4 .* as a learner$/m,
-    json: "member add {peer5} --learner",
+    lineForJson: "member add {peer5} --learner",
   },
   { line: "member replace m9 {peer5}", output: /there is no member m9/, exit: refused },
   { line: "upgrade finish", output: /feature version \d+/ },
-  { line: "index create a --replicas 1", output: /^created index a/, json: "index create b" },
+  {
+    line: "index create a --replicas 1",
+    output: /^created index a/,
+    lineForJson: "index create b",
+  },
   // Columns: name, health, state, shards, replicas.
   { line: "index list", output: /^a +(green|yellow) +open +1 +1/m },
   { line: "index show a", output: /^ +0 +primary +started +n\d/m },
@@ -84,21 +88,21 @@ export const liveCommands: readonly LiveCommand[] = [
   {
     line: "token create ci --role reader",
     output: /^qm_/, // Prefix of the secret of a token.
-    json: "token create ci2 --role reader",
+    lineForJson: "token create ci2 --role reader",
   },
   { line: "token list", output: /^ci +reader/m },
-  { line: "token revoke ci", output: /^revoked token ci/, json: "token revoke ci2" },
+  { line: "token revoke ci", output: /^revoked token ci/, lineForJson: "token revoke ci2" },
   { line: "events", output: /index a created with 1 shard/ },
   {
     line: "backup create {scratch}/a.backup",
     output: /a\.backup\nversion \d+ of/,
-    json: "backup create {scratch}/b.backup",
+    lineForJson: "backup create {scratch}/b.backup",
   },
   { line: "backup verify {scratch}/a.backup", output: /a\.backup/ },
   {
     line: "backup restore {scratch}/a.backup {scratch}/a --new-uuid",
     output: /^restored version \d+/,
-    json: "backup restore {scratch}/a.backup {scratch}/b --new-uuid",
+    lineForJson: "backup restore {scratch}/a.backup {scratch}/b --new-uuid",
   },
   { line: "state export", output: /^\{"version":\d+,/ },
   {
@@ -106,9 +110,9 @@ export const liveCommands: readonly LiveCommand[] = [
     output: /the Go master at .* does not answer: connection refused/,
     exit: exitCode.temporary,
   },
-  { line: "index delete a --yes", output: /^deleted index a/, json: "index delete b" },
+  { line: "index delete a --yes", output: /^deleted index a/, lineForJson: "index delete b" },
   { line: "index deleted", output: /^a +\S{22} +1 /m }, // Columns: name, UUID, shards.
-  { line: "index undelete a", output: /^restored index a/, json: "index undelete b" },
+  { line: "index undelete a", output: /^restored index a/, lineForJson: "index undelete b" },
   { line: "index purge a", output: /an index with this name exists/, exit: refused },
   { line: "debug bundle {scratch}/bundle.gz", output: /^\S+bundle\.gz$/m },
   { line: "debug log-level debug --for 1m", output: /^log level of m1: debug until .* info$/ },
@@ -136,7 +140,7 @@ export const liveCommands: readonly LiveCommand[] = [
 ];
 
 /** Command lines that are refused, mostly because of an unknown name, and their errors. */
-export const unknownNames: readonly (readonly [line: string, output: RegExp])[] = [
+export const refusedCommands: readonly (readonly [line: string, output: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
     (args) => [`index ${args}`, /^refused: index not found: nope; .*index list' shows/] as const,
   ),

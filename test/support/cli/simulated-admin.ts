@@ -17,7 +17,7 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-export interface Leader {
+export interface SimulatedLeader {
   readonly clock: Clock;
   /** Holds the cluster state, in place of Raft. */
   readonly plane: FakeControlPlane;
@@ -33,7 +33,7 @@ interface ClientHooks {
 
 /** Runs a command line such as `node list`. `output` is stdout, followed by stderr. */
 export async function runSimulatedAdmin(
-  leader: Leader,
+  leader: SimulatedLeader,
   line: string,
 ): Promise<{ readonly exit: number; readonly output: string }> {
   const invocation = parseAdminArguments(line.split(" "));
@@ -48,7 +48,10 @@ export async function runSimulatedAdmin(
 }
 
 /** Returns a client for the CLI that calls only this leader. Streams are not supported. */
-export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
+export function clientOf(
+  leader: SimulatedLeader,
+  { beforeCall, isKilled }: ClientHooks = {},
+): MasterClient {
   const { clock, plane } = leader;
   const callHandler = serviceOf(leader);
   const simulateNetworkHop = async (): Promise<void> => {
@@ -84,7 +87,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
 
 /** Returns a function that calls the leader's real gRPC handlers, without a network. */
 export function serviceOf(
-  { clock, plane, controller }: Leader,
+  { clock, plane, controller }: SimulatedLeader,
   overrides: Pick<ServerDeps, "capacities"> = {},
 ): DirectCall {
   let idsCount = 0;

@@ -12,7 +12,7 @@ import { type ClusterState, isActive } from "../../../src/state/model/model.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { anyTier, indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
-import { clientOf, type Leader } from "./simulated-admin.js";
+import { clientOf, type SimulatedLeader } from "./simulated-admin.js";
 
 /** Fakes the shell command that restarts a node. Resolves with undefined, or an error text. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
@@ -34,7 +34,11 @@ export class SimulatedRollout {
    * @param line Arguments after `node rollout`. A restart command must end with the node ID.
    * @param restart Runs in place of the restart command. The default fails with "is wrong".
    */
-  constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
+  constructor(
+    leader: SimulatedLeader,
+    line: string,
+    restart: Restart = () => Promise.resolve("is wrong"),
+  ) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
     const invocation = parseAdminArguments(args);
     if (invocation.kind !== "command") throw new Error(`${line} is not a command`);
@@ -98,7 +102,7 @@ export class RolloutFixture {
   redShardsCountMax = 0;
   /** Copies that were assigned to a node which did not have their shard at the start. */
   readonly strayCopies: string[] = [];
-  readonly stopped: string[] = [];
+  readonly stoppedNodeIds: string[] = [];
 
   private constructor(cluster: DevNodeCluster) {
     this.cluster = cluster;
@@ -156,7 +160,7 @@ export class RolloutFixture {
   }
 
   /** Returns a restart command that keeps the node stopped for `downMs`. */
-  restartAfter(downMs: number): Restart {
+  restartWithDowntime(downMs: number): Restart {
     return async (nodeId) => {
       await this.stop(nodeId);
       await pause(this.cluster.clock, downMs);
@@ -168,7 +172,7 @@ export class RolloutFixture {
   /** Stops an even-numbered node gracefully, and crashes an odd-numbered one. */
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
-    this.stopped.push(nodeId);
+    this.stoppedNodeIds.push(nodeId);
     const nodeNumber = Number(nodeId.slice(1)); // "n12" has the number 12.
     if (nodeNumber % 2 === 0) await node.stop();
     else node.crash();

@@ -98,7 +98,7 @@ export function simulateUncleanReboot(paths: DataPaths): void {
 }
 
 /** Copies a directory. The returned function resets the directory to that copy. */
-export function copyDirectory(directory: string): () => void {
+export function backUpDirectory(directory: string): () => void {
   const copy = `${directory}-copy`;
   rmSync(copy, { recursive: true, force: true });
   cpSync(directory, copy, { recursive: true });

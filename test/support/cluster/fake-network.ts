@@ -35,14 +35,14 @@ export interface NetworkOptions {
 export abstract class FakeNetwork<Peer extends NetworkPeer<Peer>> {
   readonly options: NetworkOptions;
   /** Fake DNS: maps `name:port` to `ip:port`. */
-  readonly names: Map<string, string> = new Map<string, string>();
+  readonly addressesByName: Map<string, string> = new Map<string, string>();
   readonly #transports = new Map<string, Peer>();
   /** Called when a transport joins a cluster. Tests can replace this hook and those below. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
   /** Called when a hello (a connection's first message), a probe or a probe response arrives. */
   onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
   /** Called when the machine with the number `observerIndex` sees `member` reset a connection. */
-  onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
+  onResetSeen: (observerIndex: number, member: MemberId) => void = () => undefined;
   onSnapshotOpened: () => void = () => undefined;
   /** Returns true if a forwarded proposal must fail after the leader has handled it. */
   breaksForward: (request: ForwardRequest, receiver: Peer) => boolean = () => false;
@@ -75,8 +75,8 @@ export abstract class FakeNetwork<Peer extends NetworkPeer<Peer>> {
   protected abstract reset(closed: Peer, peer: Peer, onReset: () => void): void;
 
   /** Returns the transport that listens at an address or host name. */
-  at(address: string): Peer | undefined {
-    return this.#transports.get(this.names.get(address) ?? address);
+  transportAt(address: string): Peer | undefined {
+    return this.#transports.get(this.addressesByName.get(address) ?? address);
   }
 
   add(transport: Peer): void {
@@ -111,7 +111,7 @@ export abstract class FakeNetwork<Peer extends NetworkPeer<Peer>> {
           settle(value);
         });
       };
-      const receiver = this.at(address);
+      const receiver = this.transportAt(address);
       if (receiver === undefined) {
         // The caller sends the refusal to itself, so that it arrives with a network delay.
         if (this.refusesCall()) respond(from, reject, noResponseError());

@@ -36,10 +36,10 @@ import type {
 } from "../../../src/net/peers/types.js";
 import type { FakeNetwork } from "./fake-network.js";
 import {
-  callThroughWire,
+  administerCallThroughWire,
   probeThroughWire,
   reportThroughWire,
-  resultThroughWire,
+  administerResultThroughWire,
 } from "./through-wire.js";
 
 const snapshotChunkTimeoutMs = 3000;
@@ -162,9 +162,12 @@ export class FakeTransport implements Transport {
       timeoutMs: call.budgetMs + administerGraceMs,
       noResponseError: () => new MasterError("leader_lost", `no answer from ${address}`),
       serve: (other) =>
-        respondToAdminister(this.#maybeThroughWire(call, callThroughWire), other.#asReceiver),
+        respondToAdminister(
+          this.#maybeThroughWire(call, administerCallThroughWire),
+          other.#asReceiver,
+        ),
     });
-    return this.#maybeThroughWire(result, resultThroughWire);
+    return this.#maybeThroughWire(result, administerResultThroughWire);
   }
 
   async probe(
@@ -218,14 +221,14 @@ export class FakeTransport implements Transport {
   factsOf(member: MemberId): PeerFacts | undefined {
     if (member === this.options.memberId) return this.options;
     const address = this.#addressOf(member);
-    return address === undefined ? undefined : this.#network.at(address)?.options;
+    return address === undefined ? undefined : this.#network.transportAt(address)?.options;
   }
 
   /** Returns the member's address if a connection to that member would be accepted. */
   connectedAt(member: MemberId): string | undefined {
     const address = this.#addressOf(member);
     if (!this.#network.tracksConnections || address === undefined) return address;
-    const other = this.#network.at(address);
+    const other = this.#network.transportAt(address);
     if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
     const isAccepted = other.#cluster?.removed.includes(this.options.memberId) === false;
     return isAccepted ? address : undefined;
@@ -255,14 +258,14 @@ export class FakeTransport implements Transport {
     const isKnown = this.#addressOf(memberId) !== undefined;
     this.#acceptedPeers.delete(other);
     this.#guests.delete(memberId);
-    this.#network.onGone(this.machineIndex, memberId);
+    this.#network.onResetSeen(this.machineIndex, memberId);
     if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
   }
 
   /** Sends a hello first if necessary. With a no-op `onArrival`, it only connects. */
   #sendToPeer(to: MemberId, onArrival: (other: FakeTransport) => void): void {
     const address = this.#addressOf(to);
-    const other = address === undefined ? undefined : this.#network.at(address);
+    const other = address === undefined ? undefined : this.#network.transportAt(address);
     if (other === undefined) {
       this.#droppedCount += 1;
       if (this.#network.refusesFrame()) {
@@ -347,6 +350,6 @@ export class FakeTransport implements Transport {
     const record = this.#cluster?.members.find((other) => other.memberId === member);
     if (record === undefined) return this.#guests.get(member);
     const seenAt = this.#seenAddresses.get(member) ?? record.address;
-    return this.#network.at(seenAt)?.options.memberId === member ? seenAt : record.address;
+    return this.#network.transportAt(seenAt)?.options.memberId === member ? seenAt : record.address;
   }
 }

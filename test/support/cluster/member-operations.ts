@@ -37,7 +37,7 @@ export function indexNamesAt(cluster: SimCluster, at: number): string[] {
 /** Waits until the members at these positions are the only voters, and have the same state. */
 export async function untilAllVote(
   cluster: SimCluster,
-  positions: readonly number[] = cluster.members,
+  positions: readonly number[] = cluster.founderIndexes,
 ): Promise<void> {
   await cluster.until("all vote", () =>
     positions.every((at) => {

@@ -41,7 +41,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);
     if (kind === "openSnapshot") this.snapshotFetchCount += 1;
-    const receiver = this.at(address);
+    const receiver = this.transportAt(address);
     if (receiver === undefined || !this.#areConnected(from, receiver)) throw noResponseError();
     if (kind === "administer") return super.call(from, call);
     const response = await serve(receiver);

@@ -58,8 +58,8 @@ export class ReplacementModel {
   /** Automatic changes so far. `rule` is the number of the rule that `nextChange` applied. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
   /** Software release of each member, by member ID. The default is "1". */
-  readonly release: Map<number, string> = new Map<number, string>();
-  readonly diskLow: Set<number> = new Set<number>();
+  readonly releaseByMember: Map<number, string> = new Map<number, string>();
+  readonly membersWithLowDisk: Set<number> = new Set<number>();
   /** Members that respond, but append no entries to their logs. */
   readonly stuck: Set<number> = new Set<number>();
   /** Members whose logs are always two entries behind the leader's. */
@@ -285,8 +285,8 @@ export class ReplacementModel {
       lostAfterChecks: this.lostAfterChecks,
     });
     const members = [...this.#memberWatch.members].map(([id, counts]) => {
-      const release = this.release.get(id) ?? "1";
-      return [id, { ...counts, isDiskLow: this.diskLow.has(id), release }] as const;
+      const release = this.releaseByMember.get(id) ?? "1";
+      return [id, { ...counts, isDiskLow: this.membersWithLowDisk.has(id), release }] as const;
     });
     return {
       view: this.#viewOf(leader),

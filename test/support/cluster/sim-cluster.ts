@@ -66,7 +66,7 @@ export class SimCluster {
   /** Errors that would have ended a member's process. */
   readonly fatal: unknown[] = [];
   /** Fields of all logger output, oldest first. The field `at` is the index of the member. */
-  readonly events: LogFields[] = [];
+  readonly logFields: LogFields[] = [];
   readonly #rootDirectory: string;
   readonly #options: SimClusterOptions;
   readonly #random: Random;
@@ -83,7 +83,8 @@ export class SimCluster {
     this.#options = options;
     this.#random = createRandom(options.seed ?? 1);
     this.#rootDirectory = mkdtempSync(join(fastTempDirectory(), "quidditch-members-"));
-    for (const at of this.members) this.network.names.set(this.nameOf(at), this.addressOf(at));
+    for (const at of this.founderIndexes)
+      this.network.addressesByName.set(this.namedAddressOf(at), this.addressOf(at));
     if (options.from !== undefined) cpSync(options.from, this.#rootDirectory, { recursive: true });
   }
 
@@ -141,7 +142,7 @@ export class SimCluster {
   }
 
   /** Indexes of the founding members. */
-  get members(): number[] {
+  get founderIndexes(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
@@ -155,7 +156,7 @@ export class SimCluster {
   }
 
   /** Returns the peer address with a host name instead of the IP address. */
-  nameOf(at: number): string {
+  namedAddressOf(at: number): string {
     return `master-${String(at + 1)}:9300`;
   }
 
@@ -172,7 +173,7 @@ export class SimCluster {
   async startJoining(at: number, overrides: Partial<MemberOptions> = {}): Promise<void> {
     await this.restart(at, {
       join: true,
-      peers: this.members.map((founder) => this.addressOf(founder)),
+      peers: this.founderIndexes.map((founder) => this.addressOf(founder)),
       ...overrides,
     });
   }
@@ -188,7 +189,7 @@ export class SimCluster {
   }
 
   /** Waits until one of the given members is the leader, and returns its index. */
-  async leader(indexes: readonly number[] = this.members): Promise<number> {
+  async leader(indexes: readonly number[] = this.founderIndexes): Promise<number> {
     const leaderIndex = (): number =>
       indexes.find((at) => this.#running[at]?.member.controlPlane.leader().isSelf === true) ?? -1;
     await this.until("there is a leader", () => leaderIndex() >= 0);
@@ -197,7 +198,7 @@ export class SimCluster {
 
   /** Returns the indexes of the founding members, except `at`. */
   others(at: number): number[] {
-    return this.members.filter((other) => other !== at);
+    return this.founderIndexes.filter((other) => other !== at);
   }
 
   isolate(at: number): void {
@@ -234,7 +235,7 @@ export class SimCluster {
   }
 
   /** Waits until the members have applied the same entries. Throws if their state hashes differ. */
-  async waitForAgreement(indexes: readonly number[] = this.members): Promise<void> {
+  async waitForAgreement(indexes: readonly number[] = this.founderIndexes): Promise<void> {
     await this.until("all have applied the same", () => {
       const statuses = indexes.map((at) => this.member(at).status());
       const first = statuses[0];
@@ -277,7 +278,7 @@ export class SimCluster {
         disk,
         clock: loop.clock,
         random: this.#random,
-        logger: recordingLogger((fields) => this.events.push({ ...fields, at })),
+        logger: recordingLogger((fields) => this.logFields.push({ ...fields, at })),
         soon: loop.soon,
         newId: () => this.#random.uint32() + 1,
         newUuid: () => drawText(this.#random, 22),
@@ -370,7 +371,9 @@ export class SimCluster {
 
   #memberOptions(at: number): MemberOptions {
     const { size, named = false } = this.#options;
-    const peers = this.members.map((index) => (named ? this.nameOf(index) : this.addressOf(index)));
+    const peers = this.founderIndexes.map((index) =>
+      named ? this.namedAddressOf(index) : this.addressOf(index),
+    );
     return {
       nodeId: `m${String(at + 1)}`,
       dataDir: this.#dataDir(at),

@@ -40,13 +40,13 @@ export function probeThroughWire(response: PeerProbeResponse): PeerProbeResponse
   return decodeProbe(Probe.responseDeserialize(bytes));
 }
 
-export function callThroughWire(call: AdministerCall): AdministerCall {
+export function administerCallThroughWire(call: AdministerCall): AdministerCall {
   const { Administer } = wire.PeerService.service;
   const bytes = Administer.requestSerialize(encodeAdminister(call));
   return decodeAdminister(Administer.requestDeserialize(bytes));
 }
 
-export function resultThroughWire(result: AdministerResult): AdministerResult {
+export function administerResultThroughWire(result: AdministerResult): AdministerResult {
   const { Administer } = wire.PeerService.service;
   const bytes = Administer.responseSerialize(encodeAdministered(result));
   return decodeAdministered(Administer.responseDeserialize(bytes));

@@ -43,7 +43,7 @@ interface CopyRef {
 export class AllocationDriver {
   readonly cluster: StateFixture;
   readonly view: ClusterView;
-  readonly moves: DesiredMoves = new DesiredMoves();
+  readonly desiredMoves: DesiredMoves = new DesiredMoves();
   /** All applied decisions, oldest first. */
   readonly steps: AllocationStep[] = [];
   nowMs = 1_000;
@@ -86,7 +86,10 @@ export class AllocationDriver {
       imbalanceAfter: 0,
     };
     // The second argument is the plan ID, in the form `p<leader epoch>-<number>`.
-    this.moves.adopt(result, `p1-${String(this.#balancerResultNo)}`, { topologyNo, indicesNo });
+    this.desiredMoves.adopt(result, `p1-${String(this.#balancerResultNo)}`, {
+      topologyNo,
+      indicesNo,
+    });
   }
 
   /** Runs the balancer (`Planner`) to completion, and adopts its result as the desired moves. */
@@ -110,7 +113,7 @@ export class AllocationDriver {
     return nextDecisions(this.view, {
       leaderStats: this.leaderStats,
       newId: () => this.cluster.freshId(),
-      moves: this.moves,
+      moves: this.desiredMoves,
     });
   }
 
@@ -141,7 +144,7 @@ export class AllocationDriver {
     for (let round = 0; round < 1_000; round += 1) {
       const steps = this.planAndApply();
       all.push(...steps);
-      const hasUncheckedWork = this.view.pending.hasReady || this.moves.hasMore;
+      const hasUncheckedWork = this.view.pending.hasReady || this.desiredMoves.hasMore;
       if (steps.length === 0 && !hasUncheckedWork) return all;
     }
     throw new Error("planning did not end within 1,000 rounds");
@@ -164,7 +167,7 @@ export class AllocationDriver {
   }
 
   /** Completes the recovery of an initializing copy. */
-  start(copy: CopyRef): void {
+  completeRecovery(copy: CopyRef): void {
     this.apply(this.cluster.startCommand(copy.name, copy.slot, copy.shard));
   }
 
@@ -176,7 +179,7 @@ export class AllocationDriver {
       const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;
       // Entries of the kind "place" may remain: they only propose a node for an unassigned copy.
-      if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
+      if (this.desiredMoves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");
   }
@@ -187,7 +190,7 @@ export class AllocationDriver {
       this.planAndApplyAll();
       const copies = this.recoveringCopies();
       if (copies.length === 0) return;
-      for (const copy of copies) this.start(copy);
+      for (const copy of copies) this.completeRecovery(copy);
     }
     throw new Error("recoveries did not end within 1,000 rounds");
   }

@@ -48,7 +48,7 @@ export class BusyCluster {
     const leader = this.leader;
     const hasAllFeatures = true;
     for (let added = 0; added < count; added += 1) {
-      const node = leader.addNode(`n${String(this.#nodeIds.length + 1)}`, hasAllFeatures);
+      const node = leader.createNode(`n${String(this.#nodeIds.length + 1)}`, hasAllFeatures);
       this.#nodeIds.push(node.nodeId);
       node.bytesOf = (shard) => this.#bytesByShard.get(keyOf(shard)) ?? 0;
       node.onRecovery = (shard) => {
@@ -77,7 +77,7 @@ export class BusyCluster {
   }
 
   /** Lets the moves of the setup finish, then skips two hours, so that no move counts as recent. */
-  async ageTwoHours(): Promise<void> {
+  async endSetup(): Promise<void> {
     await this.advance(10_000);
     this.leader.clock.wallOffsetMs += 2 * hourMs;
     this.#lastSetupMoveSeq = this.leader.plane.fixture.state.lastMoveSeq;
@@ -149,7 +149,7 @@ export class BusyCluster {
   }
 
   /** Returns the key of each shard that began a move less than an hour after its previous one. */
-  movedTwice(): string[] {
+  shardsMovedTwice(): string[] {
     const lastMoveMsByShard = new Map<string, number>();
     return this.moves().flatMap((move) => {
       const key = keyOf(move);

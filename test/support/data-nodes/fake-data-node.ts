@@ -52,13 +52,13 @@ export class FakeDataNode {
   /** Shard limit of the Go data node, or 0 for no limit. */
   maxShards = 0;
   /** The next shard requests (create, update, delete) fail with these messages, one each. */
-  readonly failures: string[] = [];
+  readonly errorsToReturn: string[] = [];
   /** Number of upcoming shard requests that are lost, and so time out. */
   requestsToLoseCount = 0;
   /** Received shard requests, such as `create logs/0`. */
   readonly shardRequests: string[] = [];
   /** The same requests, with all their fields. */
-  readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
+  readonly fullShardRequests: (ShardRequest & ShardRequestAuthority)[] = [];
   /** Cluster UUID and newest leader epoch (Raft term) that the node has accepted. */
   clusterUuid = "";
   epoch = 0;
@@ -83,7 +83,7 @@ export class FakeDataNode {
   }
 
   /** Sorted keys (`index/shard`) of the shards that the process has open. */
-  get shards(): string[] {
+  get loadedShardKeys(): string[] {
     return [...this.#loadedShards.keys()].sort();
   }
 
@@ -207,8 +207,8 @@ export class FakeDataNode {
 
   #execute(request: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
     this.shardRequests.push(`${request.kind} ${keyOf(request)}`);
-    this.received.push({ ...request, ...authority });
-    const injectedError = this.failures.shift();
+    this.fullShardRequests.push({ ...request, ...authority });
+    const injectedError = this.errorsToReturn.shift();
     if (injectedError !== undefined) return errorResponse(grpcStatus.internal, injectedError);
     return this.capable ? this.#executeAsCapable(request, authority) : this.#executeAsGo(request);
   }

@@ -99,17 +99,17 @@ export class LeaderFixture {
     }
     fixture.plane.setLeading(true);
     for (let n = 1; n <= (options.capable ?? 0); n += 1) {
-      await fixture.join(fixture.addNode(`n${String(n)}`, true));
+      await fixture.join(fixture.createNode(`n${String(n)}`, true));
     }
     for (let n = 1; n <= (options.go ?? 0); n += 1) {
-      await fixture.join(fixture.addNode(`g${String(n)}`, false));
+      await fixture.join(fixture.createNode(`g${String(n)}`, false));
     }
     await fixture.clock.advance(200); // Runs the first health checks.
     return fixture;
   }
 
   /** Creates a node without registering it. A `capable` node has all optional features. */
-  addNode(nodeId: string, capable: boolean): FakeDataNode {
+  createNode(nodeId: string, capable: boolean): FakeDataNode {
     const node = new FakeDataNode(nodeId, 9_400 + this.#nodes.size, capable);
     this.#nodes.set(nodeId, node);
     node.wait = (ms) => pause(this.clock, ms);
@@ -154,7 +154,7 @@ export class LeaderFixture {
   }
 
   /** Counts the copies of the index by state, such as `STARTED 20`. */
-  states(name: string): string {
+  stateCounts(name: string): string {
     const counts = new Map<string, number>();
     for (const copy of this.copies(name)) {
       counts.set(copy.state, (counts.get(copy.state) ?? 0) + 1);
@@ -166,7 +166,7 @@ export class LeaderFixture {
   }
 
   /** Counts the started copies of the index on each node, in the order of the node IDs. */
-  perNode(name: string): number[] {
+  startedPerNode(name: string): number[] {
     return this.#countStartedPerNode(this.copies(name));
   }
 

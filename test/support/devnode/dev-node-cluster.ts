@@ -76,15 +76,18 @@ export class DevNodeCluster {
   /** Data nodes of other implementations, which a test adds to the network. */
   readonly otherNodes: ReachableNode[] = [];
   /** The disk of each node, by node ID. */
-  readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
+  readonly disks: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
-  readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
+  readonly acknowledgedWrites: Map<string, AcknowledgedWrite> = new Map<
+    string,
+    AcknowledgedWrite
+  >();
   /** Bodies sent since the last acknowledged write of a document, by `indexUuid/shard/id`. */
   readonly #unacknowledgedBodies = new Map<string, Set<string>>();
   /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
   /** Reasons for which {@link restore} had to wait, oldest first. */
-  readonly restoreWaits: string[] = [];
+  readonly restoreWaitReasons: string[] = [];
   networkConditions: NetworkConditions = healthyNetwork;
   pendingWritesCount = 0;
   readonly #masterApi: DirectCall;
@@ -163,7 +166,7 @@ export class DevNodeCluster {
       ...machine,
     });
     this.nodes.set(nodeId, node);
-    this.files.set(nodeId, files);
+    this.disks.set(nodeId, files);
     return node;
   }
 
@@ -219,7 +222,10 @@ export class DevNodeCluster {
     const restored = await reconcileRestoredCluster(
       { ...backup, version: counters.version },
       { clusterUuid: backup.clusterUuid, epoch: counters.epoch },
-      { onWait: (reason) => this.restoreWaits.push(reason), signal: new AbortController().signal },
+      {
+        onWait: (reason) => this.restoreWaitReasons.push(reason),
+        signal: new AbortController().signal,
+      },
       {
         clock,
         log: silentLogger,
@@ -306,7 +312,7 @@ export class DevNodeCluster {
     } finally {
       this.pendingWritesCount -= 1;
     }
-    this.acknowledged.set(key, { indexUuid: index.uuid, shard, id, body });
+    this.acknowledgedWrites.set(key, { indexUuid: index.uuid, shard, id, body });
     this.#unacknowledgedBodies.delete(key);
     return true;
   }
@@ -315,7 +321,7 @@ export class DevNodeCluster {
   writesLostOnCopies(indexName: string): string[] {
     const index = this.plane.fixture.index(indexName);
     const lost: string[] = [];
-    for (const [key, write] of this.acknowledged) {
+    for (const [key, write] of this.acknowledgedWrites) {
       if (write.indexUuid !== index.uuid) continue;
       for (const copy of index.shards[write.shard]?.copies ?? []) {
         if (!isActive(copy)) continue;
@@ -331,7 +337,7 @@ export class DevNodeCluster {
   writesLostEverywhere(indexName: string): string[] {
     const { uuid } = this.plane.fixture.index(indexName);
     const missing: string[] = [];
-    for (const [key, write] of this.acknowledged) {
+    for (const [key, write] of this.acknowledgedWrites) {
       if (write.indexUuid !== uuid) continue;
       const bodies = [...this.nodes.values()].map((node) => storedBody(node, write));
       const isStored = bodies.some((body) => this.#isAcceptableBody(key, body));
@@ -343,7 +349,7 @@ export class DevNodeCluster {
   /** Returns true if `body` belongs to the last acknowledged write or to a later attempt. */
   #isAcceptableBody(key: string, body: string | undefined): boolean {
     if (body === undefined) return false;
-    if (body === this.acknowledged.get(key)?.body) return true;
+    if (body === this.acknowledgedWrites.get(key)?.body) return true;
     return this.#unacknowledgedBodies.get(key)?.has(body) === true;
   }
 

@@ -23,7 +23,7 @@ export type FakeResponse = "ok" | "not-acknowledged" | status;
 
 export class FakeMaster {
   readonly registrations: RegisterNodeRequest__Output[] = [];
-  readonly heartbeats: string[] = [];
+  readonly heartbeatNodeIds: string[] = [];
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
   /** Reports of started and of failed shard copies. */
@@ -58,12 +58,12 @@ export class FakeMaster {
     this.#server = undefined;
   }
 
-  get unregistered(): string[] {
+  get unregisteredNodeIds(): string[] {
     return this.unregistrations.map((request) => request.node_id);
   }
 
   /** Returns the process UUID in the node's latest registration. It changes with each restart. */
-  processOf(nodeId: string): string | undefined {
+  processUuidOf(nodeId: string): string | undefined {
     return this.registrations.findLast((request) => request.node_id === nodeId)?.process_uuid;
   }
 
@@ -75,7 +75,7 @@ export class FakeMaster {
   #handlers(): UntypedServiceImplementation {
     const { registrations, unregistrations, started, failed } = this;
     const recordHeartbeat = ({ node_id, stats }: NodeHeartbeatRequest__Output): void => {
-      this.heartbeats.push(node_id);
+      this.heartbeatNodeIds.push(node_id);
       this.heartbeatStats.push(stats);
     };
     return {

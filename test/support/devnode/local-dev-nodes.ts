@@ -70,7 +70,7 @@ export class DevNodeClient {
   }
 
   /** Returns the statistics of the node's only shard. Throws unless it has exactly one. */
-  async shard(): Promise<ShardStats__Output> {
+  async onlyShardStats(): Promise<ShardStats__Output> {
     const { shards } = await this.stats();
     if (shards[0] === undefined || shards.length !== 1) throw new Error("not exactly one shard");
     return shards[0];
@@ -130,7 +130,7 @@ export class LocalDevNodes {
   }
 
   /** Starts a node on a free port, with short heartbeat and retry intervals. */
-  async node(nodeId: string, options: NodeOverrides = {}): Promise<DevNodeHandle> {
+  async startNode(nodeId: string, options: NodeOverrides = {}): Promise<DevNodeHandle> {
     const handle = await startDevNode(
       {
         nodeId,
@@ -162,7 +162,7 @@ export class LocalDevNodes {
     return handle;
   }
 
-  client(node: DevNodeHandle): DevNodeClient {
+  openClient(node: DevNodeHandle): DevNodeClient {
     const client = new DevNodeClient(node.address);
     this.#clients.push(client);
     return client;

@@ -8,7 +8,7 @@ import type { Clock } from "../../../src/base/clock.js";
 import type { PeerLinks } from "../../../src/devnode/document-calls.js";
 import type { DialedLink } from "../../../src/devnode/go-registration.js";
 import type { RecoverChunk__Output } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
-import { limitedCall, type Limits } from "../limited-call.js";
+import { limitedCall, type DeadlineAndSignal } from "../limited-call.js";
 
 export interface NetworkCall {
   /** `host:port` of the receiver. */
@@ -46,7 +46,7 @@ export type NodeCaller = (
   to: string,
   method: string,
   request: object,
-  limits: Limits,
+  limits: DeadlineAndSignal,
 ) => Promise<object>;
 
 export function nodeCallerOver(network: Pick<NodeNetwork, "callNode">, clock: Clock): NodeCaller {

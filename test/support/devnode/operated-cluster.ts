@@ -60,25 +60,25 @@ export class OperatedCluster {
   }
 
   stopNode(nodeId: string): Promise<void> {
-    return this.finish(this.cluster.node(nodeId).stop());
+    return this.runUntilDone(this.cluster.node(nodeId).stop());
   }
 
   /** Writes a document to shard 0. Throws unless the write is acknowledged. */
   async write(indexName: string, id: string): Promise<void> {
     const write = this.cluster.write(indexName, 0, { id, body: id });
-    const isAcknowledged = await this.finish(write);
+    const isAcknowledged = await this.runUntilDone(write);
     if (!isAcknowledged) throw new Error(`${id} was not acknowledged`);
   }
 
   /** Restores the masters from a backup, and waits until the nodes have reported their shards. */
   async restore(backup: ClusterState): Promise<void> {
-    await this.finish(this.cluster.restore(backup), 400_000);
+    await this.runUntilDone(this.cluster.restore(backup), 400_000);
     await this.cluster.clock.advance(15_000);
   }
 
   /** Runs the command-line tool quidditch-admin against this cluster. */
   admin(argumentsText: string): ReturnType<typeof runSimulatedAdmin> {
-    return this.finish(runSimulatedAdmin(this.cluster, argumentsText));
+    return this.runUntilDone(runSimulatedAdmin(this.cluster, argumentsText));
   }
 
   propose(command: Command): Promise<void> {
@@ -106,7 +106,7 @@ export class OperatedCluster {
   call<Response>(method: string, request: object = {}): Promise<Response> {
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     const callHandler = serviceOf(this.cluster);
-    return this.finish(callHandler(method, request, caller) as Promise<Response>);
+    return this.runUntilDone(callHandler(method, request, caller) as Promise<Response>);
   }
 
   /** Returns the problems that the master currently diagnoses in the cluster. */
@@ -114,14 +114,14 @@ export class OperatedCluster {
     const monitor = findingsMonitorOf(this.cluster);
     const isForwarded = false; // The caller is a client, not another master.
     try {
-      return await this.finish(monitor.report(isForwarded));
+      return await this.runUntilDone(monitor.report(isForwarded));
     } finally {
       monitor.close();
     }
   }
 
   /** Advances the virtual time until `work` settles, and returns its result. */
-  async finish<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
+  async runUntilDone<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
     const hasSettled = await this.cluster.clock.advanceUntil(settledProbe(work), atMostMs);
     if (!hasSettled) throw new Error(`the work did not end within ${atMostMs} ms`);
     return work;

@@ -73,7 +73,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   ];
   if (!hasSettled) violations.push("the shards did not become complete");
   return {
-    acknowledgedCount: cluster.acknowledged.size,
+    acknowledgedCount: cluster.acknowledgedWrites.size,
     actionCounts: Object.fromEntries(injector.actionCounts),
     violations,
     copies: describeCopies(cluster),

@@ -9,26 +9,26 @@ import { createServer, type Server } from "node:http";
 import { MasterClient } from "../master-client.js";
 import { freePorts, eventually } from "../processes.js";
 import { GoDataNodeClient } from "./go-data-node-client.js";
-import { goProgram } from "./old-cluster.js";
+import { newGoProcess } from "./old-cluster.js";
 
-export interface Coordination {
+export interface CoordinationNode {
   /** Port of the REST API. */
   readonly port: number;
   close(): Promise<void>;
 }
 
 /** Runs the Go binary in `goFolder` if given, or the stub. Files and logs go into `folder`. */
-export async function startCoordination(
+export async function startCoordinationNode(
   folder: string,
   goFolder: string | undefined,
   masterAddress: string,
-): Promise<Coordination> {
+): Promise<CoordinationNode> {
   const [rest_port = 0, grpc_port, metrics_port] = await freePorts(3);
   if (goFolder === undefined) return startStub(rest_port, masterAddress);
   const ports = { rest_port, grpc_port, metrics_port };
   const config = { ...ports, master_addr: masterAddress, python_enabled: false };
   const name = "new-coordination";
-  const node = goProgram(folder, goFolder, { program: "go-coordination", name, config });
+  const node = newGoProcess(folder, goFolder, { program: "go-coordination", name, config });
   node.start();
   const url = `http://127.0.0.1:${String(rest_port)}/`;
   const isUp = async (): Promise<true | undefined> => (await fetch(url)).ok || undefined;
@@ -42,7 +42,7 @@ export async function startCoordination(
   };
 }
 
-async function startStub(port: number, masterAddress: string): Promise<Coordination> {
+async function startStub(port: number, masterAddress: string): Promise<CoordinationNode> {
   const master = new MasterClient(masterAddress);
   const server: Server = createServer((request, response) => {
     const indexName = /^\/([^/]+)\/_search$/.exec(request.url ?? "")?.[1] ?? "";
@@ -77,7 +77,7 @@ async function countDocuments(master: MasterClient, indexName: string): Promise<
       throw new Error(`shard ${String(shard)} of ${indexName} is not started`);
     }
     const client = new GoDataNodeClient(node.grpc_port);
-    total += await client.count(indexName, shard);
+    total += await client.countDocuments(indexName, shard);
     client.close();
   }
   return total;

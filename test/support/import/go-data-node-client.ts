@@ -18,7 +18,7 @@ export class GoDataNodeClient {
   }
 
   /** Returns true, so that it can be a probe of `eventually`, which retries after undefined. */
-  async create(indexName: string, shard: number): Promise<true> {
+  async createShard(indexName: string, shard: number): Promise<true> {
     const request = { index_name: indexName, shard_id: shard };
     await unary<CreateShardResponse__Output>((deadline, callback) => {
       this.#dataService.CreateShard(request, { deadline }, callback);
@@ -26,11 +26,11 @@ export class GoDataNodeClient {
     return true;
   }
 
-  async put(indexName: string, shard: number, documentId: string): Promise<void> {
+  async putDocument(indexName: string, shard: number, documentId: string): Promise<void> {
     await this.#documentClient.put(indexName, shard, documentId);
   }
 
-  async count(indexName: string, shard: number): Promise<number> {
+  async countDocuments(indexName: string, shard: number): Promise<number> {
     const query = Buffer.from('{"match_all":{}}');
     const request = { index_name: indexName, shard_id: shard, query };
     const response = await unary<SearchResponse__Output>((deadline, callback) => {

@@ -43,7 +43,7 @@ export interface OldCluster {
 }
 
 /** Writes the config file of a binary in `goFolder` into `folder`. Does not start the process. */
-export function goProgram(
+export function newGoProcess(
   folder: string,
   goFolder: string,
   { program, name, config }: { program: string; name: string; config: object },
@@ -92,7 +92,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
   const masterConfig = { raft_port: portAt(1), grpc_port: portAt(0) };
-  const goMaster = goProgram(folder, goFolder, {
+  const goMaster = newGoProcess(folder, goFolder, {
     program: "go-master",
     name: "old",
     config: masterConfig,
@@ -106,7 +106,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   for (const [position, name] of nodeIds.entries()) {
     const [grpc_port, metrics_port] = [portAt(2 + position), portAt(5 + position)];
     const nodeConfig = { grpc_port, metrics_port, master_addr: master };
-    const node = goProgram(folder, goFolder, { program: "go-data", name, config: nodeConfig });
+    const node = newGoProcess(folder, goFolder, { program: "go-data", name, config: nodeConfig });
     dataNodes.set(name, node);
     node.start();
   }
@@ -116,7 +116,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   const [rest_port, grpc_port, metrics_port] = [portAt(8), portAt(9), portAt(10)];
   const ownPorts = { rest_port, grpc_port, metrics_port };
   // The coordination node serves the REST API.
-  const coordination = goProgram(folder, goFolder, {
+  const coordination = newGoProcess(folder, goFolder, {
     program: "go-coordination",
     name: "old-coordination",
     config: { ...ownPorts, master_addr: master, python_enabled: false },
@@ -214,10 +214,10 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     const shards = Object.values(shardsByNumber);
     for (const [offset, { shard_id: shard, allocation }] of shards.entries()) {
       const client = new GoDataNodeClient(portById.get(allocation?.node_id ?? "") ?? 0);
-      await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
+      await eventually("a data node answers", () => client.createShard(name, shard), timeoutMs);
       const documentCount = documentCounts[name] ?? 1;
       for (let id = offset; id < documentCount; id += shards.length)
-        await client.put(name, shard, `d${String(id)}`);
+        await client.putDocument(name, shard, `d${String(id)}`);
       client.close();
     }
   };
@@ -251,8 +251,8 @@ async function fillCopiesIndex(
   const unlistedNodeId = nodeIds.find((nodeId) => nodeId !== routedNodeId) ?? "";
   for (const nodeId of [routedNodeId ?? "", unlistedNodeId]) {
     const client = new GoDataNodeClient(portById.get(nodeId) ?? 0);
-    await client.create("copies", 0);
-    if (nodeId === unlistedNodeId) await client.put("copies", 0, "d0");
+    await client.createShard("copies", 0);
+    if (nodeId === unlistedNodeId) await client.putDocument("copies", 0, "d0");
     client.close();
   }
 }

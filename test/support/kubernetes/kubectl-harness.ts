@@ -33,7 +33,8 @@ export class KubectlHarness {
   /** The master's API writes, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
   /** Hook for the master's requests. If it returns a response, the server is not called. */
-  responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
+  interceptRequest: (method: KubeMethod, path: string) => KubeResponse | undefined = () =>
+    undefined;
   #reconciler: { readonly close: () => void };
 
   private constructor(leader: LeaderFixture) {
@@ -164,7 +165,7 @@ export class KubectlHarness {
         const what = `${method} ${path.replace(`${basePath}/`, "").replace(/\?.*/, "")}`;
         this.writes.push({ what, atMs: this.leader.clock.monotonicMs() });
       }
-      return this.responseFor(method, path) ?? (await this.client.call(method, path, options));
+      return this.interceptRequest(method, path) ?? (await this.client.call(method, path, options));
     });
   }
 }

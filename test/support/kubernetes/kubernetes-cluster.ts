@@ -62,12 +62,12 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     options: KubernetesClusterOptions,
   ): Promise<KubernetesCluster<Env>> {
     const cluster = new KubernetesCluster(environment, options);
-    for (const at of cluster.indexes) await cluster.restart(at);
+    for (const at of cluster.masterNumbers) await cluster.restart(at);
     return cluster;
   }
 
   /** The number `at` of each master, running or not: 0, 1, … */
-  get indexes(): number[] {
+  get masterNumbers(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
@@ -89,7 +89,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   /** Waits until one of `candidates` is the leader, and returns its number. */
-  async leader(candidates: readonly number[] = this.indexes): Promise<number> {
+  async leader(candidates: readonly number[] = this.masterNumbers): Promise<number> {
     const isLeader = (at: number): boolean =>
       this.#processes[at]?.member.controlPlane.leader().isSelf === true;
     await this.environment.until("there is a leader", () => candidates.some(isLeader));
@@ -97,7 +97,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   others(at: number): number[] {
-    return this.indexes.filter((other) => other !== at);
+    return this.masterNumbers.filter((other) => other !== at);
   }
 
   /** Lets time pass until `call` is settled. */
@@ -167,7 +167,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
       return await proposeOn(at);
     } catch (thrown) {
       const { nodeId } = this.member(at).controlPlane.leader();
-      const leader = this.indexes.find((other) => nodeIdOf(other) === nodeId);
+      const leader = this.masterNumbers.find((other) => nodeIdOf(other) === nodeId);
       const mustForward = MasterError.from(thrown).code === "falling_behind";
       if (!mustForward || leader === undefined || !this.isRunning(leader)) throw thrown;
       return await proposeOn(leader);
@@ -229,7 +229,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
 
   /** Waits until the running masters have applied the same entries. Throws if states differ. */
   async untilAgreed(): Promise<void> {
-    const running = this.indexes.filter((at) => this.isRunning(at));
+    const running = this.masterNumbers.filter((at) => this.isRunning(at));
     const statuses = (): (KubernetesStatus | undefined)[] =>
       running.map((at) => this.member(at).status());
     await this.environment.until("all masters have applied the same entries", () => {
@@ -242,7 +242,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
 
   async close(): Promise<void> {
     this.heal();
-    for (const at of this.indexes) {
+    for (const at of this.masterNumbers) {
       if (!this.isRunning(at)) continue;
       this.resume(at);
       await this.stop(at);

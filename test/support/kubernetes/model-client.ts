@@ -143,9 +143,9 @@ export class ModelClient implements KubeApi {
           return;
         }
         this.#server.whenEtcdResponds(() => {
-          const isDropped = createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs;
+          const isDropped = createsLogObject && sentMs <= this.#server.dropsLogCreatesSentUntilMs;
           if (isDropped) return;
-          this.#server.sentMs = sentMs;
+          this.#server.currentRequestSentMs = sentMs;
           const response = this.#server.respond(method, path, bodyJson);
           if (sendsResponse) sendResponse(response);
         });

@@ -73,14 +73,14 @@ export class ModelServer {
   #compactedVersion = 0;
   #uidCounter = 0;
   /** Number of upcoming requests that get status 429. */
-  throttledCount = 0;
+  requestsToThrottleCount = 0;
   /** `ModelClient` drops each POST of a QuidditchLog sent at or before this time. Default: none. */
-  losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
+  dropsLogCreatesSentUntilMs: number = Number.NEGATIVE_INFINITY;
   retryAfterMs = 1000; // Sent with status 429 to throttled requests.
   /** True while etcd has reached its quota and rejects writes. */
-  isFull = false;
+  isEtcdFull = false;
   /** Set by `ModelClient` before each request, for use in `onStored`. Infinity before the first. */
-  sentMs: number = Number.POSITIVE_INFINITY;
+  currentRequestSentMs: number = Number.POSITIVE_INFINITY;
   /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
 
@@ -132,11 +132,11 @@ export class ModelServer {
   }
 
   /** Pauses etcd, so that requests wait until `resumeEtcd`. */
-  stall(): void {
+  stallEtcd(): void {
     this.#stalledRequests ??= [];
   }
 
-  resume(): void {
+  resumeEtcd(): void {
     const waiting = this.#stalledRequests ?? [];
     this.#stalledRequests = undefined;
     for (const request of waiting) request();
@@ -153,8 +153,8 @@ export class ModelServer {
     // The Date header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
     try {
-      if (this.throttledCount > 0) {
-        this.throttledCount -= 1;
+      if (this.requestsToThrottleCount > 0) {
+        this.requestsToThrottleCount -= 1;
         throw new StatusError(429, "Too many requests, please try again later.", this.retryAfterMs);
       }
       return { ...this.#dispatch(method, path, bodyJson), retryAfterMs: 0, dateMs };
@@ -271,7 +271,9 @@ export class ModelServer {
     // /GROUP/namespaces/NAMESPACE/PLURAL[/NAME[/status]], where GROUP is like `api/v1`.
     const match = /^\/(.+)\/namespaces\/([^/]+)\/([^/]+)(?:\/([^/]+)(\/status)?)?$/.exec(pathname);
     const [, group = "", namespace = "", plural = "", name = "", status = ""] = match ?? [];
-    const resource = resources.find((known) => known.group === group && known.plural === plural);
+    const resource = resources.find(
+      (known) => known.groupVersionPath === group && known.plural === plural,
+    );
     const isStatus = status !== "";
     const isServed = resource !== undefined && !this.#removedPlurals.has(plural);
     if (!isServed || (isStatus && !resource.hasStatus))
@@ -423,7 +425,7 @@ export class ModelServer {
   }
 
   #commitIfFits(collection: Collection, type: ObjectEvent["type"], object: KubeBody): StoredObject {
-    if (this.isFull) throw new StatusError(500, "etcdserver: mvcc: database space exceeded");
+    if (this.isEtcdFull) throw new StatusError(500, "etcdserver: mvcc: database space exceeded");
     if (JSON.stringify(object).length > etcdBytesMax) {
       throw new StatusError(500, "etcdserver: request is too large");
     }
@@ -477,7 +479,7 @@ function validatedFields(
   const { metadata, ...fields } = body;
   if (resource.schema === undefined) return fields; // Built-in kinds are not validated.
   const { apiVersion, kind } = fields;
-  const [, group = "", version = ""] = resource.group.split("/"); // apis/GROUP/VERSION
+  const [, group = "", version = ""] = resource.groupVersionPath.split("/"); // apis/GROUP/VERSION
   if (apiVersion !== `${group}/${version}` || kind !== resource.kind) {
     throw new StatusError(400, `the object is no ${resource.kind} of ${group}/${version}`);
   }

@@ -19,7 +19,7 @@ export interface RecordedRequest {
 export class RejectingProxy {
   readonly requests: RecordedRequest[] = [];
   /** Requests for which this returns true get status 429 with `Retry-After: 5`. */
-  isRejected: (request: RecordedRequest) => boolean = () => false;
+  shouldReject: (request: RecordedRequest) => boolean = () => false;
   readonly #access: KubeAccess;
   readonly #agent: Agent;
   readonly #server: Server;
@@ -58,7 +58,7 @@ export class RejectingProxy {
     const { method = "", url = "" } = request;
     const recorded = toRecordedRequest(method, url);
     this.requests.push(recorded);
-    if (!this.isRejected(recorded)) {
+    if (!this.shouldReject(recorded)) {
       this.#forward(request, response);
       return;
     }

@@ -8,7 +8,7 @@ import type { Schema } from "./schema.js";
 
 export interface Resource {
   /** API group and version as a URL path, such as `apis/quidditch.io/v1`. */
-  readonly group: string;
+  readonly groupVersionPath: string;
   readonly plural: string;
   readonly kind: string;
   /** Undefined for built-in kinds, which are stored without validation. */
@@ -39,7 +39,7 @@ export function crdTexts(): readonly string[] {
 function customResources(crdText: string): Resource[] {
   const { group, names, versions } = (parse(crdText) as CustomResourceDefinition).spec;
   return versions.map(({ name, subresources, schema }) => ({
-    group: `apis/${group}/${name}`,
+    groupVersionPath: `apis/${group}/${name}`,
     plural: names.plural,
     kind: names.kind,
     schema: schema.openAPIV3Schema,
@@ -48,7 +48,7 @@ function customResources(crdText: string): Resource[] {
 }
 
 function builtIn(path: string, plural: string, kind: string): Resource {
-  return { group: path, plural, kind, schema: undefined, hasStatus: false };
+  return { groupVersionPath: path, plural, kind, schema: undefined, hasStatus: false };
 }
 
 export const resources: readonly Resource[] = [

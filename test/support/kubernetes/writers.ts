@@ -24,15 +24,14 @@ export class Writers {
   #isStopped = false;
   #lastAcknowledgedMs: number;
   /** Number of writes by outcome: `done`, or the error code. */
-  readonly counts: Map<string, number> = new Map<string, number>();
+  readonly countsByOutcome: Map<string, number> = new Map<string, number>();
   /** The longest time in which no write was acknowledged. */
   longestGapMs = 0;
 
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
-    // `cluster.indexes` are the numbers of the masters, not OpenSearch indices.
-    this.#clientLoops = cluster.indexes.flatMap((master) =>
+    this.#clientLoops = cluster.masterNumbers.flatMap((master) =>
       Array.from({ length: clientsPerMaster }, (_, client) => this.#runClient(master, client)),
     );
   }
@@ -44,11 +43,11 @@ export class Writers {
   }
 
   /** Stops the writes, waits until all masters agree, and checks the state. */
-  async finish(): Promise<void> {
+  async stopAndCheck(): Promise<void> {
     await this.stop();
     const cluster = this.#cluster;
     await cluster.untilAgreed();
-    const runningMaster = cluster.indexes.find((master) => cluster.isRunning(master)) ?? 0;
+    const runningMaster = cluster.masterNumbers.find((master) => cluster.isRunning(master)) ?? 0;
     const read = cluster.plane(runningMaster).read("linearizable", { budgetMs: readTimeoutMs });
     const { indices } = (await cluster.settle(read)).state;
     const mismatches = [...this.#expectedByIndex].filter(([name, expected]) => {
@@ -67,7 +66,7 @@ export class Writers {
   }
 
   get acknowledgedCount(): number {
-    return this.counts.get("done") ?? 0;
+    return this.countsByOutcome.get("done") ?? 0;
   }
 
   /** Creates indices until it is stopped, and deletes every third one again. */
@@ -108,6 +107,6 @@ export class Writers {
   }
 
   #countOutcome(outcome: string): void {
-    this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
+    this.countsByOutcome.set(outcome, (this.countsByOutcome.get(outcome) ?? 0) + 1);
   }
 }

@@ -65,7 +65,7 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
 }
 
 /** Formats each document as a line, sorted by ID. Omits deletion markers, which have no body. */
-export function contentOf(documents: Iterable<StoredDocument>): string[] {
+export function documentLinesOf(documents: Iterable<StoredDocument>): string[] {
   const lines = [...documents].flatMap(({ id, term, sequence, version, body }) => {
     if (body === undefined) return [];
     return [`${id} ${term}/${sequence} v${version} ${Buffer.from(body).toString()}`];
@@ -127,7 +127,7 @@ function asShardStore(store: MemoryStore, folder: string, deps: MemoryEngineDeps
     search: (query) =>
       readFromDisk(() => {
         if (query.length === 0) throw new Error("the query is empty");
-        return Buffer.from(JSON.stringify(contentOf(store.documents.values())));
+        return Buffer.from(JSON.stringify(documentLinesOf(store.documents.values())));
       }),
     close: () => Promise.resolve(),
   };

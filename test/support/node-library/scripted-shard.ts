@@ -12,14 +12,14 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { settledProbe } from "../virtual-clock.js";
 import { LibraryNode, type LibraryNodeOptions } from "./library-node.js";
-import { contentOf } from "./memory-engine.js";
+import { documentLinesOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
 
 export class ScriptedShard {
   readonly cluster: DevNodeCluster;
   readonly nodes: readonly LibraryNode[];
   /** Routes each read and write to the primary. */
-  readonly documents: Documents;
+  readonly client: Documents;
   /** Total numbers of log entries and documents that recovering copies have fetched. */
   readonly fetched: { entriesCount: number; documentsCount: number } = {
     entriesCount: 0,
@@ -43,7 +43,7 @@ export class ScriptedShard {
       stopping: new AbortController().signal,
       engine: { kind: "memory-1" },
     };
-    this.documents = new Router(routerDeps, "client", tuning.batchBytesTarget);
+    this.client = new Router(routerDeps, "client", tuning.batchBytesTarget);
   }
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
@@ -55,7 +55,7 @@ export class ScriptedShard {
     for (const node of shard.nodes) shard.start(node);
     await cluster.clock.advance(1000); // Lets the nodes register.
     await cluster.createIndex("books", 1, nodesCount - 1);
-    await shard.untilComplete();
+    await shard.untilAllStarted();
     return shard;
   }
 
@@ -83,7 +83,7 @@ export class ScriptedShard {
     assert(isInTime, `the condition holds within 300 s: ${String(condition)}`);
   }
 
-  untilComplete(): Promise<void> {
+  untilAllStarted(): Promise<void> {
     return this.until(() => this.cluster.isComplete("books"));
   }
 
@@ -94,7 +94,7 @@ export class ScriptedShard {
   }
 
   write(operations: readonly Operation[]): Promise<Outcome[]> {
-    return this.resultOf(this.documents.write("books", operations));
+    return this.resultOf(this.client.write("books", operations));
   }
 
   /** Writes documents of 100 bytes each. `fill(0, 3)` writes d0, d1 and d2. */
@@ -108,6 +108,6 @@ export class ScriptedShard {
   async contentOn(node: LibraryNode): Promise<string[]> {
     const { log } = assertDefined(node.copies[0], "the node has a copy");
     const allDocuments = log.use((store) => store.scan("", Infinity)); // No start ID or limit.
-    return contentOf(await this.resultOf(allDocuments));
+    return documentLinesOf(await this.resultOf(allDocuments));
   }
 }

@@ -22,7 +22,7 @@ export interface LoadPlan {
 export interface Load {
   acknowledgedCount(): number;
   /** IDs of the documents that match `word`. Rejects if the client failed to write a document. */
-  readonly found: Promise<readonly string[]>;
+  readonly matchingIds: Promise<readonly string[]>;
 }
 
 export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load {
@@ -42,7 +42,7 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
     if (child.exitCode !== 0) throw new Error(`load.py failed: ${stderr.slice(0, 4000)}`);
     return hitIds;
   });
-  return { acknowledgedCount: () => acknowledgedCount, found: result };
+  return { acknowledgedCount: () => acknowledgedCount, matchingIds: result };
 }
 
 export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): Load {
@@ -64,6 +64,6 @@ export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): 
   };
   return {
     acknowledgedCount: () => bulk.stats.successful,
-    found: searchAfterBulk().finally(() => client.close()),
+    matchingIds: searchAfterBulk().finally(() => client.close()),
   };
 }

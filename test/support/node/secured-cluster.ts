@@ -23,7 +23,7 @@ export interface TestClient {
   readonly hasCertificate: boolean;
   /** HTTPS agent. Undefined if the client does not use TLS. */
   readonly agent: Agent | undefined;
-  readonly channel: ChannelCredentials;
+  readonly grpcCredentials: ChannelCredentials;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -107,13 +107,18 @@ export class SecuredCluster {
   /** Creates a client. With `role`, it presents a certificate of that role. */
   client(name: string, hasTls: boolean, role?: Role): TestClient {
     const common = { name, role, hasCertificate: role !== undefined, headers: {} };
-    if (!hasTls) return { ...common, agent: undefined, channel: credentials.createInsecure() };
+    if (!hasTls)
+      return { ...common, agent: undefined, grpcCredentials: credentials.createInsecure() };
     // Without a role, only the CA file is used, so the role "metrics" is an arbitrary choice.
     const paths = this.issue(role ?? "metrics", name);
     const ca = readFileSync(paths.ca);
     const identity = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };
     const agent = new Agent({ ca, ...identity, keepAlive: true });
-    return { ...common, agent, channel: credentials.createSsl(ca, identity?.key, identity?.cert) };
+    return {
+      ...common,
+      agent,
+      grpcCredentials: credentials.createSsl(ca, identity?.key, identity?.cert),
+    };
   }
 
   /** Returns one client for the token of each role, and one with an unknown token. */

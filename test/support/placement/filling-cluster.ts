@@ -7,7 +7,7 @@ import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
 import { AllocationDriver } from "../data-nodes/allocation-driver.js";
 import { anyTier, indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
-import { type RegistrationOptions, register } from "./rule-inputs.js";
+import { type RegistrationOptions, registerCommand } from "./rule-inputs.js";
 
 export const gib: number = 2 ** 30;
 const dayMs = 86_400_000;
@@ -23,7 +23,7 @@ export class FillingCluster {
 
   addNode(nodeId: string, options: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
     this.#totalBytesByNode.set(nodeId, totalBytes);
-    this.allocator.apply(register(nodeId, options));
+    this.allocator.apply(registerCommand(nodeId, options));
   }
 
   /** Adds nodes in zones with one-letter names. `addZones("ab", 2)` adds a0, a1, b0 and b1. */

@@ -13,31 +13,31 @@ export const hourMs = 3_600_000;
 export class LossCheckFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000); // Start time in ms.
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
-  readonly checks: LossChecks;
+  readonly scheduler: LossChecks;
   /** Errors logged by `scheduler`, or thrown by its first `tick`. */
   readonly errors: unknown[] = [];
   checksCount = 0;
   /** Performs one check in this thread. Tests replace this function to inject failures. */
-  run: WhatIfRunner["losses"] = (input, signal) => inlineWhatIf.losses(input, signal);
+  checkHook: WhatIfRunner["losses"] = (input, signal) => inlineWhatIf.losses(input, signal);
 
   constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
     const countAndCheck: WhatIfRunner["losses"] = (input, signal) => {
       this.checksCount += 1;
-      return this.run(input, signal);
+      return this.checkHook(input, signal);
     };
     const log = { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) };
     const { plane: controlPlane, clock } = this;
     const whatIf = { losses: countAndCheck };
-    this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf });
+    this.scheduler = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf });
     this.plane.setLeading(true);
     // The first tick of a new leader only schedules the first check.
-    this.checks.tick().catch((error: unknown) => this.errors.push(error));
+    this.scheduler.tick().catch((error: unknown) => this.errors.push(error));
   }
 
   /** Advances the clock, runs a check if one is due, and returns the warnings for operators. */
   async findingsAfter(elapsedMs: number): Promise<Finding[]> {
     this.clock.stall(elapsedMs);
-    await this.checks.tick();
-    return lossFindings(this.checks.result);
+    await this.scheduler.tick();
+    return lossFindings(this.scheduler.result);
   }
 }

@@ -297,7 +297,7 @@ export class PlannedCluster {
   }
 
   /** Yields items that describe the whole cluster, as a new leader sends them to its planner. */
-  *feed(): Generator<FeedItem, undefined> {
+  *allFeedItems(): Generator<FeedItem, undefined> {
     yield* feedOfState(this.state, this.nowMs);
     for (const nodeId of this.nodes.keys()) yield* this.statsItems(nodeId);
     for (const [key, bytes] of this.sizes) yield bytesItem(key, bytes);

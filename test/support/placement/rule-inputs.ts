@@ -87,7 +87,7 @@ export interface RegistrationOptions {
 }
 
 /** Builds a data node's registration. Default: a separate host, and no shard limit (0). */
-export function register(nodeId: string, options: RegistrationOptions = {}): NodeRegister {
+export function registerCommand(nodeId: string, options: RegistrationOptions = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = options;
   return nodeRegister(nodeId, {
     bindAddr: host,

@@ -101,7 +101,8 @@ export class Chaos {
   run(stepCount: number): void {
     for (let step = 0; step < stepCount; step += 1) {
       this[this.#randomAction()]();
-      if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.processReadys();
+      if (this.#random.below(3) > 0)
+        for (const member of this.cluster.liveMembers) member.processReadys();
     }
     for (const { event: raftEvent } of this.cluster.events) this.#count(raftEvent.event);
   }
@@ -119,7 +120,7 @@ export class Chaos {
     const payload = this.#nextPayload();
     const proposed = leader.node.propose([payload]);
     assert(proposed.ok, "a stable leader accepts proposals");
-    assert(this.cluster.read(leader.id) > 0, "a stable leader accepts reads"); // 0: rejected.
+    assert(this.cluster.startRead(leader.id) > 0, "a stable leader accepts reads"); // 0: rejected.
     const readsBefore = this.cluster.completedReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
@@ -176,7 +177,7 @@ export class Chaos {
   }
 
   read(): void {
-    this.#runOn(this.#randomLiveMember(), (member) => this.cluster.read(member.id));
+    this.#runOn(this.#randomLiveMember(), (member) => this.cluster.startRead(member.id));
   }
 
   crash(): void {
@@ -268,7 +269,7 @@ export class Chaos {
       this.cluster.cutLink(id, leader.id);
     }
     this.#proposeSeveral(leader);
-    const others = this.cluster.live.filter(({ id }) => id !== leader.id);
+    const others = this.cluster.liveMembers.filter(({ id }) => id !== leader.id);
     for (let tick = 0; tick < 40; tick += 1) {
       for (const member of others) this.#tick(member);
       this.cluster.settle();
@@ -276,25 +277,26 @@ export class Chaos {
     const newLeader = this.cluster.leader;
     if (newLeader !== undefined && newLeader !== leader) this.#proposeSeveral(newLeader);
     this.cluster.settle();
-    for (const each of [leader, newLeader]) this.#runOn(each, ({ id }) => this.cluster.read(id));
+    for (const each of [leader, newLeader])
+      this.#runOn(each, ({ id }) => this.cluster.startRead(id));
     this.#count("deposed"); // This action's key in `counts`.
   }
 
   /** Lets two members campaign, while a third repeatedly crashes and loses pending writes. */
   raceElections(): void {
     this.cluster.settle();
-    const remaining = [...this.cluster.live];
+    const remaining = [...this.cluster.liveMembers];
     const takeMember = (): SimMember | undefined => {
       const position = this.#random.below(Math.max(1, remaining.length));
       return remaining.splice(position, 1)[0];
     };
     const [first, second, victim] = [takeMember(), takeMember(), takeMember()];
     if (first === undefined || second === undefined || victim === undefined) return;
-    for (const { node } of this.cluster.live) node.stepLocal({ kind: "forgetLeader" });
+    for (const { node } of this.cluster.liveMembers) node.stepLocal({ kind: "forgetLeader" });
     for (const { node } of [first, second]) node.stepLocal({ kind: "hup" });
     const stepCount = 40 + this.#random.below(100);
     for (let step = 0; step < stepCount; step += 1) {
-      for (const member of this.cluster.live) member.processReadys();
+      for (const member of this.cluster.liveMembers) member.processReadys();
       const roll = this.#random.below(10);
       if (roll < 6) this.#deliverRandom();
       else if (roll < 9) this.#persistOneOf([first, second]);
@@ -394,7 +396,7 @@ export class Chaos {
   }
 
   #randomLiveMember(): SimMember | undefined {
-    return this.#pick(this.cluster.live);
+    return this.#pick(this.cluster.liveMembers);
   }
 
   #randomId(): MemberId {
@@ -437,7 +439,7 @@ export class Chaos {
 
   /** Stops non-members. Without PreVote and CheckQuorum, they would disrupt the leader. */
   #stopNonMembers(membership: Membership): void {
-    for (const member of this.cluster.live) {
+    for (const member of this.cluster.liveMembers) {
       if (!isMember(membership, member.id)) member.crash(0);
     }
   }

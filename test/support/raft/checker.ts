@@ -53,7 +53,7 @@ export class ClusterChecker implements MemberObserver {
   }
 
   /** Checks Log Matching: entries with equal index and term have equal data and previous terms. */
-  persisted(member: SimMember, entry: Entry): void {
+  checkNewEntry(member: SimMember, entry: Entry): void {
     const key = `${String(entry.logIndex)}/${String(entry.term)}`;
     const previousTerm = member.node.termAt(entry.logIndex - 1);
     const data = new TextDecoder("latin1").decode(entry.data);
@@ -68,7 +68,7 @@ export class ClusterChecker implements MemberObserver {
   }
 
   /** Checks that all members apply the same entry at a log index. */
-  applied(entry: Entry): void {
+  checkApplied(entry: Entry): void {
     const text = `${String(entry.term)} ${entry.kind} ${entry.data.join()}`;
     const known = this.#appliedByIndex.get(entry.logIndex);
     assert(known === undefined || known === text, `same entry at ${String(entry.logIndex)}`);
@@ -76,7 +76,7 @@ export class ClusterChecker implements MemberObserver {
   }
 
   /** Records the membership at a log index, and checks that all members agree on it. */
-  configured(logIndex: number, membership: Membership): void {
+  checkMembership(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
     const known = this.#membershipByIndex.get(logIndex);
     assert(known === undefined || known === text, `same membership at ${String(logIndex)}`);

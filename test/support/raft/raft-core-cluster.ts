@@ -74,13 +74,13 @@ export class RaftCoreCluster {
     return assertDefined(this.members.get(id), `there is a member ${String(id)}`);
   }
 
-  get live(): readonly SimMember[] {
+  get liveMembers(): readonly SimMember[] {
     return [...this.members.values()].filter(({ isUp }) => isUp);
   }
 
   /** The leader with the highest term, if there is one. */
   get leader(): SimMember | undefined {
-    const leaders = this.live.filter(({ node }) => node.inspect().role === "leader");
+    const leaders = this.liveMembers.filter(({ node }) => node.inspect().role === "leader");
     leaders.sort((a, b) => b.node.inspect().term - a.node.inspect().term);
     return leaders[0];
   }
@@ -110,7 +110,7 @@ export class RaftCoreCluster {
   }
 
   /** Starts a ReadIndex request on a member. Returns its ID, or 0 if the member rejects it. */
-  read(id: MemberId): number {
+  startRead(id: MemberId): number {
     this.#lastRequestId += 1;
     const requestId = this.#lastRequestId;
     const result = this.member(id).node.readIndex(requestId);
@@ -123,7 +123,7 @@ export class RaftCoreCluster {
   /** Completes all pending work and delivers all messages in order, until none is left. */
   settle(): void {
     for (let round = 0; round < 10_000; round += 1) {
-      for (const member of this.live) member.settle();
+      for (const member of this.liveMembers) member.settle();
       if (this.inFlight.length === 0) return;
       for (const message of this.inFlight.splice(0)) this.deliver(message);
     }
@@ -131,7 +131,7 @@ export class RaftCoreCluster {
   }
 
   tickAll(): void {
-    for (const member of this.live) {
+    for (const member of this.liveMembers) {
       member.node.tick();
       this.checker.observe(member);
     }

@@ -232,7 +232,7 @@ export class ScriptedMember {
   }
 
   /** `readRound` numbers the heartbeats that confirm ReadIndex requests. 0 = no request waits. */
-  heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
+  receiveHeartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
     return this.receive(from, "heartbeat", { commit, readRound });
   }
 

@@ -22,9 +22,9 @@ import { SimDisk } from "./sim-disk.js";
 export interface MemberObserver {
   observe(member: SimMember): void;
   forget(member: MemberId): void;
-  persisted(member: SimMember, entry: Entry): void;
-  applied(entry: Entry): void;
-  configured(logIndex: number, membership: Membership): void;
+  checkNewEntry(member: SimMember, entry: Entry): void;
+  checkApplied(entry: Entry): void;
+  checkMembership(logIndex: number, membership: Membership): void;
   membershipAt(logIndex: number): Membership;
 }
 
@@ -57,7 +57,7 @@ export class SimMember {
     this.#callbacks = callbacks;
     this.node = new RaftNode(config, this.disk.restore(0, membership));
     const isFounder = membership.voters.length > 0; // A member that joins later knows no voters.
-    if (isFounder) callbacks.checker.configured(0, membership);
+    if (isFounder) callbacks.checker.checkMembership(0, membership);
   }
 
   /** Takes every `Ready`. Sends the messages that need no disk write, and queues the other work. */
@@ -85,7 +85,7 @@ export class SimMember {
     for (const entry of entries) {
       assert(entry.logIndex === this.applied + 1, "entries are applied in order, each once");
       assert(this.disk.holds(entry.logIndex, entry.term), "only durable entries are applied");
-      this.#callbacks.checker.applied(entry);
+      this.#callbacks.checker.checkApplied(entry);
       this.applied = entry.logIndex;
       this.state.set(entry.logIndex, entry);
       if (entry.kind === "membership") this.#reportApplied();
@@ -141,7 +141,7 @@ export class SimMember {
   }
 
   #processReady(ready: Ready): void {
-    for (const entry of ready.entries) this.#callbacks.checker.persisted(this, entry);
+    for (const entry of ready.entries) this.#callbacks.checker.checkNewEntry(this, entry);
     for (const message of ready.sendNow) this.#callbacks.send(message);
     for (const read of ready.readStates) this.#callbacks.onReadState(this, read);
     for (const event of ready.events) this.#callbacks.onEvent(this, event);
@@ -154,7 +154,7 @@ export class SimMember {
     this.toApply = this.toApply.filter(({ logIndex }) => logIndex > snapshot.logIndex);
     assert(this.toApply.length === 0, "no later entry is emitted before a snapshot is installed");
     this.applied = Math.max(this.applied, snapshot.logIndex);
-    this.#callbacks.checker.configured(snapshot.logIndex, snapshot.membership);
+    this.#callbacks.checker.checkMembership(snapshot.logIndex, snapshot.membership);
   }
 
   /** Reports the applied index to the core, and the resulting membership to the checker. */
@@ -163,6 +163,6 @@ export class SimMember {
     this.#callbacks.checker.observe(this);
     const last = assertDefined(this.state.get(this.applied), "the applied entry is in `state`");
     assert(last.logIndex === this.applied, "`state` stores each entry under its log index");
-    this.#callbacks.checker.configured(this.applied, this.node.inspect().membership);
+    this.#callbacks.checker.checkMembership(this.applied, this.node.inspect().membership);
   }
 }

@@ -53,7 +53,7 @@ class TranscriptRunner {
       this.#member(id).node.stepLocal({ kind: "hup" }); // Starts an election, like etcd's MsgHup.
     },
     tick: ([id, count]) => {
-      const members = id === "all" ? this.#cluster.live : [this.#member(id)];
+      const members = id === "all" ? this.#cluster.liveMembers : [this.#member(id)];
       for (let ticks = 0; ticks < Number(count ?? 1); ticks += 1) {
         for (const member of members) {
           member.node.tick();
@@ -79,7 +79,7 @@ class TranscriptRunner {
     },
     read: (ids) => {
       for (const id of ids) {
-        const requestId = this.#cluster.read(Number(id));
+        const requestId = this.#cluster.startRead(Number(id));
         this.#print(requestId === 0 ? "refused" : `read ${String(requestId)}`);
       }
     },
@@ -113,7 +113,7 @@ class TranscriptRunner {
     },
     stabilize: () => {
       for (let round = 0; round < 1000; round += 1) {
-        for (const member of this.#cluster.live) this.#runPendingWork(member);
+        for (const member of this.#cluster.liveMembers) this.#runPendingWork(member);
         if (this.#cluster.inFlight.length === 0) return;
         this.#deliver();
       }
@@ -132,7 +132,7 @@ class TranscriptRunner {
     const handler = assertDefined(this.#commands[name], `a known command in "${command}"`);
     this.#output = [];
     handler(words);
-    for (const member of this.#cluster.live) this.#runPendingWork(member);
+    for (const member of this.#cluster.liveMembers) this.#runPendingWork(member);
     this.#printProgress();
     return this.#output;
   }
@@ -197,7 +197,7 @@ class TranscriptRunner {
   }
 
   #membersOrAll(ids: readonly string[]): readonly SimMember[] {
-    return ids.length === 0 ? this.#cluster.live : ids.map((id) => this.#member(id));
+    return ids.length === 0 ? this.#cluster.liveMembers : ids.map((id) => this.#member(id));
   }
 
   #takeInFlight(link: string | undefined): readonly Message[] {
@@ -225,7 +225,7 @@ class TranscriptRunner {
       this.#print(`${String(member)}: read ${String(requestId)} at ${String(logIndex)}`);
     }
     this.#printedReadsCount = completedReads.length;
-    for (const member of this.#cluster.live) this.#printApplied(member);
+    for (const member of this.#cluster.liveMembers) this.#printApplied(member);
   }
 
   #printApplied(member: SimMember): void {

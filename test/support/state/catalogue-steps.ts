@@ -6,11 +6,11 @@ import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Command } from "../../../src/state/commands.js";
 import { indexAliases, tokenSet } from "./commands.js";
 
-export const catalogueSteps = ["alias", "mapping", "token", "template"] as const;
+export const catalogueStepKinds = ["alias", "mapping", "token", "template"] as const;
 
 /** Random integers from 0 to 7 pick the action (`a`), the name (`b`) and the details (`c`). */
 export interface CatalogueStep {
-  readonly kind: (typeof catalogueSteps)[number];
+  readonly kind: (typeof catalogueStepKinds)[number];
   readonly a: number;
   readonly b: number;
   readonly c: number;

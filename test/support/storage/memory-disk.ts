@@ -81,7 +81,7 @@ export class MemoryDisk implements Disk {
   /** Called before each mutating call. */
   onMutation: ((call: DiskCall, path: string) => void) | undefined;
   /** Offsets of the sectors that fail with EIO when read, by path. */
-  readonly unreadable: Map<string, Set<number>> = new Map<string, Set<number>>();
+  readonly unreadableSectors: Map<string, Set<number>> = new Map<string, Set<number>>();
   /** The entries that calls see. Those of `#durableTree` survive any crash. */
   #currentTree: Tree = { files: new Map(), directories: new Set(["/"]) };
   #durableTree: Tree = { files: new Map(), directories: new Set(["/"]) };
@@ -128,7 +128,7 @@ export class MemoryDisk implements Disk {
 
   pread(file: FileId, target: Uint8Array, position: number): number {
     const { path, inode } = this.#requireOpenFile(file);
-    for (const offset of this.unreadable.get(path) ?? []) {
+    for (const offset of this.unreadableSectors.get(path) ?? []) {
       const overlaps = offset < position + target.byteLength && position < offset + sectorBytes;
       if (overlaps) throw systemError("EIO", path);
     }

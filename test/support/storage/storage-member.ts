@@ -65,7 +65,7 @@ function appliedAt(logIndex: number, items: ReadonlyMap<string, string>): Applie
 }
 
 /** Returns a snapshot file as another member would send it. It fits in one chunk. */
-export async function peerSnapshot(disk: Disk, logIndex: number): Promise<Uint8Array> {
+export async function peerSnapshotBytes(disk: Disk, logIndex: number): Promise<Uint8Array> {
   const store = new SnapshotStore({ disk, directory: "/peer", clusterUuid });
   await writeSnapshot(store, logIndex);
   const [file] = store.list();
@@ -214,16 +214,16 @@ export class StorageMember {
   }
 
   /** Applies the committed entries, and writes the changed items to the state store. */
-  async apply({ sync }: { readonly sync: boolean }): Promise<void> {
+  async applyAndStore({ sync }: { readonly sync: boolean }): Promise<void> {
     const before = this.#appliedLogIndex;
-    const puts = this.catchUp();
+    const puts = this.applyInMemory();
     if (before === this.#appliedLogIndex && !sync) return;
     const applied = appliedAt(this.#appliedLogIndex, this.#items);
     await this.#storage.stateStore.write({ puts, deletes: [], applied }, { sync });
   }
 
   /** Applies the committed entries in memory only. Returns the changed items. */
-  catchUp(): Map<string, string> {
+  applyInMemory(): Map<string, string> {
     const puts = new Map<string, string>();
     while (this.#appliedLogIndex < this.#commitLogIndex) {
       this.#appliedLogIndex += 1;
@@ -245,7 +245,7 @@ export class StorageMember {
   }
 
   /** Stores a snapshot from a peer in two chunks, and verifies it. */
-  async receive(logIndex: number, bytes: Uint8Array): Promise<void> {
+  async receiveSnapshot(logIndex: number, bytes: Uint8Array): Promise<void> {
     const id = snapshotId({ term: termAt(logIndex), logIndex });
     const writer = this.#storage.snapshots.receive(id);
     await writer.write(bytes.subarray(0, 100));
@@ -256,7 +256,7 @@ export class StorageMember {
   }
 
   /** Installs a received snapshot: first in the log, then in the state store. */
-  async install(logIndex: number): Promise<void> {
+  async installSnapshot(logIndex: number): Promise<void> {
     const snapshot: LogMarker = { logIndex, term: termAt(logIndex) };
     this.append({ entries: [], snapshot });
     this.#items = stateAt(logIndex);

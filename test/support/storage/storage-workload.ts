@@ -7,7 +7,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import type { Entry, HardState } from "../../../src/raft/types.js";
 import { MemoryDisk } from "./memory-disk.js";
 import { memoryKeyValue } from "./memory-key-value.js";
-import { StorageMember, committedEntry, peerSnapshot, termAt } from "./storage-member.js";
+import { StorageMember, committedEntry, peerSnapshotBytes, termAt } from "./storage-member.js";
 import { entryText, type LogContent, expectedContents } from "./wal-fixtures.js";
 
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
@@ -80,13 +80,13 @@ export class StorageWorkload {
   static async peerSnapshots(): Promise<ReadonlyMap<number, Uint8Array>> {
     const files = new Map<number, Uint8Array>();
     for (const logIndex of [80, 120]) {
-      files.set(logIndex, await peerSnapshot(new MemoryDisk(), logIndex));
+      files.set(logIndex, await peerSnapshotBytes(new MemoryDisk(), logIndex));
     }
     return files;
   }
 
   /** Undefined while the member opens its storage, and after a stop. */
-  get running(): StorageMember | undefined {
+  get memberIfOpen(): StorageMember | undefined {
     return this.#member;
   }
 
@@ -118,7 +118,7 @@ export class StorageWorkload {
     await this.#takeSnapshot();
     this.#append({ entries: [uncommittedEntry(51), uncommittedEntry(52)] });
     await this.#receiveSnapshot(80);
-    await this.member.install(80);
+    await this.member.installSnapshot(80);
     this.durability.markDurable();
     this.#append({ entries: committedEntries(81, 88) });
     await this.#commitAndApply(88, { sync: true });
@@ -134,7 +134,7 @@ export class StorageWorkload {
 
   async #start(): Promise<void> {
     this.#member = await openMember(this.#disk);
-    this.member.catchUp();
+    this.member.applyInMemory();
   }
 
   async #stop(): Promise<void> {
@@ -166,7 +166,7 @@ export class StorageWorkload {
     const term = termAt(commit);
     if (this.durability.last.commit < commit)
       this.#append({ hardState: { term, vote: 3, commit } });
-    await this.member.apply(options);
+    await this.member.applyAndStore(options);
   }
 
   async #takeSnapshot(): Promise<void> {
@@ -187,7 +187,10 @@ export class StorageWorkload {
     const { last } = this.durability;
     this.durability.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
     const bytes = this.#peerSnapshots.get(logIndex);
-    await this.member.receive(logIndex, assertDefined(bytes, "the snapshot file was prepared"));
+    await this.member.receiveSnapshot(
+      logIndex,
+      assertDefined(bytes, "the snapshot file was prepared"),
+    );
     this.durability.snapshotLogIndex = logIndex;
   }
 }

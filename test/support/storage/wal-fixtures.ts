@@ -181,7 +181,7 @@ export function sampleBatches(): WalBatch[] {
 }
 
 /** Returns a disk with a cleanly closed log of these batches. */
-export function writtenDisk(batches: readonly WalBatch[] = sampleBatches()): MemoryDisk {
+export function diskWithLog(batches: readonly WalBatch[] = sampleBatches()): MemoryDisk {
   const disk = new MemoryDisk();
   const { writer } = openSmallLog(disk);
   appendAll(writer, batches);

@@ -68,7 +68,7 @@ export function segmentPaths(disk: MemoryDisk): string[] {
     .map((name) => `${directory}/${name}`);
 }
 
-export function lastSegment(disk: MemoryDisk): string {
+export function lastSegmentPath(disk: MemoryDisk): string {
   return assertDefined(segmentPaths(disk).at(-1), "a log has segments");
 }
 
@@ -80,13 +80,13 @@ export function writtenEnd(bytes: Uint8Array): number {
 }
 
 /** Adds a segment whose last batch spans several sectors. Returns the offset of that batch. */
-export function appendWideBatch(disk: MemoryDisk): number {
+export function appendMultiSectorBatch(disk: MemoryDisk): number {
   const { writer, recovered } = openSmallLog(disk);
   writer.rotate();
   const first = recovered.lastLogIndex + 1;
   const term = Math.max(1, recovered.hardState.term);
   appendAll(writer, [{ seq: 1, entries: entriesOf(first, 1, { term, bytes: 30 }) }]);
-  const start = writtenEnd(disk.bytesOf(lastSegment(disk)));
+  const start = writtenEnd(disk.bytesOf(lastSegmentPath(disk)));
   appendAll(writer, [{ seq: 2, entries: entriesOf(first + 1, 5, { term, bytes: 200 }) }]);
   writer.close();
   return start;
@@ -129,7 +129,7 @@ export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): v
   const sectors = new Uint8Array(sectorsFor(content.byteLength) * sectorBytes);
   const { sequence } = segment.header;
   writeSectors(sectors, content, scan.nextBatchNo, { sequence, offset: segment.end });
-  disk.damage(lastSegment(disk), (bytes) => {
+  disk.damage(lastSegmentPath(disk), (bytes) => {
     bytes.set(sectors, segment.end);
     return bytes;
   });
@@ -164,7 +164,7 @@ export const damages: Readonly<Record<string, Damage>> = {
     disk.damage(path, (bytes) => bytes.fill(0, at, at + sectorBytes * (1 + random.below(3))));
   },
   zeroedTail: (disk, random) => {
-    const path = lastSegment(disk);
+    const path = lastSegmentPath(disk);
     disk.damage(path, (bytes) => {
       const end = writtenEnd(bytes);
       const zeroedBytes = sectorBytes * (1 + random.below(2));
@@ -212,6 +212,6 @@ export const damages: Readonly<Record<string, Damage>> = {
   },
   unreadableSector: (disk, random) => {
     const path = randomSegmentPath(disk, random);
-    disk.unreadable.set(path, new Set([randomSectorOffset(disk, path, random)]));
+    disk.unreadableSectors.set(path, new Set([randomSectorOffset(disk, path, random)]));
   },
 };

@@ -105,7 +105,7 @@ it.each([
     setup.commit(indexCreate("logs", { numberOfReplicas: 1 }));
     setup.startPrimary("logs");
     setup.assign("logs", 1, "n2");
-    http.deps.leaderQueries.recoveredByCopy.set("n2 logs/0", reported);
+    http.deps.leaderQueries.recoveredBytesByCopy.set("n2 logs/0", reported);
 
     const size = { total_in_bytes: 700, recovered_in_bytes: shown, percent };
     const { json } = await http.sendJson("GET /_recovery?active_only=true");

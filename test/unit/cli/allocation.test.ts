@@ -399,7 +399,7 @@ describe("commands for shards", () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     scene.startMove("logs", "n2", "n3");
-    harness.deps.leaderQueries.recoveredByCopy.set("n3 logs/0", 512);
+    harness.deps.leaderQueries.recoveredBytesByCopy.set("n3 logs/0", 512);
     harness.deps.leaderQueries.statsOverrides = { shardBytes: () => 2048 };
     const [, line] = (await run("shard recoveries")).split("\n");
     expect(line).toMatch(/^\[logs\]\[0\]\/2 +replica +n2 +n3 +n1 +25% +2 KiB +\d{4}-/);

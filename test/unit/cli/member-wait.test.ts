@@ -25,7 +25,7 @@ async function run(
 ): Promise<{ failure: string | undefined; callsCount: number; stderr: readonly string[] }> {
   const admin = new FakeMemberAdmin();
   admin.onList = () => {
-    if (admin.operations.length === 0) admin.failures.push(...errors);
+    if (admin.operations.length === 0) admin.upcomingFailures.push(...errors);
     else admin.promoteCaughtUp(201);
   };
   const harness = new GrpcHarness({ memberAdmin: admin });

@@ -164,7 +164,7 @@ describe("member list", () => {
     outsider.isInCluster = false;
     const failing = (): void => {
       const error = new MasterError("no_leader", "no leader is known");
-      for (const one of [admin, outsider]) one.failures.push(error);
+      for (const one of [admin, outsider]) one.upcomingFailures.push(error);
     };
     failing();
     const endpoints = [endpointOf(await startHarness(outsider)), await deadEndpoint()];
@@ -201,26 +201,26 @@ const noLimit = { deadlineMs: undefined };
 describe("a 'member' command that contacts the masters", () => {
   it("skips masters that are unreachable or know no leader", async () => {
     const leaderless = new FakeMemberAdmin();
-    leaderless.failures.push(new MasterError("no_leader", "no leader is known"));
+    leaderless.upcomingFailures.push(new MasterError("no_leader", "no leader is known"));
     const first = await startHarness(leaderless);
     harness = await startHarness(admin);
     const dead = await deadEndpoint();
     await run("member list", [dead, endpointOf(first), endpointOf(harness)]);
-    expect(leaderless.listedCount).toBe(1);
-    expect(admin.listedCount).toBe(1);
+    expect(leaderless.membersCallsCount).toBe(1);
+    expect(admin.membersCallsCount).toBe(1);
   });
 
   it("skips an endpoint that accepts connections but never responds", async () => {
     harness = await startHarness(admin);
     await run("member list --timeout 600ms", [await silentEndpoint(), endpointOf(harness)]);
-    expect(admin.listedCount).toBe(1);
+    expect(admin.membersCallsCount).toBe(1);
   });
 
   it("skips Raft and HTTP ports that were given by mistake", async () => {
     harness = await startHarness(admin);
     const others = [await strangeEndpoint(), await httpEndpoint()];
     await run("member list", [...others, endpointOf(harness)]);
-    expect(admin.listedCount).toBe(1);
+    expect(admin.membersCallsCount).toBe(1);
     const { exit, message } = await failure("member list", others);
     expect(exit).toBe(exitCode.temporary);
     expect(message.split("\n").slice(1)).toEqual([
@@ -232,7 +232,7 @@ describe("a 'member' command that contacts the masters", () => {
   });
 
   it("reports the error of each endpoint if all fail", async () => {
-    admin.failures.push(new MasterError("no_leader", "no leader is known for 5 s"));
+    admin.upcomingFailures.push(new MasterError("no_leader", "no leader is known for 5 s"));
     harness = await startHarness(admin);
     const [dead, silent] = [await deadEndpoint(), await silentEndpoint()];
     const endpoints = [dead, silent, endpointOf(harness), "no-such-host.invalid:9301"];
@@ -279,7 +279,7 @@ describe("a membership command", () => {
     async (line, operation) => {
       await run(line);
       expect(admin.operations).toEqual([operation]);
-      expect(admin.listedCount).toBe(1);
+      expect(admin.membersCallsCount).toBe(1);
       expect(terminal.stdout[0]).toMatch(/m\d \(id \d+\)/);
       expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
     },
@@ -321,7 +321,7 @@ describe("a membership command", () => {
   ] as const)(
     "is not retried if the master returns the error code '%s'",
     async (code, exit, text) => {
-      admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
+      admin.onList = () => admin.upcomingFailures.push(new MasterError(code, "the figures"));
       const failed = await failure("member remove m3");
       expect(failed.exit).toBe(exit);
       expect(failed.message).toContain(text);
@@ -338,7 +338,7 @@ describe("a membership command", () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.onList = () => {
-      if (admin.operations.length === 0) admin.failures.push(new MasterError(code, "bye"));
+      if (admin.operations.length === 0) admin.upcomingFailures.push(new MasterError(code, "bye"));
     };
     await run("member remove m3", [endpointOf(harness), endpointOf(other)]);
     expect(admin.operations).toHaveLength(2);
@@ -477,7 +477,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
   /** Runs an action at each read. The first read precedes the change. */
   function atLook(steps: Readonly<Record<number, () => void>>): void {
     admin.onList = () => {
-      steps[admin.listedCount]?.();
+      steps[admin.membersCallsCount]?.();
     };
   }
 
@@ -494,7 +494,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
       },
     });
     await run("member add m4");
-    expect(admin.listedCount).toBe(8);
+    expect(admin.membersCallsCount).toBe(8);
     expect(terminal.stderr).toEqual([
       "m4 (id 201): it is 100 entries behind",
       "m4 (id 201): caught up, becomes a voter in a few seconds",
@@ -509,7 +509,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
   it("prints the new member's lag at intervals, not at every poll", async () => {
     let lag = 100_000;
     admin.onList = () => {
-      if (admin.listedCount === 1) return;
+      if (admin.membersCallsCount === 1) return;
       admin.edit(201, { lagEntriesCount: (lag -= 1_000) });
       if (lag === 60_000) admin.promoteCaughtUp(201);
     };
@@ -533,7 +533,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
       },
     });
     await run("member replace m3 m4");
-    expect(admin.listedCount).toBe(6);
+    expect(admin.membersCallsCount).toBe(6);
     expect(terminal.stdout.slice(0, 2)).toEqual([
       "added m4 (id 201) as a learner; it replaces m3 after it has caught up",
       "m4 (id 201) is now a voter; removed m3 permanently",
@@ -546,13 +546,13 @@ describe("the CLI's wait for a new member to become a voter", () => {
       return Promise.resolve({ memberId: 103, after: admin.view });
     };
     await run("member promote m3");
-    expect(admin.listedCount).toBe(1);
+    expect(admin.membersCallsCount).toBe(1);
   });
 
   it("continues while the cluster has no leader", async () => {
     for (const id of [101, 102, 103]) admin.edit(id, { grpcAddress: "" });
     const noLeader = (): void => {
-      admin.failures.push(new MasterError("no_leader", "no leader is known"));
+      admin.upcomingFailures.push(new MasterError("no_leader", "no leader is known"));
     };
     atLook({
       2: noLeader,
@@ -561,7 +561,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
       },
     });
     await run("member add m4");
-    expect(admin.listedCount).toBe(4);
+    expect(admin.membersCallsCount).toBe(4);
     expect(terminal.stderr.join("\n")).toMatch(/: no leader is known\ntrying again$/m);
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
@@ -627,7 +627,7 @@ describe("the CLI's wait for a new member to become a voter", () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);
-      if (admin.listedCount === 2) admin.promoteCaughtUp(201);
+      if (admin.membersCallsCount === 2) admin.promoteCaughtUp(201);
     };
     const administer = admin.administer.bind(admin);
     admin.administer = (operation, options) => {

@@ -28,7 +28,7 @@ it("a rolling restart of 100 nodes finishes within 30 minutes, although the lead
   };
   await write("before");
   const processes = new Set([...scene.state.nodes.values()].map((node) => node.processUuid));
-  const restart = scene.restartAfter(2 * minuteMs);
+  const restart = scene.restartWithDowntime(2 * minuteMs);
   const startMs = clock.monotonicMs();
 
   // While zone a is down, the leader is killed, and then the command.
@@ -58,17 +58,19 @@ it("a rolling restart of 100 nodes finishes within 30 minutes, although the lead
   expect(third.terminal.stdout).toEqual(["restarted 100 of 100 data nodes"]);
   expect(minutes).toBeLessThan(30);
   expect(clusterHealth(scene.state).status).toBe("GREEN");
-  expect([...scene.stopped].sort()).toEqual([...cluster.nodes.keys()].sort());
+  expect([...scene.stoppedNodeIds].sort()).toEqual([...cluster.nodes.keys()].sort());
   const nodes = [...scene.state.nodes.values()];
   expect(nodes.filter((node) => !processes.has(node.processUuid))).toHaveLength(100);
-  const zones = scene.stopped.map((id) => scene.state.nodes.get(id)?.attributes.labels["zone"]);
+  const zones = scene.stoppedNodeIds.map(
+    (id) => scene.state.nodes.get(id)?.attributes.labels["zone"],
+  );
   expect(zones.join("")).toMatch(/^a+b+c+$/);
 
   // Moves for balance would start after the last announcement has ended.
   await clock.advance(2 * minuteMs);
   expect(scene.redShardsCountMax).toBe(0);
   expect(scene.strayCopies).toEqual([]);
-  expect(cluster.acknowledged.size).toBeGreaterThan(100);
+  expect(cluster.acknowledgedWrites.size).toBeGreaterThan(100);
   expect(cluster.writesLostOnCopies("i1")).toEqual([]);
   expect(scene.state.intents.size).toBe(0);
   expect(Object.keys(scene.state.settings).join()).not.toContain("rollout");

@@ -32,7 +32,7 @@ function setsOf({ terminal }: SimulatedRollout): string[] {
 
 function expectFinished(scene: RolloutFixture, rollout: SimulatedRollout, exit = 0): void {
   expect(rollout).toMatchObject({ exit, error: "" });
-  expect([...scene.stopped].sort()).toEqual([...scene.cluster.nodes.keys()].sort());
+  expect([...scene.stoppedNodeIds].sort()).toEqual([...scene.cluster.nodes.keys()].sort());
   expect(scene.redShardsCountMax).toBe(0);
   expect(scene.strayCopies).toEqual([]);
   expect(clusterHealth(scene.state).status).toBe("GREEN");
@@ -42,7 +42,7 @@ function expectFinished(scene: RolloutFixture, rollout: SimulatedRollout, exit =
 describe("a rolling restart of data nodes", () => {
   it("restarts a whole zone at a time", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
-    const rollout = await scene.run(command, scene.restartAfter(3_000));
+    const rollout = await scene.run(command, scene.restartWithDowntime(3_000));
     expectFinished(scene, rollout);
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
@@ -56,7 +56,7 @@ describe("a rolling restart of data nodes", () => {
     const returnsAtMs = new Map<string, number>();
     const rollout = scene.start(command, (nodeId, signal) => {
       returnsAtMs.set(nodeId, clock.monotonicMs() + 3_000);
-      return scene.restartAfter(3_000)(nodeId, signal);
+      return scene.restartWithDowntime(3_000)(nodeId, signal);
     });
     const earlyNodeIds = new Set<string>();
     await scene.until(() => {
@@ -74,7 +74,7 @@ describe("a rolling restart of data nodes", () => {
 
   it("restarts at most --limit nodes at a time in a cluster without zones", async () => {
     const scene = await sceneOf({ nodesCount: 6, zones: [], shardsCount: 3 });
-    const rollout = await scene.run(`--limit 2 ${command}`, scene.restartAfter(3_000));
+    const rollout = await scene.run(`--limit 2 ${command}`, scene.restartWithDowntime(3_000));
     expectFinished(scene, rollout);
     expect(Math.max(...setsOf(rollout).map((set) => set.split(",").length))).toBe(2);
   });
@@ -91,8 +91,8 @@ describe("a rolling restart of data nodes", () => {
     await scene.settle();
     inBackground(add("n2", "b"));
     await scene.settle();
-    scene.start(command, scene.restartAfter(3_000));
-    await scene.until(() => scene.stopped.includes("n2"));
+    scene.start(command, scene.restartWithDowntime(3_000));
+    await scene.until(() => scene.stoppedNodeIds.includes("n2"));
     expect(clusterHealth(scene.state).initializingShards).toBe(1);
   });
 
@@ -100,12 +100,12 @@ describe("a rolling restart of data nodes", () => {
     const scene = await sceneOf({ nodesCount: 4, shardsCount: 2 });
     scene.cluster.node("n4").crash();
     await scene.cluster.clock.advance(5_000);
-    const rollout = scene.start(command, scene.restartAfter(3_000));
-    await scene.until(() => scene.stopped.length > 0);
+    const rollout = scene.start(command, scene.restartWithDowntime(3_000));
+    await scene.until(() => scene.stoppedNodeIds.length > 0);
     inBackground(scene.cluster.addNode("n5", { labels: { zone: "c" } }).start());
     await scene.until(() => rollout.exit !== undefined);
     expect(rollout).toMatchObject({ exit: 0, error: "" });
-    expect([...scene.stopped].sort()).toEqual(["n1", "n2", "n3"]);
+    expect([...scene.stoppedNodeIds].sort()).toEqual(["n1", "n2", "n3"]);
     expect(rollout.terminal.stdout).toEqual(["restarted 3 of 4 data nodes"]);
     expect(rollout.terminal.stderr.at(-1)).toMatch(/^warning: not restarted.*: n4$/);
     expect(scene.redShardsCountMax).toBe(0);
@@ -116,24 +116,26 @@ describe("an interrupted rolling restart", () => {
   it("resumes with the node that it was about to restart", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, (nodeId, signal) =>
-      nodeId === "n2" ? new Promise(() => undefined) : scene.restartAfter(3_000)(nodeId, signal),
+      nodeId === "n2"
+        ? new Promise(() => undefined)
+        : scene.restartWithDowntime(3_000)(nodeId, signal),
     );
     await scene.until(() => first.commands.includes("n2"));
     first.kill();
-    const second = await scene.run(command, scene.restartAfter(3_000));
+    const second = await scene.run(command, scene.restartWithDowntime(3_000));
     expectFinished(scene, second);
     expect(second.terminal.stderr[0]).toMatch(/^continuing the rollout that eve .*: 1 of 3 nodes/);
   });
 
   it("starts from the beginning after --cancel", async () => {
     const scene = await sceneOf();
-    const first = scene.start(command, scene.restartAfter(3_000));
-    await scene.until(() => scene.stopped.length === 1);
+    const first = scene.start(command, scene.restartWithDowntime(3_000));
+    await scene.until(() => scene.stoppedNodeIds.length === 1);
     expect((await scene.run("--cancel")).terminal.stdout).toEqual(["cancelled the rollout"]);
     await scene.until(() => first.exit !== undefined);
     expect(first).toMatchObject({ exit: 1, commands: ["n1"] });
     expect(first.error).toContain("cancelled");
-    expect((await scene.run(command, scene.restartAfter(1_000))).commands).toEqual([
+    expect((await scene.run(command, scene.restartWithDowntime(1_000))).commands).toEqual([
       "n1",
       "n2",
       "n3",
@@ -147,7 +149,7 @@ describe("an interrupted rolling restart", () => {
       scene.state.nodes.get("n2") ?? expect.unreachable();
     const same = { nodeId, nodeType, bindAddr, grpcPort, attributes, capabilities, processUuid };
     await scene.propose({ kind: "node.register", ...same });
-    expectFinished(scene, await scene.run(command, scene.restartAfter(1_000)));
+    expectFinished(scene, await scene.run(command, scene.restartWithDowntime(1_000)));
   });
 });
 
@@ -156,10 +158,10 @@ describe("concurrent rolling restarts", () => {
     const scene = await sceneOf();
     const first = scene.start(command, async (nodeId, signal) => {
       if (nodeId === "n1") await pause(scene.cluster.clock, 40_000);
-      return scene.restartAfter(1_000)(nodeId, signal);
+      return scene.restartWithDowntime(1_000)(nodeId, signal);
     });
     await scene.until(() => first.commands.length > 0);
-    const second = await scene.run(command, scene.restartAfter(1_000));
+    const second = await scene.run(command, scene.restartWithDowntime(1_000));
     expect(second).toMatchObject({ exit: 1, commands: [] });
     expect(second.error).toContain("another rollout is running");
     await scene.until(() => first.exit !== undefined);
@@ -169,7 +171,7 @@ describe("concurrent rolling restarts", () => {
   it("each node is restarted only once if two runs start together", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const both = [command, `--yes ${command}`].map((line) =>
-      scene.start(line, scene.restartAfter(3_000)),
+      scene.start(line, scene.restartWithDowntime(3_000)),
     );
     await scene.until(() => both.every(({ exit }) => exit !== undefined));
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
@@ -177,7 +179,7 @@ describe("concurrent rolling restarts", () => {
 
   it("a rolling restart waits for a restart that an operator has just scheduled", async () => {
     const scene = await sceneOf();
-    const rollout = scene.start(command, scene.restartAfter(1_000));
+    const rollout = scene.start(command, scene.restartWithDowntime(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
     rollout.beforeCall = async (method) => {
       if (method !== "SetNodeIntent") return;
@@ -214,12 +216,14 @@ describe("for safety, a rolling restart", () => {
   it("stops after the current batch of nodes if one node's restart command fails", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const rollout = await scene.run(command, (nodeId, signal) =>
-      nodeId === "n1" ? Promise.resolve("failed") : scene.restartAfter(8_000)(nodeId, signal),
+      nodeId === "n1"
+        ? Promise.resolve("failed")
+        : scene.restartWithDowntime(8_000)(nodeId, signal),
     );
     expect(rollout).toMatchObject({ exit: 1, commands: ["n1", "n4"] });
     expect(rollout.error).toContain("the restart of n1 failed");
     expect(scene.state.intents.size).toBe(0);
-    expectFinished(scene, await scene.run(command, scene.restartAfter(1_000)));
+    expectFinished(scene, await scene.run(command, scene.restartWithDowntime(1_000)));
   });
 
   it("stops if a node's restart command hangs", async () => {
@@ -248,7 +252,7 @@ describe("for safety, a rolling restart", () => {
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
         ? scene.stop(nodeId).then(() => undefined)
-        : scene.restartAfter(1_000)(nodeId, signal);
+        : scene.restartWithDowntime(1_000)(nodeId, signal);
     const first = await scene.run(`--expires 15s ${command}`, restart);
     expect(first.exit).toBe(10);
     expect(first.error).toContain("n2 did not return within 15 s");
@@ -263,7 +267,7 @@ describe("for safety, a rolling restart", () => {
   it("stops if shard copies fail to recover on a restarted node", async () => {
     const scene = await sceneOf({ replicasCount: 2, shardsCount: 1 });
     const rollout = await scene.run(command, async (nodeId, signal) => {
-      await scene.restartAfter(4_000)(nodeId, signal);
+      await scene.restartWithDowntime(4_000)(nodeId, signal);
       scene.cluster.node(nodeId).setFaults({ failRecoveryPercent: 50 });
       return undefined;
     });
@@ -273,11 +277,11 @@ describe("for safety, a rolling restart", () => {
 
   it("requires --allow-downtime to restart nodes that have unreplicated shards", async () => {
     const scene = await sceneOf({ replicasCount: 0, shardsCount: 2 });
-    const first = await scene.run(command, scene.restartAfter(3_000));
+    const first = await scene.run(command, scene.restartWithDowntime(3_000));
     expect(first).toMatchObject({ exit: 1, commands: { length: 1 } });
     expect(first.error).toMatch(/^cannot restart n\d, n\d: .*--allow-downtime/);
     expect(scene.redShardsCountMax).toBe(0);
-    const second = await scene.run(`--allow-downtime ${command}`, scene.restartAfter(3_000));
+    const second = await scene.run(`--allow-downtime ${command}`, scene.restartWithDowntime(3_000));
     expect(second).toMatchObject({ exit: 0, commands: { length: 2 } });
     expect(scene.redShardsCountMax).toBe(1);
   });
@@ -332,7 +336,7 @@ describe("a rolling restart that an external script drives", () => {
       const [nodeId = "", ...others] = nodesOf(call);
       expect(others).toEqual([]);
       expect(scene.state.intents.sortedKeys()).toEqual([`restart/${nodeId}`]);
-      inBackground(scene.restartAfter(3_000)(nodeId, new AbortController().signal));
+      inBackground(scene.restartWithDowntime(3_000)(nodeId, new AbortController().signal));
     }
     expectFinished(scene, call, 3);
     expect(nodesOf(call)).toEqual([]);

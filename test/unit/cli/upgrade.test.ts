@@ -149,12 +149,12 @@ describe("the check before stopping a master for an upgrade", () => {
   it("keeps retrying during a leader election if --wait is given", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
-    members.failures.push(new MasterError("no_leader", "nobody leads"));
+    members.upcomingFailures.push(new MasterError("no_leader", "nobody leads"));
     members.onList = () => {
-      if (members.listedCount === 40) members.edit(103, { lastContactMs: 5 });
+      if (members.membersCallsCount === 40) members.edit(103, { lastContactMs: 5 });
     };
     expect(await run("upgrade check m2 --wait 10m")).toContain("m2 can be stopped now");
-    expect(members.listedCount).toBeGreaterThanOrEqual(40);
+    expect(members.membersCallsCount).toBeGreaterThanOrEqual(40);
   });
 
   it("reports the reason for its refusal even if --wait is longer than --timeout", async () => {
@@ -168,12 +168,12 @@ describe("the check before stopping a master for an upgrade", () => {
     const { run, members } = await settled();
     members.drop(103);
     expect(await refusal(run("upgrade check m2 --wait 10m"))).toContain("Add members first");
-    expect(members.listedCount).toBeLessThan(5);
+    expect(members.membersCallsCount).toBeLessThan(5);
   });
 
   it("distinguishes a missing leader from unreachable masters by its exit status", async () => {
     const { run, members } = await settled();
-    members.failures.push(new MasterError("no_leader", "nobody leads"));
+    members.upcomingFailures.push(new MasterError("no_leader", "nobody leads"));
     expect(await refusal(run("upgrade check"))).toContain(
       "1 no master can be stopped now:\nthere is no leader",
     );

@@ -8,7 +8,7 @@ import type { Command } from "../../../src/state/commands.js";
 import type { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-type Received = FakeDataNode["received"][number];
+type Received = FakeDataNode["fullShardRequests"][number];
 
 interface Scene {
   readonly harness: LeaderFixture;
@@ -34,22 +34,26 @@ async function afterEnd(ending: Command, { starts }: { starts: boolean }): Promi
   await harness.propose(ending);
   await harness.clock.advance(10_000);
   node.forgetsRecoveries = false;
-  expect(node.shards).toEqual([]);
+  expect(node.loadedShardKeys).toEqual([]);
   const { state } = harness.plane.fixture;
   expect(state.tombstones.size).toBe(0);
   expect(state.indices.get("logs")?.shards[0]?.superseded ?? []).toEqual([]);
-  return { harness, node, order: assertDefined(node.received[0], "the replica was ordered") };
+  return {
+    harness,
+    node,
+    order: assertDefined(node.fullShardRequests[0], "the replica was ordered"),
+  };
 }
 
 /** Creates the copy on the node, and returns true if it is still there later. */
 async function isKept({ harness, node, order }: Scene): Promise<boolean> {
   const { signal } = new AbortController();
   await node.client().send(order, order, { deadlineMs: 1000, signal });
-  expect(node.shards).toHaveLength(1);
+  expect(node.loadedShardKeys).toHaveLength(1);
   await harness.clock.advance(10_000);
   const dangling = harness.plane.fixture.state.nodes.get(node.nodeId)?.dangling;
-  expect(dangling).toHaveLength(node.shards.length);
-  return node.shards.length > 0;
+  expect(dangling).toHaveLength(node.loadedShardKeys.length);
+  return node.loadedShardKeys.length > 0;
 }
 
 describe.each<[string, Command]>([
@@ -82,7 +86,7 @@ it("the leader deletes a shard copy that a node creates after the index was dele
   await harness.join(node);
   await harness.clock.advance(600);
   expect(node.shardRequests).toEqual(["create logs/0", "delete logs/0"]);
-  expect(node.shards).toEqual([]);
+  expect(node.loadedShardKeys).toEqual([]);
 });
 
 it("the leader remembers only a limited number of cancelled shard creation requests", () => {

@@ -84,8 +84,8 @@ describe("the shard allocator", () => {
     await harness.createIndex("docs", { numberOfShards: 10, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     expect(planner.asked.length).toBeGreaterThan(0);
-    expect(harness.states("docs")).toBe("STARTED 20");
-    expect(harness.perNode("docs")).toEqual([5, 5, 5, 5]);
+    expect(harness.stateCounts("docs")).toBe("STARTED 20");
+    expect(harness.startedPerNode("docs")).toEqual([5, 5, 5, 5]);
     expect(assigned(harness).every(({ plan, origin }) => plan === "" && origin === "planner")).toBe(
       true,
     );
@@ -112,10 +112,10 @@ describe("the shard allocator", () => {
     await harness.createIndex("docs", { numberOfShards: 3 });
     await harness.clock.advance(10_000);
     expect(planner.asked).toEqual([]);
-    await harness.join(harness.addNode("n1", true));
+    await harness.join(harness.createNode("n1", true));
     await harness.clock.advance(1_000);
     expect(planner.asked.length).toBeGreaterThan(0);
-    expect(harness.states("docs")).toBe("STARTED 3");
+    expect(harness.stateCounts("docs")).toBe("STARTED 3");
   });
 
   it("logs the event 'copies-assigned' only after the assignment succeeds", async () => {
@@ -168,7 +168,7 @@ describe("the shard allocator", () => {
     planner.answer([{ ...toThird, fromNode, toNode }], true);
     const before = planner.asked.length;
     await harness.clock.advance(10_000);
-    expect(harness.states("docs")).toBe("STARTED 2");
+    expect(harness.stateCounts("docs")).toBe("STARTED 2");
     const after = planner.asked.length;
     expect(after).toBeGreaterThan(before);
     // For the copy that came, and for the files of the one that left; unanswered, once more.
@@ -207,7 +207,7 @@ describe("the shard allocator", () => {
     for (let i = 0; i < 20; i += 1) {
       await harness.createIndex(`i${String(i)}`, { numberOfReplicas: 1 });
       await harness.clock.advance(500);
-      expect(harness.states(`i${String(i)}`)).not.toBe("STARTED 2");
+      expect(harness.stateCounts(`i${String(i)}`)).not.toBe("STARTED 2");
       planner.answer([]);
     }
     expect(planner.asked.length - before).toBeGreaterThanOrEqual(1);
@@ -273,7 +273,7 @@ describe("shard rebalancing", () => {
     harness.node("n1").restart();
     await harness.join(harness.node("n1"));
     await harness.clock.advance(20_000);
-    expect(harness.states("docs")).toBe("STARTED 16");
+    expect(harness.stateCounts("docs")).toBe("STARTED 16");
     expect(copiesOf()).toEqual(before);
     expect(Math.max(...harness.primariesPerNode("docs"))).toBe(Math.max(...roles));
     const actions = assigned(harness).flatMap(({ assignments }) =>
@@ -287,21 +287,21 @@ describe("shard rebalancing", () => {
     await harness.createIndex("docs", {});
     await harness.clock.advance(1_000);
     const disks = { n1: 100, n2: 740, n3: 780 };
-    for (const nodeId of ["n2", "n3"]) harness.addNode(nodeId, true);
+    for (const nodeId of ["n2", "n3"]) harness.createNode(nodeId, true);
     for (const [nodeId, usedBytes] of Object.entries(disks)) {
       harness.node(nodeId).disk = { totalBytes: 1_000, usedBytes };
       harness.node(nodeId).bytesOf = () => 100;
       if (nodeId !== "n1") await harness.join(harness.node(nodeId));
     }
     await harness.clock.advance(20_000);
-    expect(harness.perNode("docs")).toEqual([1, 0, 0]);
+    expect(harness.startedPerNode("docs")).toEqual([1, 0, 0]);
     // Too small to be reported as a change, but enough to change which node has free space.
     harness.node("n2").disk = { totalBytes: 1_000, usedBytes: 780 };
     harness.node("n3").disk = { totalBytes: 1_000, usedBytes: 740 };
     await harness.clock.advance(5_000);
     await harness.propose(intentSet("n1", { intent: "drain" }));
     await harness.clock.advance(5_000);
-    expect(harness.perNode("docs")).toEqual([0, 0, 1]);
+    expect(harness.startedPerNode("docs")).toEqual([0, 0, 1]);
   });
 
   it("resumes draining a node once another node has enough disk space", async () => {
@@ -316,10 +316,10 @@ describe("shard rebalancing", () => {
     await harness.clock.advance(10_000);
     await harness.propose(intentSet(nodeId, { intent: "drain" }));
     await harness.clock.advance(60_000);
-    expect(other.shards).toEqual([]);
+    expect(other.loadedShardKeys).toEqual([]);
     other.disk = { totalBytes: 1_000, usedBytes: 740 };
     await harness.clock.advance(2 * limits.planStuckMaxMs);
-    expect(other.shards).toEqual(["docs/0"]);
+    expect(other.loadedShardKeys).toEqual(["docs/0"]);
   });
 
   it("empties a drained node and then stops moving copies", async () => {
@@ -328,8 +328,8 @@ describe("shard rebalancing", () => {
     await harness.clock.advance(5_000);
     await harness.propose(intentSet("n2", { intent: "drain" }));
     await harness.clock.advance(30_000);
-    expect(harness.perNode("docs")[1]).toBe(0);
-    expect(harness.states("docs")).toBe("STARTED 16");
+    expect(harness.startedPerNode("docs")[1]).toBe(0);
+    expect(harness.stateCounts("docs")).toBe("STARTED 16");
     const { version } = harness.plane.fixture.state;
     await harness.clock.advance(60_000);
     expect(harness.plane.fixture.state.version).toBe(version);

@@ -31,7 +31,7 @@ it("garbage collection on the leader delays data node probes only for a limited 
   );
 });
 
-it("garbage collection on the leader does not get healthy nodes marked offline", async () => {
+it("a leader does not mark healthy nodes offline after a garbage collection pause", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";

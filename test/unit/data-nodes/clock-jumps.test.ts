@@ -27,7 +27,7 @@ async function beforeTheJump(): Promise<LeaderFixture> {
   await harness.clock.advance(10 * secondMs);
   // Failures are retried with growing delays.
   for (const nodeId of ["n3", "n4"]) {
-    harness.node(nodeId).failures.push(...Array.from({ length: 6 }, () => "no room"));
+    harness.node(nodeId).errorsToReturn.push(...Array.from({ length: 6 }, () => "no room"));
   }
   await harness.createIndex("late", { numberOfShards: 1 });
   await harness.clock.advance(secondMs);

@@ -10,7 +10,7 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
 async function join(harness: LeaderFixture, nodeId: string): Promise<void> {
-  const node = harness.addNode(nodeId, true);
+  const node = harness.createNode(nodeId, true);
   node.engineKind = "sqlite-1";
   await harness.join(node);
 }
@@ -51,10 +51,10 @@ describe("the 35 s ban on primaries for a new data node", () => {
     await create(harness, 12, 1);
     await join(harness, "e3");
     await harness.clock.advance(34_000);
-    expect(harness.perNode("logs")[2]).toBeGreaterThan(0);
+    expect(harness.startedPerNode("logs")[2]).toBeGreaterThan(0);
     expect(harness.primariesPerNode("logs")[2]).toBe(0);
     await harness.clock.advance(15_000);
-    expect(harness.perNode("logs")).toEqual([8, 8, 8]);
+    expect(harness.startedPerNode("logs")).toEqual([8, 8, 8]);
     expect(harness.primariesPerNode("logs")).toEqual([4, 4, 4]);
     const calls = harness.plane.appliedCommands.filter(
       ({ kind }) => kind === "node.coordinationCall",
@@ -104,7 +104,7 @@ describe("the 35 s ban on primaries for a new data node", () => {
     await harness.clock.advance(500);
     await create(harness, 4, 1);
     expect(harness.primariesPerNode("logs")).toEqual([4, 0]);
-    expect(harness.states("logs")).toBe("STARTED 8");
+    expect(harness.stateCounts("logs")).toBe("STARTED 8");
     await harness.propose(intentSet("e1", { intent: "exclude" }));
     await create(harness, 2, 0, "books");
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
@@ -150,7 +150,7 @@ describe("the 35 s ban on primaries for a new data node", () => {
         }
       }
       expect(primariesCount).toBeGreaterThan(0);
-      expect(harness.perNode("logs")[1]).toBe(0);
+      expect(harness.startedPerNode("logs")[1]).toBe(0);
     },
   );
 });

@@ -19,7 +19,7 @@ describe("a new index", () => {
   it("needs only two Raft log entries to create and start all its shard copies", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
-    expect(harness.states("logs")).toBe("STARTED 20");
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
     expect(proposed(harness, "shard.assign")).toEqual([]);
     expect(proposed(harness, "shard.started")).toHaveLength(1);
     const creates = harness.shardRequests().filter((order) => order.includes("create"));
@@ -44,7 +44,7 @@ describe("a new index", () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
     expect(proposed(harness, "index.create")).not.toHaveProperty("0.places");
   });
 
@@ -58,8 +58,8 @@ describe("a new index", () => {
     );
     expect(chosen.map(({ nodeId }) => nodeId)).toContain("n4");
     await harness.clock.advance(10_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
-    expect(harness.perNode("logs")[3]).toBe(0);
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
+    expect(harness.startedPerNode("logs")[3]).toBe(0);
   });
 });
 
@@ -77,7 +77,7 @@ describe("replicas of a new index", () => {
     await harness.propose({ kind: "cluster.settings", changes: { [name]: "1" } });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(1_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 
@@ -85,7 +85,7 @@ describe("replicas of a new index", () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);
-    expect(harness.states("logs")).toBe("STARTED 300");
+    expect(harness.stateCounts("logs")).toBe("STARTED 300");
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 });
@@ -102,7 +102,7 @@ describe("the primary of a new index", () => {
     expect(harness.lateReplicasCount).toBe(1);
     harness.node("n2").responseDelayMs = 0;
     await harness.clock.advance(1_500);
-    expect(harness.states("logs")).toBe("STARTED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 2");
   });
 });
 
@@ -113,7 +113,7 @@ describe("many indices created at once", () => {
       const names = Array.from({ length: 40 }, (_, i) => `logs${String(i)}`);
       await Promise.all(names.map((name) => harness.createIndex(name, { numberOfReplicas: 1 })));
       await harness.clock.advance(20_000);
-      for (const name of names) expect(harness.states(name)).toBe("STARTED 2");
+      for (const name of names) expect(harness.stateCounts(name)).toBe("STARTED 2");
       expect(moves(harness)).toBe(0);
     }
   });

@@ -233,7 +233,7 @@ describe("soft-deleted indices", () => {
     await harness.clock.advance(10_000);
     await harness.propose({ kind: "index.undelete", uuid, withoutAliases: false });
     await harness.clock.advance(10_000);
-    expect(harness.states("logs")).toBe("STARTED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 2");
     expect(harness.shardRequests().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
@@ -243,7 +243,7 @@ describe("soft-deleted indices", () => {
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
       await harness.clock.advance(3_000);
-      expect(harness.states("logs")).toBe("STARTED 1");
+      expect(harness.stateCounts("logs")).toBe("STARTED 1");
       await harness.propose({ kind: "index.delete", name: "logs" });
       node.wipe();
       node.restart();
@@ -257,7 +257,7 @@ describe("soft-deleted indices", () => {
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
       await harness.clock.advance(100);
-      expect(harness.states("logs")).toBe("STARTED 1");
+      expect(harness.stateCounts("logs")).toBe("STARTED 1");
       expect(harness.plane.fixture.state.tombstones.size).toBe(0);
       await harness.propose({ kind: "index.delete", name: "logs" });
     }

@@ -23,10 +23,10 @@ describe("a cluster setting with a ten-minute lifetime", () => {
     await harness.clock.advance(minuteMs);
     harness.plane.setLeading(true);
     await harness.clock.advance(5 * minuteMs - 2_000);
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
     await harness.clock.advance(4_000);
     expect(harness.plane.fixture.state.settings).toEqual({});
-    expect(harness.states("logs")).toBe("STARTED 1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
   });
 
   it("expires right after an election if its time ran out while there was no leader", async () => {
@@ -35,7 +35,7 @@ describe("a cluster setting with a ten-minute lifetime", () => {
     await harness.clock.advance(11 * minuteMs);
     harness.plane.setLeading(true);
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
   });
 });
 
@@ -66,6 +66,6 @@ describe("a leader's wall clock that is days ahead", () => {
     expect(harness.plane.fixture.state.settings).toEqual({ a: "1", b: "2" });
     await harness.clock.advance(4_000);
     expect(harness.plane.fixture.state.settings).toEqual({ b: "2" });
-    expect(harness.node("n1").shards).toEqual(["logs/0"]);
+    expect(harness.node("n1").loadedShardKeys).toEqual(["logs/0"]);
   });
 });

@@ -21,7 +21,7 @@ describe("a proposal of the leader", () => {
   it("is repeated after an expected error", async () => {
     const leader = await leaderWhoseAssignmentThrows(new MasterError("overloaded", "busy"));
     await leader.clock.advance(5_000);
-    expect(leader.states("logs")).toBe("STARTED 1");
+    expect(leader.stateCounts("logs")).toBe("STARTED 1");
   });
 
   it("passes a failed assertion to the crash handler", async () => {

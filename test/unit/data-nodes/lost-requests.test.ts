@@ -26,9 +26,9 @@ it.each(Object.entries(blocks))(
     node.requestsToLoseCount = 1;
     await harness.propose(command);
     await harness.clock.advance(9_000);
-    expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
+    expect(node.fullShardRequests.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
     await harness.clock.advance(4_000);
-    expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
+    expect(node.fullShardRequests.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
   },
 );
 
@@ -40,5 +40,5 @@ it("the leader resends a lost request to create a shard copy after 30 s", async 
   await harness.clock.advance(29_000);
   expect(harness.shardRequests()).toEqual([]);
   await harness.clock.advance(3_000);
-  expect(harness.node("n1").shards).toEqual(["logs/0"]);
+  expect(harness.node("n1").loadedShardKeys).toEqual(["logs/0"]);
 });

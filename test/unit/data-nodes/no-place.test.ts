@@ -41,7 +41,7 @@ describe("the health of a new index", () => {
     await harness.createIndex("b", { numberOfShards: 1 });
     await harness.clock.advance(1_000);
     expect(health(harness)).toBe("RED 3");
-    await harness.join(harness.addNode("n1", true));
+    await harness.join(harness.createNode("n1", true));
     await harness.clock.advance(2_000);
     expect(health(harness)).toBe("GREEN 0");
   });
@@ -115,10 +115,10 @@ describe("the health of a new index", () => {
   it("stays yellow while a data node has not yet sent its first shard report", async () => {
     const harness = await upgraded(0);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
-    const silent = harness.addNode("n2", true);
+    const silent = harness.createNode("n2", true);
     silent.condition = "silent";
     await harness.join(silent);
-    await harness.join(harness.addNode("n1", true));
+    await harness.join(harness.createNode("n1", true));
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
     expect(health(harness)).toBe("YELLOW 0");

@@ -209,32 +209,32 @@ describe("a data node process", () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);
-    const node = harness.addNode("n1", true);
+    const node = harness.createNode("n1", true);
     node.processUuid = "process-1";
     node.reportedProcessUuid = "process-1";
     await harness.join(node);
     await harness.clock.advance(2_000);
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
-    expect(node.received.map((order) => order.processUuid)).toContain("process-1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
+    expect(node.fullShardRequests.map((order) => order.processUuid)).toContain("process-1");
 
     // A new process starts and registers, but the old one still runs at the address.
     node.processUuid = "process-2";
     await harness.join(node);
-    const orders = node.received.length;
+    const orders = node.fullShardRequests.length;
     await harness.createIndex("more", { numberOfShards: 1 });
     await harness.clock.advance(3_000);
-    expect(node.received).toHaveLength(orders);
-    expect(harness.states("more")).toBe("UNASSIGNED 1");
+    expect(node.fullShardRequests).toHaveLength(orders);
+    expect(harness.stateCounts("more")).toBe("UNASSIGNED 1");
     expect(record(harness, "n1")).toMatchObject({ status: "unhealthy" });
     expect(record(harness, "n1").statusReason).toMatch(/^wrong_process: /);
 
     node.reportedProcessUuid = "process-2";
     await harness.clock.advance(3_000);
     expect(record(harness, "n1").status).toBe("healthy");
-    expect(harness.states("more")).toBe("STARTED 1");
-    expect(node.received.at(-1)?.processUuid).toBe("process-2");
+    expect(harness.stateCounts("more")).toBe("STARTED 1");
+    expect(node.fullShardRequests.at(-1)?.processUuid).toBe("process-2");
   });
 
   it("is identified by its UUID in each shard-started log entry", async () => {
@@ -242,14 +242,14 @@ describe("a data node process", () => {
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);
     for (const nodeId of ["n1", "n2"]) {
-      const node = harness.addNode(nodeId, true);
+      const node = harness.createNode(nodeId, true);
       node.processUuid = `process-of-${nodeId}`;
       node.reportedProcessUuid = node.processUuid;
       await harness.join(node);
     }
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 4");
+    expect(harness.stateCounts("logs")).toBe("STARTED 4");
     const items = harness.plane.appliedCommands.flatMap((command) =>
       command.kind === "shard.started" ? command.items : [],
     );

@@ -25,8 +25,8 @@ describe("the leader", () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
-    expect(harness.perNode("logs")).toEqual([5, 5, 5, 5]);
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
+    expect(harness.startedPerNode("logs")).toEqual([5, 5, 5, 5]);
     for (const count of harness.primariesPerNode("logs")) {
       expect(count).toBeGreaterThanOrEqual(2);
       expect(count).toBeLessThanOrEqual(3);
@@ -37,7 +37,7 @@ describe("the leader", () => {
     const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
-    expect(harness.states("logs")).toBe("STARTED 100");
+    expect(harness.stateCounts("logs")).toBe("STARTED 100");
     const { shards } = harness.plane.fixture.index("logs");
     for (const { shard, shardVersion } of harness.node("n1").reportedShards) {
       expect(shardVersion).toBe(shards[shard]?.version);
@@ -50,24 +50,25 @@ describe("the leader", () => {
     await harness.clock.advance(5_000);
     harness.node("n4").kill();
     await harness.clock.advance(3_000);
-    expect(harness.states("logs")).toBe("STARTED 15, UNASSIGNED 5");
+    expect(harness.stateCounts("logs")).toBe("STARTED 15, UNASSIGNED 5");
     expect(harness.primariesPerNode("logs").reduce((a, b) => a + b)).toBe(10);
     expect(status(harness)).toBe("YELLOW");
     await harness.clock.advance(15_000);
-    expect(harness.states("logs")).toBe("STARTED 15, UNASSIGNED 5");
+    expect(harness.stateCounts("logs")).toBe("STARTED 15, UNASSIGNED 5");
     await harness.clock.advance(10_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
     expect(status(harness)).toBe("GREEN");
     harness.node("n4").restart();
     await harness.join(harness.node("n4"));
     await harness.clock.advance(30_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
-    expect(harness.perNode("logs")).toEqual([5, 5, 5, 5]);
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
+    expect(harness.startedPerNode("logs")).toEqual([5, 5, 5, 5]);
     for (const count of harness.primariesPerNode("logs")) {
       expect(count).toBeGreaterThanOrEqual(2);
       expect(count).toBeLessThanOrEqual(3);
     }
-    for (const id of ["n1", "n2", "n3", "n4"]) expect(harness.node(id).shards).toHaveLength(5);
+    for (const id of ["n1", "n2", "n3", "n4"])
+      expect(harness.node(id).loadedShardKeys).toHaveLength(5);
     const version = harness.plane.fixture.state.version;
     const orders = harness.shardRequests().length;
     await harness.clock.advance(60_000);
@@ -79,15 +80,15 @@ describe("the leader", () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
-    const held = harness.node("n4").shards;
+    const held = harness.node("n4").loadedShardKeys;
     harness.node("n4").kill();
     await harness.clock.advance(5_000);
     harness.node("n4").restart();
     await harness.join(harness.node("n4"));
     await harness.clock.advance(10_000);
-    expect(harness.states("logs")).toBe("STARTED 20");
-    expect(harness.node("n4").shards).toEqual(held);
-    expect(harness.perNode("logs")).toEqual([5, 5, 5, 5]);
+    expect(harness.stateCounts("logs")).toBe("STARTED 20");
+    expect(harness.node("n4").loadedShardKeys).toEqual(held);
+    expect(harness.startedPerNode("logs")).toEqual([5, 5, 5, 5]);
   });
 });
 
@@ -96,17 +97,17 @@ describe("a cluster of legacy Go data nodes", () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
-    expect(harness.perNode("logs")).toEqual([2, 2, 2, 2]);
+    expect(harness.startedPerNode("logs")).toEqual([2, 2, 2, 2]);
     const orders = harness.shardRequests();
     harness.node("g4").kill();
     await harness.clock.advance(120_000);
-    expect(harness.states("logs")).toBe("STARTED 6, UNASSIGNED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 6, UNASSIGNED 2");
     expect(status(harness)).toBe("RED");
     expect(harness.shardRequests()).toEqual(orders);
     harness.node("g4").restart();
     await harness.join(harness.node("g4"));
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 8");
+    expect(harness.stateCounts("logs")).toBe("STARTED 8");
     expect(status(harness)).toBe("GREEN");
     expect(harness.shardRequests()).toEqual(orders);
   });
@@ -145,18 +146,18 @@ describe("a cluster of legacy Go data nodes", () => {
     const harness = await LeaderFixture.start({ go: 3 });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(60_000);
-    expect(harness.states("logs")).toBe("STARTED 2, UNASSIGNED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 2, UNASSIGNED 2");
     expect(status(harness)).toBe("YELLOW");
   });
 
   it("lists unknown shards as dangling instead of deleting them", async () => {
     const harness = await LeaderFixture.start({});
-    const node = harness.addNode("g1", false);
+    const node = harness.createNode("g1", false);
     for (const shard of [0, 1, 2]) node.addUnrequestedShard("old", shard);
     await harness.join(node);
     await harness.clock.advance(60_000);
     expect(node.shardRequests).toEqual([]);
-    expect(node.shards).toEqual(["old/0", "old/1", "old/2"]);
+    expect(node.loadedShardKeys).toEqual(["old/0", "old/1", "old/2"]);
     const known = harness.plane.fixture.state.nodes.get("g1");
     expect(known?.dangling.map((one) => `${one.indexName}/${String(one.shard)}`)).toEqual([
       "old/0",
@@ -171,7 +172,7 @@ describe("a cluster of legacy Go data nodes", () => {
     await harness.clock.advance(20_000);
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(5_000);
-    expect(harness.perNode("logs")).toEqual([0, 4]);
+    expect(harness.startedPerNode("logs")).toEqual([0, 4]);
     expect(harness.node("g1").shardRequests).toEqual([]);
   });
 
@@ -185,7 +186,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.node(holder).shardRequests).toEqual(["create logs/0", "delete logs/0"]);
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
     expect(harness.copies("logs")[0]?.nodeId).not.toBe(holder);
     // Its process restarts and opens the files of the deleted shard again.
     harness.node(holder).kill();
@@ -193,7 +194,7 @@ describe("a cluster of legacy Go data nodes", () => {
     await harness.join(harness.node(holder));
     await harness.clock.advance(10_000);
     expect(harness.copies("logs")[0]?.nodeId).not.toBe(holder);
-    expect(harness.node(holder).shards).toEqual([]);
+    expect(harness.node(holder).loadedShardKeys).toEqual([]);
     expect(harness.node(holder).shardRequests.slice(2)).toEqual(["delete logs/0"]);
   });
 
@@ -212,16 +213,16 @@ describe("a cluster of legacy Go data nodes", () => {
     await harness.propose({ kind: "index.delete", name: "logs" });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
     // The files are still there: the shard comes back, and is deleted from this process too.
     await restart();
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
-    expect(node.shards).toEqual([]);
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
+    expect(node.loadedShardKeys).toEqual([]);
     node.wipe();
     await harness.clock.advance(60_000);
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
     await restart();
-    expect(harness.states("logs")).toBe("STARTED 1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
     expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
@@ -234,28 +235,28 @@ describe("a cluster of legacy Go data nodes", () => {
     node.kill();
     node.addUnrequestedShard("logs", 0);
     await harness.clock.advance(3_000);
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
     node.restart();
     await harness.join(node);
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
-    expect(node.shards).toEqual(["logs/0"]);
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
+    expect(node.loadedShardKeys).toEqual(["logs/0"]);
   });
 
   it("starts new shards even if the first create requests fail", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
-    one.failures.push("connection lost");
-    two.failures.push("connection lost");
+    one.errorsToReturn.push("connection lost");
+    two.errorsToReturn.push("connection lost");
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 2");
     one.maxShards = 1;
     await harness.createIndex("more", { numberOfShards: 2 });
     await harness.clock.advance(10_000);
-    expect(harness.states("more")).toBe("STARTED 2");
-    expect(harness.perNode("more")).toEqual([0, 2]);
+    expect(harness.stateCounts("more")).toBe("STARTED 2");
+    expect(harness.startedPerNode("more")).toEqual([0, 2]);
   });
 });
 
@@ -269,8 +270,8 @@ describe("leader fencing", () => {
     expect(harness.controller.stats().epoch).toBe(0);
     harness.plane.setLeading(true);
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 6");
-    const epochs = new Set(harness.node("n1").received.map((order) => order.epoch));
+    expect(harness.stateCounts("logs")).toBe("STARTED 6");
+    const epochs = new Set(harness.node("n1").fullShardRequests.map((order) => order.epoch));
     expect([...epochs]).toEqual([harness.plane.fixture.epoch]);
   });
 
@@ -279,7 +280,7 @@ describe("leader fencing", () => {
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
-    const [create] = node.received;
+    const [create] = node.fullShardRequests;
     if (create === undefined) throw new Error("the shard was ordered");
     await harness.propose({ kind: "index.delete", name: "logs" });
     harness.plane.setLeading(false);
@@ -290,7 +291,7 @@ describe("leader fencing", () => {
     const { signal } = new AbortController();
     const late = await node.client().send(create, create, { deadlineMs: 1_000, signal });
     expect(late).toMatchObject({ ok: false, failure: { message: "old epoch" } });
-    expect(node.shards).toEqual([]);
+    expect(node.loadedShardKeys).toEqual([]);
   });
 
   it("the leader deletes no copy until a quorum confirms its leadership", async () => {
@@ -305,7 +306,7 @@ describe("leader fencing", () => {
     );
     harness.plane.confirmsLeadership = true;
     await harness.clock.advance(20_000);
-    expect(harness.node("n1").shards).toEqual([]);
+    expect(harness.node("n1").loadedShardKeys).toEqual([]);
     expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
@@ -318,7 +319,7 @@ describe("leader fencing", () => {
     expect(harness.shardRequests()).toEqual([]);
     harness.plane.confirmsLeadership = true;
     await harness.clock.advance(2_000);
-    expect(harness.states("logs")).toBe("STARTED 2");
+    expect(harness.stateCounts("logs")).toBe("STARTED 2");
   });
 
   it("a new leader delays reassigning a shard while the old leader's request may still run", async () => {
@@ -332,7 +333,7 @@ describe("leader fencing", () => {
     harness.node(other).condition = "up";
     harness.node(holder).kill();
     await harness.clock.advance(20_000);
-    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
     await harness.clock.advance(15_000);
     expect(harness.copies("logs").map((copy) => `${copy.nodeId} ${copy.state}`)).toEqual([
       `${other} STARTED`,
@@ -350,30 +351,30 @@ describe("the leader's data node controller", () => {
     expect(judged?.statusReason).toMatch(/^wrong_node/);
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(3_000);
-    expect(harness.perNode("logs")).toEqual([4, 0]);
+    expect(harness.startedPerNode("logs")).toEqual([4, 0]);
     expect(harness.node("n2").shardRequests).toEqual([]);
   });
 
   it("places no copies on a node of another cluster", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
-    const node = harness.addNode("n2", true);
+    const node = harness.createNode("n2", true);
     node.clusterUuid = "another";
     await harness.join(node);
     await harness.clock.advance(3_000);
     expect(harness.plane.fixture.state.nodes.get("n2")?.statusReason).toMatch(/^wrong_cluster/);
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(3_000);
-    expect(harness.perNode("logs")).toEqual([2, 0]);
+    expect(harness.startedPerNode("logs")).toEqual([2, 0]);
   });
 
   it("moves copies to a new node until they are balanced, and then stops", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 6, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
-    expect(harness.perNode("logs")).toEqual([6, 6]);
-    await harness.join(harness.addNode("n3", true));
+    expect(harness.startedPerNode("logs")).toEqual([6, 6]);
+    await harness.join(harness.createNode("n3", true));
     await harness.clock.advance(30_000);
-    expect(harness.perNode("logs")).toEqual([4, 4, 4]);
+    expect(harness.startedPerNode("logs")).toEqual([4, 4, 4]);
     expect(harness.primariesPerNode("logs")).toEqual([2, 2, 2]);
     const { version } = harness.plane.fixture.state;
     await harness.clock.advance(60_000);
@@ -384,14 +385,14 @@ describe("the leader's data node controller", () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 9");
+    expect(harness.stateCounts("logs")).toBe("STARTED 9");
     await harness.propose({
       kind: "index.settings",
       name: "logs",
       patch: { numberOfReplicas: 0 },
     });
     await harness.clock.advance(10_000);
-    const held = ["n1", "n2", "n3"].flatMap((id) => harness.node(id).shards);
+    const held = ["n1", "n2", "n3"].flatMap((id) => harness.node(id).loadedShardKeys);
     expect(held).toHaveLength(3);
     const shards = harness.plane.fixture.index("logs").shards;
     expect(shards.flatMap((shard) => shard.superseded)).toEqual([]);
@@ -399,7 +400,7 @@ describe("the leader's data node controller", () => {
 
   it("rejects a new address for a node while that node answers at its old address", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
-    const second = harness.addNode("second", true);
+    const second = harness.createNode("second", true);
     second.reportedNodeId = "n1";
     second.reportedProcessUuid = "another process";
     const moved = { host: "10.0.0.1", port: second.port };
@@ -425,7 +426,7 @@ describe("the leader's data node controller", () => {
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(2_000);
     expect(await mayMove("g1")).toBe(true);
-    const second = harness.addNode("second", false);
+    const second = harness.createNode("second", false);
     second.reportedNodeId = "g1";
     second.addUnrequestedShard("logs", 7);
     expect(await mayMove("g1", "second")).toBe(false);

@@ -87,7 +87,7 @@ class RandomHistory {
   /** Shards that a node holds for no reason that the state knows, or lacks though it has them. */
   differences(): string[] {
     const { nodes, indices } = this.#plane.fixture.state;
-    return this.#nodes.flatMap(({ nodeId, shards }) => {
+    return this.#nodes.flatMap(({ nodeId, loadedShardKeys: shards }) => {
       const dangling = nodes.get(nodeId)?.dangling ?? [];
       const there = new Set(dangling.map((one) => keyOf(one.indexName, one.shard)));
       // A copy that was or may be replaced is removed only when another copy is complete.

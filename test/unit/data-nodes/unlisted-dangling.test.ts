@@ -91,9 +91,9 @@ it("a new index does not overwrite an untracked dangling shard", async () => {
   harness.plane.fixture.assign("logs", 0, "g1");
   harness.plane.setLeading(true);
   await harness.clock.advance(60_000);
-  expect(harness.states("logs")).toBe("UNASSIGNED 1");
+  expect(harness.stateCounts("logs")).toBe("UNASSIGNED 1");
   await harness.propose({ kind: "index.delete", name: "logs" });
   await harness.clock.advance(60_000);
-  expect(node.shards).toHaveLength(listedMax + 2);
-  expect(node.shards).toContain("logs/0");
+  expect(node.loadedShardKeys).toHaveLength(listedMax + 2);
+  expect(node.loadedShardKeys).toContain("logs/0");
 });

@@ -41,7 +41,7 @@ describe("a copy that is corrupted repeatedly", () => {
       }
       waits.push(harness.clock.nowMs - fromMs);
       await harness.clock.advance(1_000);
-      expect(harness.states("logs")).toBe("STARTED 2");
+      expect(harness.stateCounts("logs")).toBe("STARTED 2");
     }
     const [first = 0, second = 0, third = 0, fourth = 0] = waits;
     expect(first).toBeLessThan(limits.brokenRetryMs / 2);
@@ -71,7 +71,7 @@ describe("a data node that rejects the current leader as outdated", () => {
     );
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(3_000);
-    expect(harness.perNode("logs")).toEqual([0, 4]);
+    expect(harness.startedPerNode("logs")).toEqual([0, 4]);
   });
 });
 
@@ -89,6 +89,6 @@ describe("a legacy Go data node that restarts with an empty disk", () => {
     await harness.join(node);
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(5_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
+    expect(harness.stateCounts("logs")).toBe("STARTED 1");
   });
 });

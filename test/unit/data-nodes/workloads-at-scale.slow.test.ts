@@ -14,7 +14,7 @@ async function skewedCluster(seed: number, recoveryMs: number): Promise<BusyClus
   const keys: string[] = [];
   for (let n = 0; n < 100; n += 1)
     keys.push(...(await cluster.createIndex(`index-${String(n)}`, 10)));
-  await cluster.ageTwoHours();
+  await cluster.endSetup();
   cluster.recoveryMs = recoveryMs;
   cluster.skew(keys, 4_000);
   expect(cluster.peakRatio()).toBeGreaterThan(1.8);
@@ -41,9 +41,9 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
       async () => {
         const cluster = await skewedCluster(2, minuteMs);
         await cluster.advance(30 * minuteMs);
-        await cluster.ageTwoHours();
+        await cluster.endSetup();
         await expectBalance(cluster, 70);
-        expect(cluster.movedTwice()).toEqual([]);
+        expect(cluster.shardsMovedTwice()).toEqual([]);
       },
       patienceMs,
     );

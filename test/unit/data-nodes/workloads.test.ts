@@ -17,8 +17,8 @@ async function withBusyNode(
 ): Promise<{ readonly cluster: BusyCluster; readonly busy: readonly string[] }> {
   const cluster = await BusyCluster.withNodes(nodesCount);
   await cluster.createIndex("logs", 8 * nodesCount, 0, false);
-  await cluster.ageTwoHours();
-  const busy = cluster.leader.node("n1").shards.slice(0, busyCount);
+  await cluster.endSetup();
+  const busy = cluster.leader.node("n1").loadedShardKeys.slice(0, busyCount);
   for (const key of busy) cluster.workloads.set(key, msPerSec);
   return { cluster, busy };
 }
@@ -95,15 +95,17 @@ describe("a node with a high load", () => {
     const cluster = await BusyCluster.withNodes(2);
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
-    await cluster.ageTwoHours();
-    for (const key of cluster.leader.node("n1").shards.slice(0, 4)) cluster.workloads.set(key, 900);
+    await cluster.endSetup();
+    for (const key of cluster.leader.node("n1").loadedShardKeys.slice(0, 4))
+      cluster.workloads.set(key, 900);
     await cluster.advance(3 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual([1_800, 1_800, 0]);
   });
 
   it("keeps its only busy shard if that shard would overload any other node", async () => {
     const { cluster } = await withBusyNode(5_000, { busyCount: 1 });
-    for (const key of cluster.leader.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
+    for (const key of cluster.leader.node("n1").loadedShardKeys.slice(1))
+      cluster.workloads.set(key, 5);
     await cluster.advance(4 * minuteMs);
     expect(cluster.moves()).toEqual([]);
   });
@@ -132,7 +134,7 @@ describe("a shard that has moved", () => {
     expect(cluster.workloadPerNode()).toEqual([0, 2_000]);
     await cluster.advance(4 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual([1_000, 1_000]);
-    expect(cluster.movedTwice()).toEqual([]);
+    expect(cluster.shardsMovedTwice()).toEqual([]);
   });
 });
 
@@ -142,13 +144,13 @@ describe("load balancing in a cluster that grows from two nodes to six", () => {
     const keys = await cluster.createIndex("logs", 3, 1, false);
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.addNodes(4);
-    await cluster.ageTwoHours();
+    await cluster.endSetup();
     for (const key of keys) cluster.workloads.set(key, 1_000);
     await cluster.advance(minuteMs);
     await cluster.setSettings({ "cluster.routing.rebalance.enable": null });
     await cluster.advance(3 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual(new Array(6).fill(1_000));
-    expect(cluster.movedTwice()).toHaveLength(1);
+    expect(cluster.shardsMovedTwice()).toHaveLength(1);
     expect(cluster.copiesMovedTwice()).toEqual([]);
   });
 });
@@ -182,9 +184,9 @@ describe("a node that has just joined", () => {
   async function todaysCopies(msPerSec: number): Promise<number> {
     const cluster = await BusyCluster.withNodes(4);
     const old = await cluster.createIndex("old", 100, 0, false);
-    await cluster.ageTwoHours();
+    await cluster.endSetup();
     for (const node of ["n1", "n2", "n3", "n4"]) {
-      for (const key of cluster.leader.node(node).shards.slice(0, 5))
+      for (const key of cluster.leader.node(node).loadedShardKeys.slice(0, 5))
         cluster.workloads.set(key, msPerSec);
     }
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });

@@ -27,25 +27,27 @@ it.each([
   ["a node that imitates the Go data node", { nodeId: "n1", mode: "go" }],
 ] as const)("%s cannot start in the data directory of a running node", async (_name, second) => {
   const dataDir = harness.dataDir("n1");
-  await (await harness.node("n1")).registered();
-  await expect(harness.node(second.nodeId, { ...second, dataDir })).rejects.toMatchObject(refusal);
+  await (await harness.startNode("n1")).registered();
+  await expect(harness.startNode(second.nodeId, { ...second, dataDir })).rejects.toMatchObject(
+    refusal,
+  );
   expect(harness.master.registrations).toHaveLength(1);
 });
 
 it("a data node cannot start in the data directory of a running master", async () => {
   const dataDir = harness.directory;
   const lock = await acquireProcessLock(join(dataDir, "lock"), openLevel);
-  await expect(harness.node("n1", { dataDir })).rejects.toMatchObject(refusal);
+  await expect(harness.startNode("n1", { dataDir })).rejects.toMatchObject(refusal);
   await lock.release();
 });
 
 it.each(["stop", "kill"] as const)(
   "a data node can reopen its data directory after a process %s",
   async (end) => {
-    const before = await harness.node("n1");
-    await harness.client(before).create(emptyPrimaryRequest("a"));
+    const before = await harness.startNode("n1");
+    await harness.openClient(before).create(emptyPrimaryRequest("a"));
     await before[end]();
-    const after = await harness.node("n1");
-    expect(await harness.client(after).shard()).toMatchObject({ allocation_id: "a" });
+    const after = await harness.startNode("n1");
+    expect(await harness.openClient(after).onlyShardStats()).toMatchObject({ allocation_id: "a" });
   },
 );

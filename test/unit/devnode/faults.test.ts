@@ -18,16 +18,16 @@ let client: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
 });
 
 afterEach(() => harness.close());
 
 async function restart(): Promise<void> {
   await node.kill();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
 }
 
 const gone = { code: status.UNAVAILABLE };
@@ -88,7 +88,7 @@ describe("crash injection", () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
-    expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a1" });
   });
 
   it("a data node still has the shard copy after crashing at the start of DeleteShard", async () => {
@@ -97,7 +97,7 @@ describe("crash injection", () => {
     const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
     await expect(client.remove(request)).rejects.toMatchObject(gone);
     await restart();
-    expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a1" });
     await client.remove(request);
     expect((await client.stats()).total_shards).toBe(0);
   });
@@ -112,8 +112,8 @@ describe("crash injection", () => {
       await client.create(emptyPrimaryRequest("a1"));
       await client.update(updateRequest("a1", 1, []));
       await client.put("d1", "x");
-      const second = await harness.node("n2");
-      const other = harness.client(second);
+      const second = await harness.startNode("n2");
+      const other = harness.openClient(second);
       await client.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
       await other.setFaults({ crash_at: step });
       await other.create(replicaRequest("b1", node));
@@ -124,9 +124,9 @@ describe("crash injection", () => {
       // No answer arrives for the primary, so the test can see the state that it restarts with.
       await client.setFaults({ refuse: true });
       harness.master.responses.started = status.UNAVAILABLE;
-      const again = await harness.node("n2");
-      const back = harness.client(again);
-      expect(await back.shard()).toMatchObject({ allocation_id: "b1", state });
+      const again = await harness.startNode("n2");
+      const back = harness.openClient(again);
+      expect(await back.onlyShardStats()).toMatchObject({ allocation_id: "b1", state });
       await client.setFaults({});
       harness.master.responses.started = "ok";
       await harness.master.until(() => harness.master.started.length > reportsCount);

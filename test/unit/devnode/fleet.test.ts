@@ -62,21 +62,21 @@ describe("a fleet of data nodes in one process", () => {
     const made = await start({ count: 6, zones: [] });
     const first = made.nodes.find((node) => node.nodeId === "n-1");
     if (first === undefined) throw new Error("no node n-1");
-    await harness.client(first).create(emptyPrimaryRequest("a1"));
+    await harness.openClient(first).create(emptyPrimaryRequest("a1"));
     await made.kill(["n-1", "n-2"]);
     expect(made.nodes).toHaveLength(4);
-    await expect(harness.client(first).stats()).rejects.toThrow();
+    await expect(harness.openClient(first).stats()).rejects.toThrow();
     await made.start(["n-1", "n-2"]);
     expect(made.nodes).toHaveLength(6);
-    expect(await harness.client(first).shard()).toMatchObject({ allocation_id: "a1" });
-    expect(harness.master.unregistered).toEqual([]);
+    expect(await harness.openClient(first).onlyShardStats()).toMatchObject({ allocation_id: "a1" });
+    expect(harness.master.unregisteredNodeIds).toEqual([]);
   });
 
   it("unregisters all its nodes when it stops", async () => {
     const made = await start({ count: 3, zones: [] });
     await Promise.all(made.nodes.map((node) => node.registered()));
     await made.stop();
-    expect([...harness.master.unregistered].sort()).toEqual(["n-1", "n-2", "n-3"]);
+    expect([...harness.master.unregisteredNodeIds].sort()).toEqual(["n-1", "n-2", "n-3"]);
   });
 
   it("releases all ports if one of its nodes cannot start", async () => {
@@ -95,7 +95,7 @@ describe("a fleet of data nodes in one process", () => {
     const [one, other] = made.nodes;
     if (one === undefined || other === undefined) throw new Error("two nodes run");
     one.setFaults({ crashAt: "now" });
-    await expect(harness.client(one).stats()).rejects.toThrow();
-    expect(await harness.client(other).stats()).toMatchObject({ node_id: other.nodeId });
+    await expect(harness.openClient(one).stats()).rejects.toThrow();
+    expect(await harness.openClient(other).stats()).toMatchObject({ node_id: other.nodeId });
   });
 });

@@ -17,14 +17,14 @@ let client: DevNodeClient;
 
 async function restart(options: { maxShards?: number } = {}): Promise<void> {
   await node.kill();
-  node = await harness.node("go", { mode: "go", ...options });
-  client = harness.client(node);
+  node = await harness.startNode("go", { mode: "go", ...options });
+  client = harness.openClient(node);
 }
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
-  node = await harness.node("go", { mode: "go" });
-  client = harness.client(node);
+  node = await harness.startNode("go", { mode: "go" });
+  client = harness.openClient(node);
 });
 
 afterEach(() => harness.close());

@@ -34,7 +34,7 @@ describe("shard load", () => {
   it("a data node reports each copy's search and write load if the request sets include_load", async () => {
     const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());
-    const client = harness.client(await harness.node("n1"));
+    const client = harness.openClient(await harness.startNode("n1"));
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     const asked = { include_load: true };

@@ -20,16 +20,16 @@ let client: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
 });
 
 afterEach(() => harness.close());
 
 async function restart(): Promise<void> {
   await node.kill();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
 }
 
 describe("a stats request that carries the leader's epoch (term)", () => {
@@ -58,7 +58,7 @@ describe("a stats request that carries the leader's epoch (term)", () => {
 describe("a request to create an empty shard copy", () => {
   it("leaves the copy read-only until the leader marks it as started", async () => {
     await client.create(emptyPrimaryRequest("a1"));
-    expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
+    expect(await client.onlyShardStats()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     await client.create(emptyPrimaryRequest("a1"));
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
@@ -72,7 +72,7 @@ describe("a request to create an empty shard copy", () => {
     await client.create(emptyPrimaryRequest("a2"));
     await client.update(updateRequest("a2", 1, []));
     await client.put("d1", "hello");
-    expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1 });
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a2", docs_count: 1 });
   });
 
   it("can be repeated without changing the started primary or its documents", async () => {
@@ -82,7 +82,7 @@ describe("a request to create an empty shard copy", () => {
     expect(written.primary_term).toBe(1);
     await client.create(emptyPrimaryRequest("a1"));
     expect(await client.get("d1")).toBe("hello");
-    expect(await client.shard()).toMatchObject({
+    expect(await client.onlyShardStats()).toMatchObject({
       index_name: "books",
       is_primary: true,
       allocation_id: "a1",
@@ -104,8 +104,8 @@ describe("a request to create an empty shard copy", () => {
   });
 
   it("is rejected if the node has reached its shard limit", async () => {
-    const small = await harness.node("small", { maxShards: 1 });
-    const other = harness.client(small);
+    const small = await harness.startNode("small", { maxShards: 1 });
+    const other = harness.openClient(small);
     await other.create(emptyPrimaryRequest("a1"));
     const second = emptyPrimaryRequest("a2", { index_uuid: "BBBBBBBBBBBBBBBBBBBBBB" });
     await expect(other.create(second)).rejects.toMatchObject({ code: status.RESOURCE_EXHAUSTED });
@@ -159,7 +159,7 @@ describe("UpdateShard", () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 7, [], { primary_term: 2 }));
     await client.update({ ...updateRequest("a1", 6, []), is_primary: false });
-    expect(await client.shard()).toMatchObject({
+    expect(await client.onlyShardStats()).toMatchObject({
       is_primary: true,
       primary_term: 2,
       shard_version: 7,
@@ -210,7 +210,7 @@ describe("a restarted node", () => {
     const before = await client.put("d1", "hello");
     await restart();
     expect(await client.get("d1")).toBe("hello");
-    expect(await client.shard()).toMatchObject({ allocation_id: "a1", shard_version: 0 });
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a1", shard_version: 0 });
     await expect(client.put("d2", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     await client.create(emptyPrimaryRequest("a1"));
     await expect(client.put("d2", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
@@ -231,12 +231,12 @@ describe("a restarted node", () => {
     const bytes = readFileSync(path);
     bytes.writeUInt8(bytes.readUInt8(20) ^ 1, 20);
     writeFileSync(path, bytes);
-    node = await harness.node("n1");
-    client = harness.client(node);
+    node = await harness.startNode("n1");
+    client = harness.openClient(node);
     await harness.master.until(() => harness.master.failed.length > 0);
     expect(harness.master.failed[0]).toMatchObject({ allocation_id: "a1", node_id: "n1" });
     expect(harness.master.failed[0]?.detail).toContain("is damaged at offset 8");
-    expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_CLOSED" });
+    expect(await client.onlyShardStats()).toMatchObject({ state: "SHARD_STATE_CLOSED" });
     await expect(client.get("d1")).rejects.toMatchObject({ code: status.DATA_LOSS });
     await client.create(replicaRequest("a2", node, { primary_term: 2 }));
     expect(existsSync(`${path}.damaged`)).toBe(true);

@@ -21,10 +21,10 @@ let replica: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
-  first = await harness.node("n1");
-  second = await harness.node("n2");
-  primary = harness.client(first);
-  replica = harness.client(second);
+  first = await harness.startNode("n1");
+  second = await harness.startNode("n2");
+  primary = harness.openClient(first);
+  replica = harness.openClient(second);
   await primary.create(emptyPrimaryRequest("a1"));
   await primary.update(updateRequest("a1", 1, []));
 });
@@ -64,7 +64,7 @@ describe("a recovery from the primary", () => {
         shard_id: 0,
         allocation_id: "b1",
         primary_term: 1,
-        process_uuid: harness.master.processOf("n2"),
+        process_uuid: harness.master.processUuidOf("n2"),
         _process_uuid: "process_uuid",
       },
     ]);
@@ -74,7 +74,7 @@ describe("a recovery from the primary", () => {
   it("waits until the leader has announced the new replica to the primary", async () => {
     await primary.put("d1", "one");
     await replica.create(replicaRequest("b1", first));
-    expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
+    expect(await replica.onlyShardStats()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await replica.get("d1")).toBe("one");
@@ -85,7 +85,10 @@ describe("a recovery from the primary", () => {
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await replica.create(replicaRequest("b1", first));
     await harness.master.until(() => harness.master.started.length > 1);
-    expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", primary_term: 1 });
+    expect(await replica.onlyShardStats()).toMatchObject({
+      state: "SHARD_STATE_STARTED",
+      primary_term: 1,
+    });
     harness.master.responses.started = "ok";
     const seen = harness.master.started.length;
     await harness.master.until(() => harness.master.started.length > seen);
@@ -100,7 +103,10 @@ describe("a recovery from the primary", () => {
     harness.master.responses.started = "ok";
     await harness.master.until(() => harness.master.started.length > 1);
     expect(harness.master.failed).toEqual([]);
-    expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
+    expect(await replica.onlyShardStats()).toMatchObject({
+      state: "SHARD_STATE_STARTED",
+      failure: "",
+    });
   });
 
   it("deletes documents that exist only on the replica", async () => {
@@ -119,9 +125,11 @@ describe("a recovery from the primary", () => {
     await primary.update(updateRequest("a1", 4, [peerCopy("b2", second, false)]));
     await replica.create(replicaRequest("b2", first));
     await harness.master.until(() => harness.master.started.length > 1);
-    await expect.poll(() => replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
+    await expect
+      .poll(() => replica.onlyShardStats())
+      .toMatchObject({ state: "SHARD_STATE_STARTED" });
     expect(await replica.list()).toEqual(["kept"]);
-    expect(await replica.shard()).toMatchObject({ allocation_id: "b2" });
+    expect(await replica.onlyShardStats()).toMatchObject({ allocation_id: "b2" });
   });
 
   it("resumes automatically after a restart", async () => {
@@ -132,12 +140,12 @@ describe("a recovery from the primary", () => {
     await second.kill();
     const seen = harness.master.started.length;
     harness.master.responses.started = "ok";
-    second = await harness.node("n2", { grpcPort: second.port });
-    replica = harness.client(second);
+    second = await harness.startNode("n2", { grpcPort: second.port });
+    replica = harness.openClient(second);
     await primary.put("d1", "one");
     await harness.master.until(() => harness.master.started.length > seen);
     await replica.create(replicaRequest("b1", first));
-    expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
+    expect(await replica.onlyShardStats()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     expect(await replica.list()).toEqual(["d1"]);
   });
 });
@@ -148,8 +156,8 @@ describe("a document write", () => {
     await Promise.all(names("d", 50).map((id) => primary.put(id, id)));
     expect(await replica.list()).toEqual(names("d", 50));
     await Promise.all([first.kill(), second.kill()]);
-    second = await harness.node("n2");
-    expect(await harness.client(second).list()).toEqual(names("d", 50));
+    second = await harness.startNode("n2");
+    expect(await harness.openClient(second).list()).toEqual(names("d", 50));
   });
 
   it("succeeds despite a dead replica, once the primary has reported that replica as failed", async () => {
@@ -179,7 +187,7 @@ describe("a document write", () => {
     await expect(primary.put("d1", "one")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     harness.master.responses.failed = "ok";
     await expect(primary.put("d2", "two")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    expect(await primary.shard()).toMatchObject({ shard_version: 0 });
+    expect(await primary.onlyShardStats()).toMatchObject({ shard_version: 0 });
     await primary.update(updateRequest("a1", 4, []));
     await primary.put("d3", "three");
   });

@@ -22,10 +22,10 @@ afterEach(() => harness.close());
 
 /** A node with the started primary a1. */
 async function withPrimary(
-  equipment: Parameters<LocalDevNodes["node"]>[1] = {},
+  equipment: Parameters<LocalDevNodes["startNode"]>[1] = {},
 ): Promise<{ node: DevNodeHandle; client: DevNodeClient }> {
-  const node = await harness.node("n1", equipment);
-  const client = harness.client(node);
+  const node = await harness.startNode("n1", equipment);
+  const client = harness.openClient(node);
   await client.create(emptyPrimaryRequest("a1"));
   await client.update(updateRequest("a1", 1, []));
   return { node, client };
@@ -34,10 +34,10 @@ async function withPrimary(
 /** Orders a replica of it on another node and waits until it is started or failed. */
 async function replicate(
   from: { node: DevNodeHandle; client: DevNodeClient },
-  equipment: Parameters<LocalDevNodes["node"]>[1],
+  equipment: Parameters<LocalDevNodes["startNode"]>[1],
 ): Promise<DevNodeClient> {
-  const to = await harness.node("n2", equipment);
-  const replica = harness.client(to);
+  const to = await harness.startNode("n2", equipment);
+  const replica = harness.openClient(to);
   await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
   await replica.create(replicaRequest("b1", from.node));
   const { started, failed } = harness.master;
@@ -71,10 +71,10 @@ describe("the simulated disk of a data node", () => {
   it.each(["constructor", "toString", "__proto__"])(
     "reports the right size for an index named '%s' (a JavaScript property)",
     async (name) => {
-      const node = await harness.node("n1", {
+      const node = await harness.startNode("n1", {
         equipment: { diskBytes: 100_000, copyBytes: 5_000 },
       });
-      const client = harness.client(node);
+      const client = harness.openClient(node);
       await client.create({ ...emptyPrimaryRequest("a1"), index_name: name });
       const { shards, disk_used_bytes } = await client.stats();
       expect(shards[0]).toMatchObject({ index_name: name, size_bytes: 5_008 });
@@ -99,8 +99,10 @@ describe("the simulated disk of a data node", () => {
   });
 
   it("fails a new copy that does not fit", async () => {
-    const small = await harness.node("small", { equipment: { diskBytes: 100, copyBytes: 101 } });
-    const client = harness.client(small);
+    const small = await harness.startNode("small", {
+      equipment: { diskBytes: 100, copyBytes: 101 },
+    });
+    const client = harness.openClient(small);
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.RESOURCE_EXHAUSTED,
     });
@@ -114,7 +116,7 @@ describe("the simulated disk of a data node", () => {
     expect(harness.master.started).toEqual([]);
     expect(harness.master.failed).toMatchObject([{ node_id: "n2", allocation_id: "b1" }]);
     expect(harness.master.failed[0]?.detail).toContain("no space left");
-    expect(await replica.shard()).toMatchObject({
+    expect(await replica.onlyShardStats()).toMatchObject({
       failure: expect.stringContaining("no space left") as string,
       docs_count: 0,
     });
@@ -135,13 +137,16 @@ describe("the simulated disk of a data node", () => {
 describe("an artificially slowed recovery", () => {
   it("reports a steadily growing shard size while it runs", async () => {
     const from = await withPrimary();
-    const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
-    const replica = harness.client(to);
+    const to = await harness.startNode("n2", {
+      equipment: { recoveryMs: 400, copyBytes: 1_000_000 },
+    });
+    const replica = harness.openClient(to);
     await replica.setFaults({ fail_recovery_percent: 60 });
     await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
     await replica.create(replicaRequest("b1", from.node));
     const sizes: number[] = [];
-    while (harness.master.failed.length === 0) sizes.push((await replica.shard()).size_bytes);
+    while (harness.master.failed.length === 0)
+      sizes.push((await replica.onlyShardStats()).size_bytes);
     expect(sizes).toEqual([...sizes].sort((a, b) => a - b));
     expect(new Set(sizes).size).toBeGreaterThan(10);
     expect(Math.max(...sizes)).toBeLessThan(700_000);
@@ -173,8 +178,8 @@ describe("an artificially slowed recovery", () => {
 
   it("receives the writes that the primary accepts during the recovery", async () => {
     const from = await withPrimary();
-    const to = await harness.node("n2", { equipment: { recoveryMs: 300 } });
-    const replica = harness.client(to);
+    const to = await harness.startNode("n2", { equipment: { recoveryMs: 300 } });
+    const replica = harness.openClient(to);
     await from.client.put("before", "x");
     await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
     await replica.create(replicaRequest("b1", from.node));
@@ -225,7 +230,12 @@ describe("the load of a node", () => {
 describe("the registration of a node", () => {
   it("includes its version, labels, shard limit and storage tier", async () => {
     const labels = { zone: "a", rack: "r7" };
-    const node = await harness.node("n1", { version: "3.1.4", labels, tier: "hot", maxShards: 9 });
+    const node = await harness.startNode("n1", {
+      version: "3.1.4",
+      labels,
+      tier: "hot",
+      maxShards: 9,
+    });
     await node.registered();
     expect(harness.master.registrations[0]?.attributes).toMatchObject({
       version: "3.1.4",

@@ -24,8 +24,8 @@ let client: DevNodeClient;
 /** A node with the started primary a1 of term 1, which holds one document. */
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
   await client.create(emptyPrimaryRequest("a1"));
   await client.update(updateRequest("a1", 1, []));
   await client.put("d1", "one");
@@ -35,8 +35,8 @@ afterEach(() => harness.close());
 
 async function restart(): Promise<void> {
   await node.kill();
-  node = await harness.node("n1");
-  client = harness.client(node);
+  node = await harness.startNode("n1");
+  client = harness.openClient(node);
 }
 
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
@@ -44,7 +44,7 @@ const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUui
 describe("promoting a stale copy to primary", () => {
   it("keeps the copy's documents", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 5 }));
-    expect(await client.shard()).toMatchObject({
+    expect(await client.onlyShardStats()).toMatchObject({
       allocation_id: "a2",
       primary_term: 5,
       is_primary: true,
@@ -71,7 +71,11 @@ describe("promoting a stale copy to primary", () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     await restart();
     await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
-    expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1, failure: "" });
+    expect(await client.onlyShardStats()).toMatchObject({
+      allocation_id: "a2",
+      docs_count: 1,
+      failure: "",
+    });
     // The files count as those of a started copy, so an empty copy never replaces them
     // automatically.
     await expect(
@@ -82,13 +86,13 @@ describe("promoting a stale copy to primary", () => {
   });
 
   it("succeeds even if the copy's recovery never finished", async () => {
-    const second = await harness.node("n2");
-    const other = harness.client(second);
+    const second = await harness.startNode("n2");
+    const other = harness.openClient(second);
     await client.setFaults({ hang: true });
     await other.create(replicaRequest("b1", node));
-    expect(await other.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
+    expect(await other.onlyShardStats()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
     await other.create(stalePrimaryRequest("b2", { primary_term: 2 }));
-    expect(await other.shard()).toMatchObject({
+    expect(await other.onlyShardStats()).toMatchObject({
       allocation_id: "b2",
       state: "SHARD_STATE_STARTED",
       docs_count: 0,
@@ -104,7 +108,7 @@ describe("promoting a stale copy to primary", () => {
   });
 
   it("fails with NOT_FOUND on a node that has no copy of the shard", async () => {
-    const other = harness.client(await harness.node("n2"));
+    const other = harness.openClient(await harness.startNode("n2"));
     await expect(other.create(stalePrimaryRequest("b1"))).rejects.toMatchObject({
       code: status.NOT_FOUND,
       details: "no files of books:0 found to open",
@@ -130,7 +134,7 @@ describe("promoting a stale copy to primary", () => {
     ).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
-    expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a1" });
   });
 
   it("is rejected if the request has is_primary=false", async () => {
@@ -139,14 +143,17 @@ describe("promoting a stale copy to primary", () => {
   });
 
   it("stops a running recovery of that copy", async () => {
-    const slow = await harness.node("n2", { equipment: { recoveryMs: 60_000 } });
-    const other = harness.client(slow);
+    const slow = await harness.startNode("n2", { equipment: { recoveryMs: 60_000 } });
+    const other = harness.openClient(slow);
     await client.update(updateRequest("a1", 2, [peerCopy("b1", slow, false)]));
     await other.create(replicaRequest("b1", node));
     await other.create(stalePrimaryRequest("b2", { primary_term: 2 }));
     await client.put("later", "x").catch(() => undefined);
     expect(await other.list()).toEqual([]);
-    expect(await other.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
+    expect(await other.onlyShardStats()).toMatchObject({
+      state: "SHARD_STATE_STARTED",
+      failure: "",
+    });
   });
 });
 
@@ -179,7 +186,10 @@ describe("creating an empty primary with accept_data_loss", () => {
     rmSync(join(folder(), "documents.log"));
     await restart();
     await client.create(accepted("a2", 2));
-    expect(await client.shard()).toMatchObject({ failure: "", state: "SHARD_STATE_STARTED" });
+    expect(await client.onlyShardStats()).toMatchObject({
+      failure: "",
+      state: "SHARD_STATE_STARTED",
+    });
   });
 
   it("overwrites a copy that has lost its metadata file", async () => {
@@ -203,24 +213,24 @@ describe("the process UUID of a node", () => {
       code: status.FAILED_PRECONDITION,
     });
     await node.registered();
-    await client.create(stalePrimaryRequest("a2", meant(harness.master.processOf("n1") ?? "")));
-    expect(await client.shard()).toMatchObject({ allocation_id: "a2" });
+    await client.create(stalePrimaryRequest("a2", meant(harness.master.processUuidOf("n1") ?? "")));
+    expect(await client.onlyShardStats()).toMatchObject({ allocation_id: "a2" });
   });
 
   it("changes when the node restarts", async () => {
     await node.registered();
-    const before = harness.master.processOf("n1");
+    const before = harness.master.processUuidOf("n1");
     await restart();
     await node.registered();
-    expect(harness.master.processOf("n1")).not.toBe(before);
-    expect((await client.stats()).process_uuid).toBe(harness.master.processOf("n1"));
+    expect(harness.master.processUuidOf("n1")).not.toBe(before);
+    expect((await client.stats()).process_uuid).toBe(harness.master.processUuidOf("n1"));
   });
 });
 
 describe("a write block on a shard", () => {
   it("rejects client writes until the block is removed", async () => {
     await client.update({ ...updateRequest("a1", 2, []), write_block: true });
-    expect(await client.shard()).toMatchObject({ write_block: true });
+    expect(await client.onlyShardStats()).toMatchObject({ write_block: true });
     await expect(client.put("d2", "x")).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
@@ -238,8 +248,8 @@ describe("a write block on a shard", () => {
 
 describe("a replica's recovery from the primary", () => {
   it("overwrites even a newer document version on the replica", async () => {
-    const second = await harness.node("n2");
-    const other = harness.client(second);
+    const second = await harness.startNode("n2");
+    const other = harness.openClient(second);
     await other.create(emptyPrimaryRequest("b1"));
     await other.update(updateRequest("b1", 1, []));
     for (const body of ["two", "three", "four"]) await other.put("d1", body);
@@ -251,7 +261,7 @@ describe("a replica's recovery from the primary", () => {
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await other.get("d1")).toBe("one");
     await second.kill();
-    const back = harness.client(await harness.node("n2"));
+    const back = harness.openClient(await harness.startNode("n2"));
     expect(await back.get("d1")).toBe("one");
   });
 });
@@ -264,7 +274,7 @@ describe("a delayed CreateShard request", () => {
   };
 
   async function nodeWithSecondCopy(): Promise<DevNodeClient> {
-    const other = harness.client(await harness.node("n2"));
+    const other = harness.openClient(await harness.startNode("n2"));
     await other.create({ ...replicaRequest("b1", node), shard_version: 5 });
     await other.create({ ...replicaRequest("b2", node), shard_version: 8 });
     return other;
@@ -277,7 +287,7 @@ describe("a delayed CreateShard request", () => {
       await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
         code: status.ABORTED,
       });
-      expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
+      expect(await other.onlyShardStats()).toMatchObject({ allocation_id: "b2" });
     },
   );
 
@@ -288,7 +298,7 @@ describe("a delayed CreateShard request", () => {
       code: status.ABORTED,
     });
     await other.create(replicaRequest("b2", node, { epoch: 2 }));
-    expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
+    expect(await other.onlyShardStats()).toMatchObject({ allocation_id: "b2" });
   });
 
   it("is accepted if it comes from a newer leader", async () => {
@@ -296,6 +306,6 @@ describe("a delayed CreateShard request", () => {
     await other.create({ ...replicaRequest("b3", node, { epoch: 2 }), shard_version: 6 });
     await other.create(replicaRequest("b4", node, { epoch: 3 }));
     await other.create(replicaRequest("b5", node, { epoch: 3 }));
-    expect(await other.shard()).toMatchObject({ allocation_id: "b5" });
+    expect(await other.onlyShardStats()).toMatchObject({ allocation_id: "b5" });
   });
 });

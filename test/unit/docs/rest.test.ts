@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 
 import { routes } from "../../../src/api/http/routes.js";
-import { isChange } from "../../support/api/http-permissions.js";
+import { allowsChanges } from "../../support/api/http-permissions.js";
 
 /** The page may choose other names for the parameters of a path. */
 function withoutNames(path: string): string {
@@ -15,7 +15,7 @@ it("the section Read of docs/rest.md has a full path of each route that only rea
   const section = page.split(/^## /m).find((one) => one.startsWith("Read\n")) ?? "";
   const named = new Set(section.match(/(?<=`(?:GET |POST )?)\/[^`\s]*(?=`)/g)?.map(withoutNames));
   const omitted = routes
-    .filter(({ methods, permission }) => methods.includes("GET") || !isChange(permission))
+    .filter(({ methods, permission }) => methods.includes("GET") || !allowsChanges(permission))
     .filter(({ paths }) => !paths.some((path) => named.has(withoutNames(path))))
     .map(({ paths }) => paths[0]);
   expect(omitted, "add these paths, in backticks, to the section Read of docs/rest.md").toEqual([]);

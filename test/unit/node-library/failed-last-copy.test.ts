@@ -44,7 +44,7 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
     fails: () => {
       primary.isDiskFull = true;
       const source = Buffer.from("x");
-      inBackground(shard.documents.write("books", [{ action: "index", id: "a", source }]));
+      inBackground(shard.client.write("books", [{ action: "index", id: "a", source }]));
     },
     "is deleted": () => call("DeleteIndex", { index_name: "books" }),
     crashes: () => {

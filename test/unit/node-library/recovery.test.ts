@@ -28,7 +28,7 @@ it("a restarted replica receives only the writes that it has missed", async () =
   replica.crash("power");
   for (let at = 0; at < 100; at += 1) await shard.fill(at, at + 1);
   shard.start(replica);
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(shard.fetched).toEqual({ entriesCount: 100, documentsCount: 0 });
   expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
 });
@@ -44,7 +44,7 @@ it("a throttled full copy of a shard resumes after power failures", async () => 
     shard.start(node);
     await clock.advance(3000);
   }
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(shard.fetched.documentsCount).toBeLessThan(1100);
   expect(await shard.contentOn(replica)).toHaveLength(1000);
 });
@@ -62,7 +62,7 @@ it("a half-recovered replica accepts writes after a forced promotion to primary"
   await cluster.applyAssignment("books", { action: "stalePrimary", ...forced });
   expect(await shard.fill(1000, 1001)).toMatchObject([{ result: "created", sequence: 1000 }]);
   shard.start(primary);
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(await shard.contentOn(replica)).toHaveLength(kept.length + 1);
   expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
 });
@@ -77,7 +77,7 @@ it("a shard keeps acknowledged writes that the primary's disk has lost", async (
   primary.stores[0] = before;
   shard.start(primary);
   await shard.fill(3, 4);
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   for (const node of [primary, replica]) expect(await shard.contentOn(node)).toHaveLength(4);
 });
 
@@ -88,7 +88,7 @@ it("a shard without replicas accepts writes again after disk space is freed", as
   primary.isDiskFull = true;
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "unknown" }]);
   primary.isDiskFull = false;
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(await shard.fill(2, 3)).toMatchObject([{ result: "created" }]);
   expect(await shard.contentOn(primary)).toHaveLength(2);
 });
@@ -109,7 +109,7 @@ it.each([50, 200])(
   "a recovery finishes under constant writes with up to %i ms of disk latency on the replica",
   async (diskMsMax) => {
     const shard = await ScriptedShard.open(2, { batchBytesTarget: 500 });
-    const { replica, primary, documents } = shard;
+    const { replica, primary, client: documents } = shard;
     replica.crash("power");
     await shard.fill(0, 1);
     primary.diskMsMax = 20;
@@ -136,7 +136,7 @@ it("a replica is reported as recovered only after that status is saved on disk",
   const hasNewRecord = (): boolean => replica.copies[0]?.record.source?.isFilled === true;
   await shard.until(hasNewRecord);
   expect(replica.copies[0]?.isFilled).toBe(false);
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(replica.copies[0]?.isFilled).toBe(true);
 });
 
@@ -159,6 +159,6 @@ it("a replica whose recovery failed on a full disk recovers after its node resta
   replica.crash("process");
   await cluster.clock.advance(10_000);
   shard.start(replica);
-  await shard.untilComplete();
+  await shard.untilAllStarted();
   expect(await shard.contentOn(replica)).toHaveLength(1);
 });

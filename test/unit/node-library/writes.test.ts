@@ -85,7 +85,7 @@ it("an index with a write block rejects writes but still serves reads", async ()
   await shard.cluster.setCustomSettings("books", { "index.blocks.write": "true" });
   await shard.cluster.clock.advance(2000);
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
-  const results = await shard.resultOf(shard.documents.read("books", ["d0", "d1"]));
+  const results = await shard.resultOf(shard.client.read("books", ["d0", "d1"]));
   expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);
 });
 
@@ -93,7 +93,7 @@ it("a search with an invalid query fails at once", async () => {
   const shard = await ScriptedShard.open(1);
   await shard.fill(0, 1);
   const startMs = shard.cluster.clock.monotonicMs();
-  const results = await shard.resultOf(shard.documents.search("books", Buffer.alloc(0)));
+  const results = await shard.resultOf(shard.client.search("books", Buffer.alloc(0)));
   expect(results).toEqual([{ result: "rejected", reason: "the query is empty" }]);
   expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
 });

@@ -24,7 +24,7 @@ async function kindsOf(operated: OperatedCluster): Promise<string[]> {
 
 async function leave(operated: OperatedCluster, how: string, nodeId: string): Promise<void> {
   const node = operated.cluster.node(nodeId);
-  if (how === "stop") await operated.finish(node.stop());
+  if (how === "stop") await operated.runUntilDone(node.stop());
   else node.crash();
 }
 
@@ -36,7 +36,7 @@ async function restartWithoutShards(operated: OperatedCluster, nodeId: string): 
     const answer = await handle(method, ...rest);
     return method === "GetNodeStats" ? { ...answer, shards: [], total_shards: 0 } : answer;
   });
-  await operated.finish(node.restart());
+  await operated.runUntilDone(node.restart());
   await operated.cluster.clock.advance(5000);
   spy.mockRestore();
 }
@@ -80,7 +80,9 @@ describe("a replica that its primary reports as failed", () => {
     await operated.createIndex("logs", 1, 1);
     const [one = "", other = ""] = cluster.shard("logs").copies.map(({ nodeId }) => nodeId);
     cluster.cut(one, other);
-    expect(await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }))).toBe(true);
+    expect(await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }))).toBe(
+      true,
+    );
     cluster.cuts.clear();
     expect(await cluster.untilComplete("logs", 3000)).toBe(true);
   });
@@ -156,7 +158,7 @@ it("the node list drops a stopped node after a delay, unless the node is marked 
   expect(await stoppedIds()).toEqual([]);
   await operated.setIntent("restart", "n1");
   expect(await stoppedIds()).toEqual(["n1"]);
-  await operated.finish(operated.cluster.node("n1").start());
+  await operated.runUntilDone(operated.cluster.node("n1").start());
   await operated.cluster.clock.advance(2000);
   expect(await stoppedIds()).toEqual([]);
 });
@@ -168,7 +170,7 @@ it("a shard regains its replica if the replica's node hangs but still sends hear
   const replica = cluster.shard("logs").copies.find(({ role }) => role === "replica");
   const never = new Promise<never>(() => undefined);
   vi.spyOn(cluster.node(replica?.nodeId ?? ""), "handle").mockReturnValue(never);
-  await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
+  await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
   expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
 });
 
@@ -238,8 +240,8 @@ describe("a soft-deleted index", () => {
     cluster.node("n1").crash();
     await cluster.clock.advance(3000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 0 }]);
-    cluster.files.get("n1")?.wipe();
-    await operated.finish(cluster.node("n1").start());
+    cluster.disks.get("n1")?.wipe();
+    await operated.runUntilDone(cluster.node("n1").start());
     await cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 1 }]);
     const { warnings } = await operated.call<{ warnings: string[] }>("UndeleteIndex", {
@@ -257,7 +259,7 @@ describe("a soft-deleted index", () => {
     const operated = await OperatedCluster.start(3);
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
-    await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
+    await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
     const { copies } = cluster.shard("logs");
     const removedId = copies.find((copy) => copy.role === role)?.nodeId ?? "";
     const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
@@ -266,9 +268,9 @@ describe("a soft-deleted index", () => {
     await cluster.clock.advance(3000);
     await operated.call("RemoveNode", { node_id: removedId });
     if (how !== "stops") await restartWithoutShards(operated, otherId);
-    await operated.finish(cluster.node(otherId).stop());
+    await operated.runUntilDone(cluster.node(otherId).stop());
     await operated.call("UndeleteIndex", { index: "logs" });
-    await operated.finish(cluster.node(otherId).start());
+    await operated.runUntilDone(cluster.node(otherId).start());
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   });
 
@@ -280,7 +282,7 @@ describe("a soft-deleted index", () => {
     await operated.propose({ kind: "index.delete", name: "logs" });
     await restartWithoutShards(operated, "n1");
     expect(await listed()).toMatchObject([{ lost_shards_count: 1 }]);
-    await operated.finish(operated.cluster.node("n1").restart());
+    await operated.runUntilDone(operated.cluster.node("n1").restart());
     await operated.cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });

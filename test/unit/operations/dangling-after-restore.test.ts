@@ -18,7 +18,7 @@ async function recreateLogs(operated: OperatedCluster): Promise<void> {
 
 function isWrittenByName(operated: OperatedCluster): Promise<boolean> {
   const request = { index_name: "logs", shard_id: 0, document_id: "a", body: Buffer.from("x") };
-  return operated.finish(operated.cluster.node("n1").handle("PutDocument", request)).then(
+  return operated.runUntilDone(operated.cluster.node("n1").handle("PutDocument", request)).then(
     () => true,
     () => false,
   );

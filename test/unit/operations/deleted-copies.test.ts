@@ -14,7 +14,7 @@ it("a soft-deleted index is reported as incomplete after a legacy data node's di
   await operated.propose(deletion);
   expect((await operated.admin("index deleted")).output).not.toContain("incomplete");
   cluster.node("n1").crash();
-  cluster.files.get("n1")?.wipe();
+  cluster.disks.get("n1")?.wipe();
   await operated.startNode("n1");
   await cluster.clock.advance(60_000);
   expect((await operated.admin("index deleted")).output).toContain("incomplete");
@@ -87,7 +87,7 @@ it.each([0, 1])(
     cluster.cuts.clear();
     await cluster.clock.advance(15_000);
     const request = { index_name: "logs", shard_id: 0, document_id: "a", body: Buffer.from("x") };
-    await expect(operated.finish(node.handle("PutDocument", request))).rejects.toThrow(
+    await expect(operated.runUntilDone(node.handle("PutDocument", request))).rejects.toThrow(
       /not acknowledged/,
     );
     await operated.admin("index undelete logs");

@@ -14,7 +14,7 @@ async function withFullDisk(): Promise<OperatedCluster> {
 }
 
 function write(operated: OperatedCluster): Promise<boolean> {
-  return operated.finish(operated.cluster.write("logs", 0, { id: "d", body: "x" }));
+  return operated.runUntilDone(operated.cluster.write("logs", 0, { id: "d", body: "x" }));
 }
 
 it("'status' lists the indices that a full disk blocks, until they accept writes", async () => {
@@ -39,10 +39,10 @@ it.each(["stop", "crash"])(
     const operated = await withFullDisk();
     const { cluster } = operated;
     const node = cluster.node("n1");
-    if (how === "stop") await operated.finish(node.stop());
+    if (how === "stop") await operated.runUntilDone(node.stop());
     else node.crash();
     await cluster.clock.advance(5_000);
-    await operated.finish(node.start());
+    await operated.runUntilDone(node.start());
     node.setFaults(fullDisk);
     expect(await cluster.untilComplete("logs")).toBe(true);
     await cluster.clock.advance(4_000);

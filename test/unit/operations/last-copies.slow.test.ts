@@ -33,14 +33,14 @@ describe("a node that is being drained", () => {
       const { cluster } = operated;
       await operated.setIntent("drain", "n1");
       await cluster.clock.advance(2_000);
-      if (how === "stops") await operated.finish(cluster.node("n1").stop());
+      if (how === "stops") await operated.runUntilDone(cluster.node("n1").stop());
       else cluster.node("n1").crash();
       await cluster.clock.advance(30_000);
       expect(await progressOf(operated)).toMatchObject({
         is_empty: false,
         last_copies: [{ index_name: "books", shard_id: 0, is_deleted: false }],
       });
-      await operated.finish(cluster.node("n1").start());
+      await operated.runUntilDone(cluster.node("n1").start());
       await cluster.clock.advance(180_000);
       expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
     },
@@ -108,7 +108,7 @@ describe("a node that is being drained", () => {
       cluster.node(nodeId).crash();
       await cluster.clock.advance(20_000);
     }
-    await operated.finish(cluster.node("n1").start());
+    await operated.runUntilDone(cluster.node("n1").start());
     await operated.addNode("n2");
     await cluster.clock.advance(120_000);
     expect(await progressOf(operated)).toMatchObject({
@@ -140,8 +140,8 @@ async function disturb(operated: OperatedCluster, action: number, nodeId: string
   const { plane, clock } = operated.cluster;
   const node = operated.cluster.node(nodeId);
   const name = action % 2 === 0 ? "solo" : "pair";
-  if (action < 4 && !node.isUp) await operated.finish(node.start());
-  else if (action === 0) await operated.finish(node.stop());
+  if (action < 4 && !node.isUp) await operated.runUntilDone(node.start());
+  else if (action === 0) await operated.runUntilDone(node.stop());
   else if (action === 1) node.crash();
   else if (action === 2) {
     plane.loseAllMembers();
@@ -163,7 +163,7 @@ it.each(seeds)("destroying a fully drained node loses no data (seed %i)", async 
   const exists = (name: string): boolean => cluster.plane.fixture.state.indices.has(name);
   const restoreAll = async (): Promise<void> => {
     for (const node of cluster.nodes.values()) {
-      if (!node.isUp && !isDestroyed(node.nodeId)) await operated.finish(node.start());
+      if (!node.isUp && !isDestroyed(node.nodeId)) await operated.runUntilDone(node.start());
     }
     for (const name of names) {
       if (!exists(name)) await operated.call("UndeleteIndex", { index: name });
@@ -191,7 +191,7 @@ it.each(seeds)("destroying a fully drained node loses no data (seed %i)", async 
   cluster.node("n1").crash();
   await restoreAll();
   await cluster.clock.advance(30_000);
-  expect(cluster.acknowledged.size).toBeGreaterThan(0);
+  expect(cluster.acknowledgedWrites.size).toBeGreaterThan(0);
   for (const name of names) {
     expect(await cluster.untilComplete(name, 300_000)).toBe(true);
     expect(cluster.writesLostOnCopies(name)).toEqual([]);

@@ -31,9 +31,10 @@ describe.each(["a drain", "an allocation exclude filter"])("a node emptied by %s
   it("causes no rebalancing between the other nodes if their loads are similar", async () => {
     const cluster = await withEmptyNode();
     await cluster.createIndex("logs", 24, 0, false);
-    await cluster.ageTwoHours();
+    await cluster.endSetup();
     for (const [nodeId, msPerSec] of Object.entries({ n1: 290, n2: 250, n3: 210 })) {
-      for (const key of cluster.leader.node(nodeId).shards) cluster.workloads.set(key, msPerSec);
+      for (const key of cluster.leader.node(nodeId).loadedShardKeys)
+        cluster.workloads.set(key, msPerSec);
     }
     await cluster.advance(600_000);
     expect(cluster.moves()).toEqual([]);

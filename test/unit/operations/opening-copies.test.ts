@@ -22,7 +22,7 @@ async function restartSlowly(operated: OperatedCluster, opening: Set<string>): P
     );
     return { ...response, shards };
   };
-  await operated.finish(node.restart());
+  await operated.runUntilDone(node.restart());
 }
 
 async function findingsAfter(

@@ -119,7 +119,7 @@ it("a draining node does not count as empty while it is opening a shard's last c
   await operated.createIndex("logs", 1, 0);
   await operated.write("logs", "a");
   await operated.stopNode("n1");
-  const mount = cluster.files.get("n1")?.unmount();
+  const mount = cluster.disks.get("n1")?.hideFiles();
   await operated.startNode("n1");
   await operated.stopNode("n1");
   mount?.();
@@ -152,7 +152,7 @@ it("the advice for a lost primary uses a placeholder node name if no node is eli
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.stopNode("n1");
-  operated.cluster.files.get("n1")?.wipe();
+  operated.cluster.disks.get("n1")?.wipe();
   await operated.startNode("n1");
   await operated.admin("node drain n1");
   const { output } = await operated.admin("shard explain logs 0");

@@ -93,15 +93,15 @@ it("a rolling restart does not skip a node that was initially unreachable", asyn
   cluster.cut("n2", "master");
   await cluster.clock.advance(40_000);
   expect((await rollOut(operated, "")).exit).toBe(0);
-  await operated.finish(cluster.node("n1").restart());
+  await operated.runUntilDone(cluster.node("n1").restart());
   cluster.cuts.clear();
   await cluster.clock.advance(20_000);
   expect((await rollOut(operated, "")).terminal.stdout.join()).toContain("n2");
-  await operated.finish(cluster.node("n2").stop());
+  await operated.runUntilDone(cluster.node("n2").stop());
   const last = new SimulatedRollout(cluster, "");
   await cluster.clock.advance(60_000);
   expect(last.exit).toBeUndefined();
-  await operated.finish(cluster.node("n2").start());
+  await operated.runUntilDone(cluster.node("n2").start());
   await cluster.clock.advance(10_000);
   expect(last.exit).toBe(3);
   expect(last.terminal.stdout).toEqual(["restarted 2 of 2 data nodes"]);

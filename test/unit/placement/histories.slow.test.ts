@@ -100,7 +100,8 @@ function happen(random: Random, life: AllocationDriver): void {
       fail(random, life);
       return;
     default:
-      for (const copy of life.recoveringCopies()) if (random.below(2) === 0) life.start(copy);
+      for (const copy of life.recoveringCopies())
+        if (random.below(2) === 0) life.completeRecovery(copy);
   }
 }
 

@@ -29,7 +29,7 @@ import {
   nodeQuestion,
   configure,
   setIntent,
-  register,
+  registerCommand,
   decisionText,
 } from "../../support/placement/rule-inputs.js";
 import { createIndex } from "../../support/data-nodes/report-builders.js";
@@ -219,8 +219,8 @@ describe("placement decisions", () => {
 
   it("an even spread of an index is a preference, whereas a node's max_shards is a hard limit", () => {
     const cluster = new StateFixture();
-    cluster.ok(register("n1"));
-    cluster.ok(register("n2", { maxShards: 1 }));
+    cluster.ok(registerCommand("n1"));
+    cluster.ok(registerCommand("n2", { maxShards: 1 }));
     createIndex(cluster, "logs", { numberOfShards: 4 });
     cluster.assign("logs", 0, "n2", 0);
     for (const shard of [1, 2]) cluster.assign("logs", 0, "n1", shard);

@@ -159,7 +159,7 @@ describe("replication in a cluster (Raft paper 5.3)", () => {
       message.kind === "append" && message.entries.some(({ term }) => term === 2);
     cluster.member(2).node.stepLocal({ kind: "hup" });
     for (let round = 0; round < 50; round += 1) {
-      for (const member of cluster.live) member.settle();
+      for (const member of cluster.liveMembers) member.settle();
       for (const message of cluster.inFlight.splice(0)) {
         if (!carriesNew(message)) cluster.deliver(message);
       }
@@ -391,7 +391,7 @@ describe("a single-member cluster", () => {
     tick(cluster, 25);
     expect(propose(cluster, 1, "x")).toBe(true);
     expect(textsOf(cluster, 1)).toEqual(["x"]);
-    expect(cluster.read(1)).toBeGreaterThan(0);
+    expect(cluster.startRead(1)).toBeGreaterThan(0);
     cluster.settle();
     expect(cluster.completedReads).toMatchObject([{ logIndex: 2 }]);
   });

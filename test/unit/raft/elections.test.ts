@@ -77,7 +77,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     (role, kind) => {
       const solo = inRole(role, { term: 3 });
       if (kind === "append") solo.receiveAppend(2, {});
-      else if (kind === "heartbeat") solo.heartbeat(2);
+      else if (kind === "heartbeat") solo.receiveHeartbeat(2);
       else {
         const { membership } = solo.view;
         solo.receive(2, "snapshot", { snapshot: { logIndex: 4, term: 2, membership } });
@@ -105,7 +105,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
       const solo = inRole("follower", { extraTimeoutTicks: 5 });
       for (let round = 0; round < 5; round += 1) {
         solo.tick(ticks);
-        solo.heartbeat(2);
+        solo.receiveHeartbeat(2);
       }
       expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
     },
@@ -303,7 +303,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 
   it("is not granted to another member once the term has a known leader", () => {
     const solo = new ScriptedMember({ term: 1 });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     expect(ofKind(solo.receive(3, "vote", request), "voteResponse")).toMatchObject([
       { reject: true },
@@ -561,7 +561,7 @@ describe("leader stickiness (Raft thesis 4.2.3)", () => {
         extraTimeoutTicks: 9,
         config: { checkQuorum: true },
       });
-      solo.heartbeat(2);
+      solo.receiveHeartbeat(2);
       solo.tick(9);
       expect(solo.receive(3, kind, request)).toEqual([]);
       expect(solo.term).toBe(3);
@@ -579,25 +579,25 @@ describe("leader stickiness (Raft thesis 4.2.3)", () => {
 
   it("a follower with an active leader still grants a vote for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true } });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     const sent = solo.receive(3, "vote", { ...request, transfer: true });
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
   it("a follower grants pre-votes as soon as it loses its connection to the leader", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 0 });
     const sent = solo.receive(3, "preVote", { ...request, term: 4 });
     expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ term: 4, reject: false }]);
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     expect(solo.view.leader).toBe(2);
   });
 
   it("losing the connection to the leader does not reset a follower's election timer", () => {
     const solo = new ScriptedMember({ term: 3 });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     solo.tick(9);
     solo.node.stepLocal({ kind: "forgetLeader" });
     solo.tick(1);

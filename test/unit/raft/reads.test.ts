@@ -157,7 +157,7 @@ describe("a linearizable read at a leader", () => {
 describe("a linearizable read that a member forwards to the leader", () => {
   it("gets its read index from the leader", () => {
     const solo = new ScriptedMember({ term: 1 });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     solo.node.readIndex(4);
     const forwarded = { from: 1, to: 2, term: 0, requestId: 4 };
     expect(ofKind(solo.settle(), "readIndex")).toMatchObject([forwarded]);
@@ -243,7 +243,7 @@ describe("a linearizable read that a member forwards to the leader", () => {
   it("gets no result if there is no leader or the response has an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     solo.receive(3, "readIndexResponse", { requestId: 1, logIndex: 9, term: 2 });
     expect(solo.readStates).toEqual([]);
   });

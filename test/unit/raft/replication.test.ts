@@ -97,7 +97,7 @@ describe("a proposed entry (Raft paper 5.3)", () => {
       new ScriptedMember({ voters: [2, 3], learners: [1] }),
     ]) {
       expect(solo.propose(1)).toEqual({ ok: false, reason: "noLeader" });
-      solo.heartbeat(2, 0);
+      solo.receiveHeartbeat(2, 0);
       solo.receive(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
       expect(solo.propose(1)).toEqual({ ok: false, reason: "notLeader" });
     }
@@ -398,7 +398,7 @@ describe("a follower with commit index 2", () => {
     "has commit index $expected after a heartbeat with commit index $commit",
     ({ commit, expected }) => {
       const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
-      const sent = solo.heartbeat(2, commit, 7);
+      const sent = solo.receiveHeartbeat(2, commit, 7);
       expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
       expect(solo.view.commit).toBe(expected);
     },

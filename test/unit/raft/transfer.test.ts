@@ -181,7 +181,7 @@ describe("a leadership transfer", () => {
 describe("a member that receives a TimeoutNow message", () => {
   it("skips the pre-vote and at once requests votes for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     const sent = solo.receive(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
     expect(ofKind(sent, "vote").map(({ transfer }) => transfer)).toEqual([true, true]);
@@ -192,7 +192,7 @@ describe("a member that receives a TimeoutNow message", () => {
     ["is not in the configuration", { voters: [2, 3] }],
   ])("does not campaign if it %s", (_, options) => {
     const solo = new ScriptedMember({ term: 3, ...options });
-    solo.heartbeat(2);
+    solo.receiveHeartbeat(2);
     solo.receive(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 2 });
   });

@@ -16,7 +16,7 @@ const runs = modeNames.flatMap((name) =>
 
 describe("the simulator", () => {
   it.each(runs)(
-    "reproducibly passes a run with random faults (--mode $name --seed $seed)",
+    "passes a run with random faults twice, with the same events (--mode $name --seed $seed)",
     async ({ name, seed }) => {
       const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
       expect(report.violation).toBeUndefined();

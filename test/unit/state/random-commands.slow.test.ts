@@ -26,7 +26,7 @@ import { hashState } from "../../../src/state/encoding/hash.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   catalogueCommand,
-  catalogueSteps,
+  catalogueStepKinds,
   type CatalogueStep,
 } from "../../support/state/catalogue-steps.js";
 import {
@@ -87,7 +87,7 @@ const stepKinds = [
   "dangling",
   "settings",
   "move",
-  ...catalogueSteps,
+  ...catalogueStepKinds,
 ] as const;
 
 const stepArbitrary: fc.Arbitrary<Step> = fc.record({
@@ -352,7 +352,7 @@ function* moveOf(cluster: StateFixture, step: Step): Generator<Command, undefine
 }
 
 function isOfCatalogue(step: Step): step is Step & CatalogueStep {
-  return (catalogueSteps as readonly string[]).includes(step.kind);
+  return (catalogueStepKinds as readonly string[]).includes(step.kind);
 }
 
 /** The commands of a step, each made from the state that the one before left. */

@@ -75,7 +75,7 @@ function expectHeld(member: StorageMember, promised: DurableData, label: unknown
   const isAllowed = promised.contents.some((picture) => JSON.stringify(picture) === found);
   if (!isAllowed) expect([label, contentOf(member.recovered)]).toEqual([label, promised.contents]);
   expect(member.items).toEqual(stateAt(member.appliedLogIndex));
-  member.catchUp();
+  member.applyInMemory();
   expect(member.items).toEqual(stateAt(member.commitLogIndex));
 }
 
@@ -172,7 +172,7 @@ describe("a Raft member on a failing disk", () => {
             "it went on",
           ]);
         }
-        const { running } = workload;
+        const { memberIfOpen: running } = workload;
         if (path.includes("/wal/") && running !== undefined) expectSilence(running, disk);
         failures += 1;
         const { durableData } = workload.durability;
@@ -190,7 +190,7 @@ describe("a Raft member on a failing disk", () => {
     for (const path of whole.paths.filter((one) => one.startsWith("/data/"))) {
       for (let at = 0; at < whole.bytesOf(path).byteLength; at += 512) {
         const disk = whole.restart();
-        disk.unreadable.set(path, new Set([at]));
+        disk.unreadableSectors.set(path, new Set([at]));
         try {
           const member = await openMember(disk);
           expectHeld(member, workload.durability.durableData, { path, at });

@@ -19,7 +19,7 @@ import {
   entriesOf,
   identity,
   openSmallLog,
-  writtenDisk,
+  diskWithLog,
 } from "../../support/storage/wal-fixtures.js";
 import { raiseHeaderVersion } from "../../support/storage/wal-histories.js";
 
@@ -40,7 +40,7 @@ function segmentPath(disk: MemoryDisk, order: number): string {
 
 describe("inspecting a write-ahead log", () => {
   it("shows every written batch in order, with its log positions, terms and votes", () => {
-    const found = inspected(writtenDisk());
+    const found = inspected(diskWithLog());
     expect(found).toMatchObject({ decision: "open", row: "clean", findings: [] });
     expect(found).toMatchObject({ floorLogIndex: 40, lastLogIndex: 45, lastTerm: 3 });
     expect(found.hardState).toEqual({ term: 3, vote: 9, commit: 40 });
@@ -76,7 +76,7 @@ describe("inspecting a write-ahead log", () => {
   });
 
   it("diagnoses a changed byte in the same way as opening the log does", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const random = createRandom(4);
     const rows = new Set<string>();
     for (const order of [0, 1, 2, -1]) {
@@ -110,7 +110,7 @@ describe("inspecting a write-ahead log", () => {
     ["commit position", 96],
     ["truncation point", 120],
   ])("reports a segment header whose %s field is out of range", (_, at) => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const path = segmentPath(disk, 0);
     disk.damage(path, (bytes) => {
       bytes.fill(0xff, at, at + 8);
@@ -146,7 +146,7 @@ describe("inspecting a write-ahead log", () => {
   it("names the lost log positions if the last batch of a segment is damaged", () => {
     const appends = [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31, 34];
     const written = (): MemoryDisk =>
-      writtenDisk(appends.map((first) => ({ seq: first, entries: entriesOf(first, 3) })));
+      diskWithLog(appends.map((first) => ({ seq: first, entries: entriesOf(first, 3) })));
     const { segments } = inspected(written());
     const ends = segments.slice(0, -1).flatMap(({ file, batches }, order) => {
       const last = batches.at(-1);
@@ -165,7 +165,7 @@ describe("inspecting a write-ahead log", () => {
   });
 
   it("finds the damage in several segments, not only the first", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     for (const order of [0, 2]) {
       disk.damage(segmentPath(disk, order), (bytes) => bytes.fill(9, 600, 610));
     }
@@ -175,7 +175,7 @@ describe("inspecting a write-ahead log", () => {
   });
 
   it("reports segments written by a newer release as a newer format, not as damage", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const files = inspected(disk).segments.map(({ file }) => file);
     expect(files.length).toBeGreaterThan(2);
     for (const file of files) raiseHeaderVersion(disk, file);
@@ -184,12 +184,12 @@ describe("inspecting a write-ahead log", () => {
   });
 
   it("detects an unreadable sector, a missing segment, or the loss of entries that were applied", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const witnesses = [{ source: "the state store", logIndex: 46 }];
     expect(verifyWal(disk, directory, { identity, witnesses })?.row).toBe("claimBeyondLast");
-    disk.unreadable.set(segmentPath(disk, 0), new Set([sector]));
+    disk.unreadableSectors.set(segmentPath(disk, 0), new Set([sector]));
     expect(inspected(disk).findings[0]).toMatchObject({ fact: "sealedDamaged", offset: sector });
-    disk.unreadable.clear();
+    disk.unreadableSectors.clear();
     disk.deleteFile(segmentPath(disk, 1));
     expect(inspected(disk).row).toBe("sequenceBroken");
   });

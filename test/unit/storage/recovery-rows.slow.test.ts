@@ -23,9 +23,9 @@ import {
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import {
   appendUnknownKind,
-  appendWideBatch,
+  appendMultiSectorBatch,
   damages,
-  lastSegment,
+  lastSegmentPath,
   raiseHeaderVersion,
   segmentPaths,
   writeRandomLog,
@@ -86,8 +86,8 @@ function flip(disk: MemoryDisk, path: string, at: number): Opening {
 
 /** Zeroes or fills one sector of the batch of several sectors that the log now ends with. */
 function strikeTail(disk: MemoryDisk, ordinal: number, fill: number): Opening {
-  const at = appendWideBatch(disk) + ordinal * sector;
-  disk.damage(lastSegment(disk), (bytes) => bytes.fill(fill, at, at + sector));
+  const at = appendMultiSectorBatch(disk) + ordinal * sector;
+  disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(fill, at, at + sector));
   return asItIs;
 }
 
@@ -116,16 +116,20 @@ const situations: readonly Situation[] = [
     name: "reports garbage after the last batch as a damaged end of the log",
     row: "foreignTail",
     arrange: (disk) => {
-      appendWideBatch(disk);
-      return flip(disk, lastSegment(disk), writtenEnd(disk.bytesOf(lastSegment(disk))) + 40);
+      appendMultiSectorBatch(disk);
+      return flip(
+        disk,
+        lastSegmentPath(disk),
+        writtenEnd(disk.bytesOf(lastSegmentPath(disk))) + 40,
+      );
     },
   },
   {
     name: "reports an unreadable sector in the last batch as a damaged end of the log",
     row: "foreignTail",
     arrange: (disk) => {
-      const start = appendWideBatch(disk);
-      disk.unreadable.set(lastSegment(disk), new Set([start + sector]));
+      const start = appendMultiSectorBatch(disk);
+      disk.unreadableSectors.set(lastSegmentPath(disk), new Set([start + sector]));
       return asItIs;
     },
   },
@@ -133,8 +137,8 @@ const situations: readonly Situation[] = [
     name: "refuses a log in which a valid batch follows a missing batch",
     row: "laterWritten",
     arrange: (disk) => {
-      const start = appendWideBatch(disk);
-      disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start - sector, start));
+      const start = appendMultiSectorBatch(disk);
+      disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(0, start - sector, start));
       return asItIs;
     },
   },
@@ -142,8 +146,8 @@ const situations: readonly Situation[] = [
     name: "refuses a log in which a valid batch follows an unreadable batch",
     row: "laterWritten",
     arrange: (disk) => {
-      const start = appendWideBatch(disk);
-      disk.unreadable.set(lastSegment(disk), new Set([start - sector]));
+      const start = appendMultiSectorBatch(disk);
+      disk.unreadableSectors.set(lastSegmentPath(disk), new Set([start - sector]));
       return asItIs;
     },
   },
@@ -156,7 +160,7 @@ const situations: readonly Situation[] = [
     name: "refuses a log with an unreadable sector in a segment before the last",
     row: "sealedDamaged",
     arrange: (disk) => {
-      disk.unreadable.set(middle(disk), new Set([sector]));
+      disk.unreadableSectors.set(middle(disk), new Set([sector]));
       return asItIs;
     },
   },
@@ -224,7 +228,7 @@ const situations: readonly Situation[] = [
     name: "refuses a segment whose header is unreadable",
     row: "headerDamaged",
     arrange: (disk) => {
-      disk.unreadable.set(lastSegment(disk), new Set([0]));
+      disk.unreadableSectors.set(lastSegmentPath(disk), new Set([0]));
       return asItIs;
     },
   },
@@ -232,7 +236,7 @@ const situations: readonly Situation[] = [
     name: "refuses a segment file that is shorter than its header states",
     row: "headerDamaged",
     arrange: (disk) => {
-      disk.damage(lastSegment(disk), (bytes) => bytes.slice(0, bytes.byteLength - sector));
+      disk.damage(lastSegmentPath(disk), (bytes) => bytes.slice(0, bytes.byteLength - sector));
       return asItIs;
     },
   },

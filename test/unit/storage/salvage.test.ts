@@ -17,7 +17,7 @@ import {
   openBlockingLog,
   openSmallLog,
   smallSegmentBytes,
-  writtenDisk,
+  diskWithLog,
 } from "../../support/storage/wal-fixtures.js";
 import {
   appendUnknownKind,
@@ -110,7 +110,7 @@ describe("salvaging a damaged Raft log", () => {
   ];
   const rows = cases.map((one) => [one.when, one] as const);
   it.each(rows)("%s", (_, { terms, lost, base, last, leftOut }) => {
-    const disk = writtenDisk(logOf(...terms));
+    const disk = diskWithLog(logOf(...terms));
     destroy(disk, lost);
     const found = salvaged(disk, markerOf(base));
     expect(found.last).toEqual(markerOf(last));
@@ -119,7 +119,7 @@ describe("salvaging a damaged Raft log", () => {
 
   it("does not bring back entries that a later leader overwrote", () => {
     const replacing = { seq: 5, entries: entriesOf(3, 3, { term: 3 }) };
-    const disk = writtenDisk([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
+    const disk = diskWithLog([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 3 });
     destroy(disk, 4);
     const { last, leftOut } = salvaged(disk, nothing);
@@ -132,7 +132,7 @@ describe("salvaging a damaged Raft log", () => {
   it("keeps the last entry written at a log index, even if its term is older", () => {
     const at = (term: number, commit: number): WalBatch["hardState"] => ({ term, vote: 0, commit });
     // The leader of term 6 has entries of term 3 where this log had one of term 5.
-    const disk = writtenDisk([
+    const disk = diskWithLog([
       { seq: 1, hardState: at(3, 3), entries: entriesOf(1, 3, { term: 3 }) },
       { seq: 2, hardState: at(5, 3), entries: entriesOf(4, 1, { term: 5 }) },
       { seq: 3, hardState: at(6, 3), entries: [] },
@@ -162,14 +162,14 @@ describe("salvaging a damaged Raft log", () => {
 
   it("continues past a corrupt record if no log index is missing", () => {
     const again = { seq: 4, entries: entriesOf(3, 3, { term: 2 }) };
-    const disk = writtenDisk([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
+    const disk = diskWithLog([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
     destroy(disk, 3);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 2 });
   });
 
   it("continues into a new term if the corrupt entry is known to be committed", () => {
     const hardState = { term: 2, vote: 0, commit: 2 };
-    const disk = writtenDisk([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
+    const disk = diskWithLog([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
     destroy(disk, 1);
     expect(salvaged(disk, { logIndex: 2, term: 1 }).last).toEqual({ logIndex: 3, term: 2 });
   });
@@ -277,9 +277,9 @@ describe("salvaging a Raft log file with leftover entries at its end", () => {
       leftOut: [5, 3],
     },
   ])("$name", ({ older, present, last, leftOut }) => {
-    const disk = writtenDisk(logOf(...present));
+    const disk = diskWithLog(logOf(...present));
     const [path = ""] = segmentPaths(disk);
-    const stale = writtenDisk(logOf(...older)).bytesOf(path);
+    const stale = diskWithLog(logOf(...older)).bytesOf(path);
     const end = sector * (present.length + 1);
     disk.damage(path, (bytes) => {
       bytes.set(stale.subarray(end), end);
@@ -325,7 +325,7 @@ describe("salvaging a randomly damaged Raft log", () => {
     for (let seed = 1; seed <= 400; seed += 1) {
       const random = createRandom(seed);
       const batches = followedLeaders(random);
-      const disk = writtenDisk(batches);
+      const disk = diskWithLog(batches);
       const pictures = expectedContents(batches);
       const final = assertDefined(pictures.at(-1), "a history has an end");
       const logIndex = random.below(final.commit + 1);

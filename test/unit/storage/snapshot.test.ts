@@ -170,9 +170,9 @@ describe("snapshots", () => {
     const disk = new MemoryDisk();
     const { id } = await take(storeOn(disk), 20, 2000);
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
-    disk.unreadable.set(pathOf(id), new Set([512]));
+    disk.unreadableSectors.set(pathOf(id), new Set([512]));
     expect((await newestOf(storeOn(disk))).damaged[0]?.error.message).toContain("cannot read");
-    disk.unreadable.clear();
+    disk.unreadableSectors.clear();
     const wrong = snapshotId({ term: 3, logIndex: 21 });
     disk.rename(pathOf(id), pathOf(wrong));
     expect((await newestOf(storeOn(disk))).damaged[0]?.error.message).toContain("its name");
@@ -184,7 +184,7 @@ describe("snapshots", () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
     await writer.write(bodyOf(20, 2000));
-    disk.unreadable.set(pathOf((await writer.finish()).id), new Set([1024]));
+    disk.unreadableSectors.set(pathOf((await writer.finish()).id), new Set([1024]));
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
     expect(disk.openFileCount).toBe(0);
   });

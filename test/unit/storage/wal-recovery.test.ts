@@ -32,9 +32,9 @@ import {
   contentOf,
   sampleBatches,
   smallSegmentBytes,
-  writtenDisk,
+  diskWithLog,
 } from "../../support/storage/wal-fixtures.js";
-import { lastSegment, segmentPaths, writtenEnd } from "../../support/storage/wal-histories.js";
+import { lastSegmentPath, segmentPaths, writtenEnd } from "../../support/storage/wal-histories.js";
 
 const sector = 512;
 
@@ -308,7 +308,7 @@ describe("opening a log that predates the latest snapshot", () => {
 
 describe("opening a damaged log", () => {
   it("fails without modifying a file, whichever byte was changed", { timeout: 60_000 }, () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const random = createRandom(11);
     for (const path of segmentPaths(disk)) {
       const { byteLength } = disk.bytesOf(path);
@@ -326,7 +326,7 @@ describe("opening a damaged log", () => {
   });
 
   it("fails with a one-line error that names the file, offset, reason and remedies", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const path = segmentPaths(disk)[0] ?? "";
     disk.damage(path, (bytes) => {
       bytes[sector * 2 + 100] = (bytes[sector * 2 + 100] ?? 0) ^ 1;
@@ -340,13 +340,13 @@ describe("opening a damaged log", () => {
   });
 
   it("refuses missing, swapped and repeated segments", () => {
-    const count = segmentPaths(writtenDisk()).length;
+    const count = segmentPaths(diskWithLog()).length;
     expect(count).toBeGreaterThanOrEqual(4);
-    const missing = writtenDisk();
+    const missing = diskWithLog();
     missing.deleteFile(segmentPaths(missing)[1] ?? "");
     expect(refusalOf(missing).details["row"]).toBe("sequenceBroken");
 
-    const repeated = writtenDisk();
+    const repeated = diskWithLog();
     const path = segmentPaths(repeated)[1] ?? "";
     const bytes = repeated.bytesOf(path).slice();
     const twin = path.replace(/-[0-9a-f]{16}\.wal$/, "-0000000000000001.wal");
@@ -354,7 +354,7 @@ describe("opening a damaged log", () => {
     writeFile(repeated, twin, bytes);
     expect(refusalOf(repeated).details["row"]).toBe("sequenceBroken");
 
-    const swapped = writtenDisk();
+    const swapped = diskWithLog();
     const [a = "", b = ""] = segmentPaths(swapped);
     const other = swapped.bytesOf(b).slice();
     swapped.damage(a, () => other);
@@ -362,7 +362,7 @@ describe("opening a damaged log", () => {
   });
 
   it("fails if a segment was replaced by the same-numbered segment of a different log", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const other = new MemoryDisk();
     const { writer } = openSmallLog(other);
     const batches = sampleBatches();
@@ -384,11 +384,11 @@ describe("opening a damaged log", () => {
   });
 
   it("fails if the last segment file is cut short or an earlier one has changed bytes", () => {
-    const cut = writtenDisk();
-    cut.damage(lastSegment(cut), (bytes) => bytes.slice(0, bytes.byteLength - 100));
+    const cut = diskWithLog();
+    cut.damage(lastSegmentPath(cut), (bytes) => bytes.slice(0, bytes.byteLength - 100));
     expect(refusalOf(cut).details["row"]).toBe("headerDamaged");
 
-    const damaged = writtenDisk();
+    const damaged = diskWithLog();
     damaged.damage(segmentPaths(damaged)[0] ?? "", (bytes) => bytes.fill(9, 1030, 1040));
     expect(refusalOf(damaged).details["row"]).toBe("sealedDamaged");
   });
@@ -405,7 +405,7 @@ describe("opening a damaged log", () => {
   });
 
   it("fails if the log's owner is another member or another cluster", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     const options = {
       disk,
       directory,
@@ -421,7 +421,7 @@ describe("opening a damaged log", () => {
 
   it("refuses a log that ends before the applied position or the commit position", () => {
     const witness = { source: "the state store", logIndex: 46 };
-    const { message, details } = refusalOf(writtenDisk(), [witness]);
+    const { message, details } = refusalOf(diskWithLog(), [witness]);
     expect(details["row"]).toBe("claimBeyondLast");
     expect(message).toContain("position 46 (according to the state store)");
 
@@ -433,7 +433,7 @@ describe("opening a damaged log", () => {
   });
 
   it("fails if all segments are missing although entries were applied", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     for (const path of segmentPaths(disk)) disk.deleteFile(path);
     const witness = { source: "the state store", logIndex: 3 };
     expect(refusalOf(disk, [witness]).message).toContain(
@@ -442,18 +442,18 @@ describe("opening a damaged log", () => {
   });
 
   it("fails with the format version in the error if a segment is from a newer release", () => {
-    const disk = writtenDisk();
+    const disk = diskWithLog();
     expect(refusalOf(withHeaderVersion(disk, 2)).message).toMatch(/format 2.*start the newer/);
   });
 
   it("treats an unreadable sector as damage", () => {
-    const middle = writtenDisk();
-    middle.unreadable.set(segmentPaths(middle)[0] ?? "", new Set([1024]));
+    const middle = diskWithLog();
+    middle.unreadableSectors.set(segmentPaths(middle)[0] ?? "", new Set([1024]));
     expect(refusalOf(middle).details["offset"]).toBe(1024);
 
-    const tail = writtenDisk();
-    const end = writtenEnd(tail.bytesOf(lastSegment(tail)));
-    tail.unreadable.set(lastSegment(tail), new Set([end]));
+    const tail = diskWithLog();
+    const end = writtenEnd(tail.bytesOf(lastSegmentPath(tail)));
+    tail.unreadableSectors.set(lastSegmentPath(tail), new Set([end]));
     expect(refusalOf(tail).details).toMatchObject({ decision: "suspect", offset: end });
   });
 });
@@ -475,7 +475,7 @@ describe("opening the log on a full disk", () => {
   });
 
   it("leaves no partial file if rewriting the last segment fails", () => {
-    expectNothingLeft(writtenDisk(), smallSegmentBytes - 1);
+    expectNothingLeft(diskWithLog(), smallSegmentBytes - 1);
   });
 
   it("leaves no partial file if the backup of a torn write fails", () => {
@@ -483,7 +483,7 @@ describe("opening the log on a full disk", () => {
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
     writer.close();
-    disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, sector, 2 * sector));
+    disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(0, sector, 2 * sector));
     expectNothingLeft(disk, sector);
   });
 });
@@ -494,10 +494,10 @@ describe("a torn write at the end of the log", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);
-    const start = writtenEnd(disk.bytesOf(lastSegment(disk)));
+    const start = writtenEnd(disk.bytesOf(lastSegmentPath(disk)));
     appendAll(writer, [{ seq: 2, entries: entriesOf(3, 6, { bytes: 300 }) }]);
     writer.close();
-    return { disk, start, end: writtenEnd(disk.bytesOf(lastSegment(disk))) };
+    return { disk, start, end: writtenEnd(disk.bytesOf(lastSegmentPath(disk))) };
   }
 
   it("is moved to a separate file when the log is opened", () => {
@@ -506,13 +506,13 @@ describe("a torn write at the end of the log", () => {
     expect(sectors).toBeGreaterThanOrEqual(4);
     for (let kept = 1; kept < 2 ** sectors - 1; kept += 1) {
       const torn = disk.restart();
-      torn.damage(lastSegment(torn), (bytes) => {
+      torn.damage(lastSegmentPath(torn), (bytes) => {
         for (let n = 0; n < sectors; n += 1) {
           if ((kept & (1 << n)) === 0) bytes.fill(0, start + n * sector, start + (n + 1) * sector);
         }
         return bytes;
       });
-      const before = torn.bytesOf(lastSegment(torn)).slice(start, end);
+      const before = torn.bytesOf(lastSegmentPath(torn)).slice(start, end);
       const { recovered, writer } = openSmallLog(torn);
       expect(recovered.finding).toMatchObject({ kind: "torn", offset: start });
       expect(recovered.lastLogIndex).toBe(2);
@@ -530,19 +530,19 @@ describe("a torn write at the end of the log", () => {
 
   it("prevents opening the log if one of its sectors contains garbage", () => {
     const { disk, start } = diskWithWideTail();
-    disk.damage(lastSegment(disk), (bytes) => {
+    disk.damage(lastSegmentPath(disk), (bytes) => {
       bytes.fill(0, start, start + sector);
       return bytes.fill(0x55, start + sector, start + sector + 10);
     });
     const error = refusalOf(disk);
     expect(error.details).toMatchObject({ row: "foreignTail", decision: "suspect" });
-    expect(error.details).toMatchObject({ file: lastSegment(disk), offset: start + sector });
+    expect(error.details).toMatchObject({ file: lastSegmentPath(disk), offset: start + sector });
     expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
   it("is reported as data loss if the damaged entries were already applied", () => {
     const { disk, start } = diskWithWideTail();
-    disk.damage(lastSegment(disk), (bytes) =>
+    disk.damage(lastSegmentPath(disk), (bytes) =>
       bytes.fill(0x55, start + sector, start + sector + 10),
     );
     const witness = { source: "the state store", logIndex: 3 };
@@ -556,10 +556,10 @@ describe("a torn write at the end of the log", () => {
     const offsets: number[] = [];
     for (let round = 1; round <= tornCopiesKeptCount + 4; round += 1) {
       const { writer } = openSmallLog(disk);
-      const at = writtenEnd(disk.bytesOf(lastSegment(disk)));
+      const at = writtenEnd(disk.bytesOf(lastSegmentPath(disk)));
       appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { term: round, bytes: 600 }) }]);
       writer.close();
-      disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, at, at + sector));
+      disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(0, at, at + sector));
       const { recovered, writer: next } = openSmallLog(disk);
       expect(recovered.finding.kind).toBe("torn");
       if (round % 3 === 0) {
@@ -580,13 +580,13 @@ describe("a torn write at the end of the log", () => {
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 3, entries: entriesOf(9, 1) }]);
     writer.close();
-    disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start, start + sector));
+    disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(0, start, start + sector));
     expect(refusalOf(disk).details["row"]).toBe("laterWritten");
   });
 
   it("prevents opening the log if its entries were already applied", () => {
     const { disk, start } = diskWithWideTail();
-    disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start, start + sector));
+    disk.damage(lastSegmentPath(disk), (bytes) => bytes.fill(0, start, start + sector));
     const witness = { source: "the state store", logIndex: 8 };
     expect(refusalOf(disk, [witness]).details["row"]).toBe("claimBeyondLast");
   });

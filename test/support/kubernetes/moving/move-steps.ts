@@ -8,12 +8,12 @@ import type { Backend } from "../../../../src/state/model/model.js";
 import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";
-import type { MoveCommands, TwoBackends } from "./two-backends.js";
+import type { MoveControls, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
 /** Waits for a Raft leader, and returns its methods that start or cancel a move. */
-export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
+export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveControls> {
   const hasLeader = (): boolean => backends.raftLeader() >= 0;
   await backends.until("Raft has a leader", hasLeader);
   return assertDefined(backends.moves[backends.raftLeader()], "the leader must have move commands");
@@ -21,14 +21,14 @@ export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCom
 
 /** Returns true if all Raft masters report that the cluster state has moved to Kubernetes. */
 export function isRaftClosed({ raft }: TwoBackends): boolean {
-  return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
+  return raft.founderIndexes.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
 /** Moves away from Raft, but cuts off the Kubernetes masters before one can lead. */
 export async function moveWithoutKubernetesLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
-    if (movedTo !== undefined) for (const at of kubernetes.indexes) kubernetes.cut(at);
+    if (movedTo !== undefined) for (const at of kubernetes.masterNumbers) kubernetes.cut(at);
   });
   const commands = await leaderMoveCommands(backends);
   await commands.move("kubernetes");
@@ -48,7 +48,7 @@ export async function transferLeadership(backends: TwoBackends): Promise<void> {
 }
 
 /** Returns true if the master of `plane` acknowledges the creation of the index `name`. */
-export async function acknowledges(
+export async function tryCreateIndex(
   backends: TwoBackends,
   plane: PlaneWithTimeouts,
   name: string,
@@ -67,8 +67,8 @@ export async function writableBackends(backends: TwoBackends): Promise<Backend[]
   backends.interfere = undefined;
   kubernetes.heal();
   await backends.pass(12_000); // Longer than the 9 s of the Kubernetes leader's Lease.
-  const onRaft = await acknowledges(backends, raft.plane(0), "on-raft");
-  const onKubernetes = await acknowledges(backends, kubernetes.plane(0), "on-kubernetes");
+  const onRaft = await tryCreateIndex(backends, raft.plane(0), "on-raft");
+  const onKubernetes = await tryCreateIndex(backends, kubernetes.plane(0), "on-kubernetes");
   return [...(onRaft ? ["raft" as const] : []), ...(onKubernetes ? ["kubernetes" as const] : [])];
 }
 

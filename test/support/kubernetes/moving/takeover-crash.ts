@@ -32,7 +32,7 @@ export class TakeoverCrash {
   }
 
   /** Selects the master to crash, by its index `at`. `start` must restart it from `dataDir`. */
-  prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
+  selectMaster(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
     const { directory } = masters.paths(at);
     this.#killAndRestart = () => {
       const diskCopy = `${directory}-image`;

@@ -38,7 +38,7 @@ export type Interference = (
 ) => Promise<unknown> | "fail" | undefined;
 
 /** Controls the move on one Raft master. `move` advances time until the master responds. */
-export interface MoveCommands extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
+export interface MoveControls extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
   move(to: Backend, moveId?: number): Promise<MoveView>;
 }
 
@@ -48,7 +48,7 @@ export class TwoBackends implements KubernetesEnvironment {
   /** Set by `start`. */
   kubernetes!: KubernetesCluster<TwoBackends>;
   /** Controls of the move on each Raft master, indexed by `at`. */
-  readonly moves: MoveCommands[] = [];
+  readonly moves: MoveControls[] = [];
   /**
    * Called before a Raft master writes to the API. If it returns true, the master stops without
    * writing (the call never settles), and restarts a second later. This field is then cleared.
@@ -74,7 +74,7 @@ export class TwoBackends implements KubernetesEnvironment {
   static async start(featureVersion: number = featureVersionMax): Promise<TwoBackends> {
     const backends = new TwoBackends(await SimCluster.formed({ size: 3 }));
     backends.kubernetes = await KubernetesCluster.start(backends, { size: 2, ringSize });
-    for (const at of backends.raft.members) backends.openMove(at);
+    for (const at of backends.raft.founderIndexes) backends.startMover(at);
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion };
     await backends.commit(await backends.raftPlane(), { kind: "cluster.init", ...identity });
     return backends;
@@ -100,7 +100,7 @@ export class TwoBackends implements KubernetesEnvironment {
   }
 
   /** Starts or restarts the component that runs a move on a Raft master, and updates `moves`. */
-  openMove(at: number): void {
+  startMover(at: number): void {
     this.moves[at]?.close();
     const mover = new MoveToKubernetes({
       side: raftSideOf(this.raft.member(at)),
@@ -159,7 +159,7 @@ export class TwoBackends implements KubernetesEnvironment {
       .then(() => this.raft.pass(1000))
       .then(() => this.raft.restart(at))
       .then(() => {
-        this.openMove(at);
+        this.startMover(at);
       });
     return true;
   }
@@ -177,7 +177,7 @@ export class TwoBackends implements KubernetesEnvironment {
     const log = this.openLog(at, crash?.wrapApi);
     const testDeps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
     const newUuid = (): string => "u".repeat(uuidLength);
-    crash?.prepare(this.raft, at, (dir) => this.startTakeover(at, onWait, { dataDir: dir }));
+    crash?.selectMaster(this.raft, at, (dir) => this.startTakeover(at, onWait, { dataDir: dir }));
     await this.raft.restart(
       at,
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
@@ -207,7 +207,7 @@ export class TwoBackends implements KubernetesEnvironment {
   startWriters(count: number): RetryingWriter[] {
     const planes = (): PlaneWithTimeouts[] => [
       ...this.raft.running().map((at) => this.raft.plane(at)),
-      ...this.kubernetes.indexes
+      ...this.kubernetes.masterNumbers
         .filter((at) => this.kubernetes.isRunning(at))
         .map((at) => this.kubernetes.plane(at)),
     ];

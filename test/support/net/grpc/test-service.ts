@@ -137,7 +137,7 @@ export class TestService {
   }
 
   /** Starts a graceful shutdown, and resolves when all connections are closed. */
-  closed(): Promise<void> {
+  shutDownGracefully(): Promise<void> {
     return new Promise((resolve) => {
       this.server.tryShutdown(() => {
         resolve();

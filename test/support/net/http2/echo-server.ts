@@ -39,8 +39,8 @@ export class EchoServer {
   readonly http2: Http2Server;
   /** Each error for which the server closed a client's connection. */
   readonly failures: unknown[] = [];
-  openCount = 0;
-  onHead: (head: RequestHead) => void = () => undefined;
+  openStreamsCount = 0;
+  onRequestHead: (head: RequestHead) => void = () => undefined;
   port = 0;
   readonly #listener: Server;
   readonly #sockets = new Set<Socket>();
@@ -84,9 +84,9 @@ export class EchoServer {
 
   #serve(stream: Http2Stream, request: RequestHead): StreamListener {
     const { path } = request;
-    this.onHead(request);
+    this.onRequestHead(request);
     const chunks: Buffer[] = [];
-    this.openCount += 1;
+    this.openStreamsCount += 1;
     return {
       onData: (bytes, isLast) => {
         if (path === "/silent") return;
@@ -97,7 +97,7 @@ export class EchoServer {
         stream.respond({ head: okHeaders, body: [echo], tail: trailers });
       },
       onClosed: () => {
-        this.openCount -= 1;
+        this.openStreamsCount -= 1;
       },
     };
   }

@@ -50,7 +50,7 @@ export const requestHeaders: readonly Header[] = [
 ];
 
 /** Builds the HEADERS frame of a POST request. `headers` are added to {@link requestHeaders}. */
-export function request(
+export function requestFrame(
   streamId: number,
   hasNoBody: boolean,
   headers: readonly Header[] = [],
@@ -100,7 +100,9 @@ export class RawClient {
   }
 
   /** Waits for the first matching frame. Returns undefined if the connection closes first. */
-  async find(matches: (frame: ReceivedFrame) => boolean): Promise<ReceivedFrame | undefined> {
+  async waitForFrame(
+    matches: (frame: ReceivedFrame) => boolean,
+  ): Promise<ReceivedFrame | undefined> {
     for (;;) {
       const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
@@ -123,7 +125,9 @@ export class RawClient {
     const fitsWindow = (): boolean =>
       Math.min(this.#totalCredit(0), this.#totalCredit(streamId)) >= bytesCount;
     // Also waits for the server's SETTINGS frame, because it can change the initial window.
-    await this.find(({ type }) => type === frameType.settings && (hasEnded() || fitsWindow()));
+    await this.waitForFrame(
+      ({ type }) => type === frameType.settings && (hasEnded() || fitsWindow()),
+    );
     return !this.isClosed && !hasEnded();
   }
 
@@ -144,7 +148,7 @@ export class RawClient {
   }
 
   async goAwayCode(): Promise<number | undefined> {
-    const goAway = await this.find(({ type }) => type === frameType.goAway);
+    const goAway = await this.waitForFrame(({ type }) => type === frameType.goAway);
     return goAway?.payload.readUInt32BE(4); // The code follows the 4 bytes of the last stream ID.
   }
 
@@ -161,7 +165,7 @@ export class RawClient {
   }
 
   async resetCode(streamId: number): Promise<number | undefined> {
-    const reset = await this.find(
+    const reset = await this.waitForFrame(
       (received) => received.type === frameType.reset && received.streamId === streamId,
     );
     return reset?.payload.readUInt32BE(0);
@@ -169,7 +173,7 @@ export class RawClient {
 
   /** Waits until the response or the connection has ended, and returns the response body. */
   async body(streamId: number): Promise<string> {
-    await this.find((received) => received.streamId === streamId && endsStream(received));
+    await this.waitForFrame((received) => received.streamId === streamId && endsStream(received));
     const parts = this.frames.filter(
       (received) => received.type === frameType.data && received.streamId === streamId,
     );
@@ -177,7 +181,7 @@ export class RawClient {
   }
 
   /** Decodes the payload of a HEADERS frame. HPACK has state, so decode the frames in order. */
-  fields(payload: Buffer): Record<string, string> {
+  decodeHeaders(payload: Buffer): Record<string, string> {
     const fields = this.#decoder.decode(payload, 0, payload.length) ?? [];
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));
   }

@@ -11,7 +11,7 @@ import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/h
 import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
 
 /** Builds a HEADERS frame. With `isLast`, it ends the response. */
-export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
+export function headersFrame(streamId: number, fields: readonly Header[], isLast = false): Buffer {
   const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : frameFlag.none);
   return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
 }
@@ -32,9 +32,9 @@ export function grpcMessage(message: Buffer | string, isCompressed = false): Buf
 /** Builds the complete response of a successful call. */
 export function grpcResponse(streamId: number, message: Buffer | string): Buffer {
   return Buffer.concat([
-    headers(streamId, okHeaders),
+    headersFrame(streamId, okHeaders),
     frame(frameType.data, frameFlag.none, streamId, grpcMessage(message)),
-    headers(streamId, [["grpc-status", "0"]], true),
+    headersFrame(streamId, [["grpc-status", "0"]], true),
   ]);
 }
 
@@ -67,7 +67,7 @@ export class ScriptedConnection {
   }
 
   /** Stream IDs of the received requests, in order. */
-  get requests(): readonly number[] {
+  get requestStreamIds(): readonly number[] {
     return this.#framesOfType(frameType.headers).map(({ streamId }) => streamId);
   }
 
@@ -84,7 +84,7 @@ export class ScriptedConnection {
   }
 
   /** The header fields of the first request. */
-  get fields(): Record<string, string> {
+  get firstRequestHeaders(): Record<string, string> {
     const payload = this.#framesOfType(frameType.headers)[0]?.payload ?? Buffer.alloc(0);
     const fields = this.#decoder.decode(payload, 0, payload.length) ?? [];
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));
@@ -137,13 +137,13 @@ export class ScriptedServer {
     return connection;
   }
 
-  get connection(): ScriptedConnection {
+  get lastConnection(): ScriptedConnection {
     return assertDefined(this.connections.at(-1), "a client has connected");
   }
 }
 
 /** Waits until the data in flight on in-memory connections has arrived. */
-export async function settled(): Promise<void> {
+export async function waitForDelivery(): Promise<void> {
   // Four iterations of the event loop are enough for a request and its response.
   for (let iteration = 0; iteration < 4; iteration += 1) await setImmediate();
 }

@@ -54,12 +54,12 @@ async function* snapshotBytes(): AsyncGenerator<Uint8Array> {
 
 const openTransports: GrpcTransport[] = [];
 
-export async function closeAll(): Promise<void> {
+export async function closeMembers(): Promise<void> {
   for (const transport of openTransports.splice(0)) await transport.close();
 }
 
 /** Starts a member that is not in a cluster yet. */
-export async function listen(
+export async function startMember(
   memberId: number,
   address: string,
   options: PeerOptions = {},
@@ -158,8 +158,8 @@ export async function connectedPair(
   optionsOfTwo: PeerOptions = options,
 ): Promise<{ one: Peer; two: Peer; clusterPeers: ClusterPeers }> {
   const clusterPeers = await clusterPeersOf(2);
-  const one = await listen(1, addressOf(clusterPeers, 0), options);
-  const two = await listen(2, addressOf(clusterPeers, 1), optionsOfTwo);
+  const one = await startMember(1, addressOf(clusterPeers, 0), options);
+  const two = await startMember(2, addressOf(clusterPeers, 1), optionsOfTwo);
   one.transport.join(clusterPeers);
   two.transport.join(clusterPeers);
   const isDirect = options.direct !== false && optionsOfTwo.direct !== false;

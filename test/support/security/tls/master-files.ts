@@ -54,19 +54,19 @@ export class MasterFiles {
   }
 
   /** Returns the TLS settings for one port: Raft, gRPC or HTTP. */
-  listener(): ListenerTls {
+  listenerTls(): ListenerTls {
     const { ca, cert, key, revoked } = this.paths();
     return { mode: "required", caFile: ca, certFile: cert, keyFile: key, revokedFile: revoked };
   }
 
   /** Returns a master's TLS settings. All ports use these files, unless `http` has other ones. */
-  config(http: ListenerTls = this.listener()): TlsConfig {
-    const listener = this.listener();
+  config(http: ListenerTls = this.listenerTls()): TlsConfig {
+    const listener = this.listenerTls();
     return { tls: { raft: listener, grpc: listener, http }, clusterName: "c", nodeId: "m1" };
   }
 
   /** Loads the files as a master does at startup. */
-  open(
+  openDaemonTls(
     deps: Parameters<typeof DaemonTls.open>[1],
     config: TlsConfig = this.config(),
   ): Promise<DaemonTls> {

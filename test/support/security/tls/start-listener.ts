@@ -19,7 +19,7 @@ export interface RunningListener {
 
 /**
  * Passes functions that close `tls` and the server to `addCleanup`. To stop a `members` listener,
- * the test must call `closeAll` of net/peers/members.ts. The optional `admission` authenticates and
+ * the test must call `closeMembers` of net/peers/members.ts. The optional `admission` authenticates and
  * authorizes gRPC and HTTP requests.
  */
 export async function startTlsListener(
@@ -34,7 +34,7 @@ export async function startTlsListener(
   if (kind === "members") {
     const [port = 0] = await freePorts(1);
     const memberId = 1;
-    await peers.listen(memberId, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
+    await peers.startMember(memberId, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
     return { port, protocol: "http2" };
   }
   const admissionOption = admission === undefined ? {} : { admission };

@@ -13,7 +13,7 @@ import {
   type HttpAccessOptions,
 } from "../../../../src/api/http/access.js";
 import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
-import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
+import { httpPermissions, allowsChanges } from "../../../support/api/http-permissions.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";
 
 describe("the check that an HTTP request comes from localhost", () => {
@@ -168,7 +168,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
       [{ host: "localhost:9400", origin }, "http_cors_origins"],
     ] as const;
     const changes = [...httpPermissions.keys()].filter((route) =>
-      isChange(httpPermissions.get(route)),
+      allowsChanges(httpPermissions.get(route)),
     );
     expect(changes.length).toBeGreaterThan(25);
     for (const route of changes) {

@@ -179,18 +179,18 @@ describe("a cluster with a backup", { timeout }, () => {
     const members = await formed();
     const before = members.plane(2).local().state;
     await backUp(members, 2);
-    const old = members.members.map((at) => members.idOf(at));
+    const old = members.founderIndexes.map((at) => members.idOf(at));
     const { clusterUuid } = members.member(0);
-    for (const at of members.members) await members.stop(at);
-    for (const at of members.members) members.wipe(at);
+    for (const at of members.founderIndexes) await members.stop(at);
+    for (const at of members.founderIndexes) members.wipe(at);
     // Two were started too early: they wait for the third.
     for (const at of [1, 2]) await members.restart(at);
     expect(await restore(members, 0)).toMatch(/the others with empty data directories/);
     await members.restart(0);
-    for (const at of members.members) await members.settle(members.joined(at));
+    for (const at of members.founderIndexes) await members.settle(members.joined(at));
     await members.until("all vote", () => votersAt(members, 1).length === 3);
     await members.waitForAgreement();
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       expect(members.member(at).clusterUuid).toBe(clusterUuid);
       expect(old).not.toContain(members.idOf(at));
       const { state } = members.plane(at).local();
@@ -209,13 +209,13 @@ describe("a cluster with a backup", { timeout }, () => {
     await backUp(members, 0);
     await createIndexAt(members, 0, "later");
     await members.waitForAgreement();
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     members.wipe(0);
     await restore(members, 0);
     await members.restart(0);
     await members.restart(2);
     const said = (): boolean =>
-      members.events.some(
+      members.logFields.some(
         ({ event, why }) => event === "revival-waiting" && /m3 has newer data/.test(String(why)),
       );
     await members.until("it says so", said);
@@ -229,7 +229,7 @@ describe("a cluster with a backup", { timeout }, () => {
   it("can be restored as a test copy with a new cluster UUID and no data nodes", async () => {
     const members = await formed();
     await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     members.wipe(0);
     const living = { endpoint: "m1:9301", response: { members: null } };
     const said = await restore(
@@ -262,9 +262,9 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     async (size) => {
       const members = await formed(size);
       await backUp(members, 0);
-      for (const at of members.members) await members.stop(at);
+      for (const at of members.founderIndexes) await members.stop(at);
       await restoreElsewhere(members);
-      for (const at of members.members) await members.restart(at);
+      for (const at of members.founderIndexes) await members.restart(at);
       await members.until("all have exited", () => members.fatal.length === size);
       for (const error of members.takeFatal()) {
         expect(error).toMatchObject({ exit: 79 });
@@ -272,7 +272,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
       }
       const reported = members.status(5).selfCheck.oldMasters ?? [];
       expect(reported.map(({ address }) => address).sort()).toEqual(
-        members.members.map((at) => members.addressOf(at)),
+        members.founderIndexes.map((at) => members.addressOf(at)),
       );
       expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
       await createIndexAt(members, 5, "third");
@@ -283,7 +283,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     const members = await formed(3);
     const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
     await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await restoreElsewhere(members);
     expect(greetAsOlderRelease(members, 5, old)).toBe("removed");
     expect(members.status(5).selfCheck.oldMasters).toEqual([
@@ -315,7 +315,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
   it("admits a second master that was restored from the same backup", async () => {
     const members = await formed();
     await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     for (const at of [0, 1]) {
       members.wipe(at);
       await restore(members, at);
@@ -329,7 +329,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
   it("accepts a master that returns with its old name at a new address", async () => {
     const members = await formed();
     await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await restoreElsewhere(members);
     await members.restart(6, { nodeId: "m2", peers: [members.addressOf(5), members.addressOf(6)] });
     await untilAllVote(members, [5, 6]);
@@ -339,7 +339,7 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
   it("accepts a joining master even if the leader has moved to a new address", async () => {
     const members = await formed();
     await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await restoreElsewhere(members);
     await members.stop(5);
     const peers = [members.addressOf(6), members.addressOf(7)];
@@ -359,7 +359,7 @@ describe("a backup of a cluster that stores its state in Kubernetes", { timeout 
     const { controlPlane, admin } = source.member(0);
     const backups = new StateBackups({ controlPlane, admin, state: () => moved });
     await save(await source.settle(backups.backup({ deadlineMs: undefined })));
-    for (const at of source.members) await source.stop(at);
+    for (const at of source.founderIndexes) await source.stop(at);
     await restore(source, 5);
     await source.restart(5, { peers: [] });
     await source.leader([5]);
@@ -395,7 +395,7 @@ describe("backup restore", { timeout }, () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await expect(restore(members, 0)).rejects.toThrow(
       /is not empty \(.*identity.*Nothing was changed/,
     );

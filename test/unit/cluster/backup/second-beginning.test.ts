@@ -47,7 +47,7 @@ describe("restoring the masters from the backup of another cluster", { timeout: 
     cluster.node("n3").crash();
     const backup = { ...cluster.plane.fixture.state, clusterUuid: "another-cluster" };
     await restored(cluster, cluster.restore(backup));
-    expect(cluster.restoreWaits[0]).toMatch(
+    expect(cluster.restoreWaitReasons[0]).toMatch(
       /^waiting for data nodes n1, n2, n3 .* 5 min\. The data on n1, n2 belongs to another cluster/,
     );
   });

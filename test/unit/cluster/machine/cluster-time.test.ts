@@ -52,10 +52,10 @@ describe("the time limit that an operator sets for a node's restart", () => {
     const [set] = [...plane.local().state.intents.values()];
     expect(expiresAtMs - (set?.sinceMs ?? 0)).toBeGreaterThan(19 * minuteMs);
     expect(expiresAtMs - (set?.sinceMs ?? 0)).toBeLessThanOrEqual(20 * minuteMs);
-    expect(cluster.events.map(({ event }) => event)).not.toContain("time-ahead");
+    expect(cluster.logFields.map(({ event }) => event)).not.toContain("time-ahead");
     await cluster.stop(0);
     await cluster.restart(0);
     await cluster.leader();
-    expect(cluster.events.map(({ event }) => event)).toContain("time-ahead");
+    expect(cluster.logFields.map(({ event }) => event)).toContain("time-ahead");
   });
 });

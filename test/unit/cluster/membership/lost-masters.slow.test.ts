@@ -7,7 +7,7 @@ import type { Command } from "../../../../src/state/commands.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { OpenKeyValue } from "../../../../src/storage/key-value.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
-import { copyDirectory, damageTail } from "../../../support/cluster/damage.js";
+import { backUpDirectory, damageTail } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
@@ -240,7 +240,7 @@ describe("a master with an erased disk", () => {
     const [erased = 0, damaged = 0] = members.others(leader);
     await Promise.all([members.stop(erased), members.stop(damaged)]);
     const paths = members.paths(damaged);
-    const restore = copyDirectory(paths.directory);
+    const restore = backUpDirectory(paths.directory);
     damageTail(paths);
     expect(members.probeResponse(leader)?.leaderEpoch).toBeGreaterThan(0);
     await reinstall(erased);
@@ -258,7 +258,7 @@ describe("a master with an erased disk", () => {
   it("waits to rejoin while another member is still starting", async () => {
     const members = await formed();
     const [at = 0, starting = 0] = members.others(await members.leader());
-    for (const one of members.members) await members.stop(one);
+    for (const one of members.founderIndexes) await members.stop(one);
     let open = (): void => undefined;
     const opening = new Promise<void>((resolve) => {
       open = resolve;
@@ -272,7 +272,7 @@ describe("a master with an erased disk", () => {
     await members.pass(5000);
     expect(members.member(at).waitsBecause).toMatch(/does not know the members of cluster/);
     open();
-    for (const one of members.members) {
+    for (const one of members.founderIndexes) {
       if (one !== at && one !== starting) await members.restart(one);
     }
     await members.settle(members.joined(at));
@@ -293,16 +293,17 @@ describe("a master with an erased disk", () => {
   it("rejoins the surviving masters even if all three initial members were erased", async () => {
     const members = await formed();
     for (const at of [3, 4]) await addSpare(at);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       await members.pass(6000);
       await members.stop(at);
       await members.pass(10_000);
     }
     await members.leader([3, 4]);
     const { clusterUuid } = members.member(3);
-    for (const at of members.members) await reinstall(at);
-    for (const at of members.members) await members.settle(members.joined(at));
-    for (const at of members.members) expect(members.member(at).clusterUuid).toBe(clusterUuid);
+    for (const at of members.founderIndexes) await reinstall(at);
+    for (const at of members.founderIndexes) await members.settle(members.joined(at));
+    for (const at of members.founderIndexes)
+      expect(members.member(at).clusterUuid).toBe(clusterUuid);
     await members.until("three members vote again", () => /^\d{3}\|\d{2}$/.test(roles(3)));
     await members.waitForAgreement([0, 1, 2, 3, 4]);
   });
@@ -358,7 +359,7 @@ describe("the availability zones of masters", () => {
         .admin(0)
         .known()
         ?.members.map(({ zone }) => zone) ?? [];
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       await members.stop(at);
       await members.restart(at, { zone: "a" });
       await members.leader();

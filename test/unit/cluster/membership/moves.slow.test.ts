@@ -22,9 +22,10 @@ async function formed(size = 3): Promise<SimCluster> {
 
 /** Stops all members and starts them with other addresses, which the new list of peers has. */
 async function move(members: SimCluster, addresses: readonly string[]): Promise<void> {
-  for (const at of members.members) await members.stop(at);
+  for (const at of members.founderIndexes) await members.stop(at);
   const peers = [...addresses].sort();
-  for (const at of members.members) await members.restart(at, { ...placed(addresses[at]), peers });
+  for (const at of members.founderIndexes)
+    await members.restart(at, { ...placed(addresses[at]), peers });
 }
 
 function placed(address = ""): { readonly peerAddress: string; readonly listenAddress: string } {
@@ -34,7 +35,7 @@ function placed(address = ""): { readonly peerAddress: string; readonly listenAd
 /** Returns the addresses of all members according to one member's log, ordered by place. */
 function recorded(members: SimCluster, by: number): (string | undefined)[] {
   const known = members.transport(by).handlers.describe().members;
-  return members.members.map(
+  return members.founderIndexes.map(
     (at) => known.find(({ nodeId }) => nodeId === `m${String(at + 1)}`)?.address,
   );
 }
@@ -53,21 +54,21 @@ describe("a three-member cluster", () => {
   ])("records the new member addresses without data loss if %s", async (_, to) => {
     const members = await formed();
     await write(members, "before");
-    const ids = members.members.map((at) => members.idOf(at));
+    const ids = members.founderIndexes.map((at) => members.idOf(at));
     const addresses = to.map(String);
     await move(members, addresses);
     await members.leader();
-    expect(members.members.map((at) => members.idOf(at))).toEqual(ids);
+    expect(members.founderIndexes.map((at) => members.idOf(at))).toEqual(ids);
     await members.waitForAgreement();
     expect(members.plane(1).local().state.indices.has("before")).toBe(true);
     await members.until("the log says where they are", () =>
-      members.members.every((at) => String(recorded(members, at)) === String(addresses)),
+      members.founderIndexes.every((at) => String(recorded(members, at)) === String(addresses)),
     );
     await write(members, "after", 2);
     await members.waitForAgreement();
     // From now on the log alone is enough.
-    for (const at of members.members) await members.stop(at);
-    for (const at of members.members)
+    for (const at of members.founderIndexes) await members.stop(at);
+    for (const at of members.founderIndexes)
       await members.restart(at, { ...placed(addresses[at]), peers: [] });
     await members.leader();
   });
@@ -141,9 +142,9 @@ describe("the host name of a member", () => {
     const members = cluster;
     const leader = await members.leader();
     const [moved = 0, other = 0] = members.others(leader);
-    expect(recorded(members, leader)[moved]).toBe(members.nameOf(moved));
+    expect(recorded(members, leader)[moved]).toBe(members.namedAddressOf(moved));
     await members.stop(moved);
-    members.network.names.set(members.nameOf(moved), members.addressOf(other));
+    members.network.addressesByName.set(members.namedAddressOf(moved), members.addressOf(other));
     await members.restart(moved);
     const address = members.addressOf(moved);
     await members.until("it is known", () => recorded(members, leader)[moved] === address);
@@ -154,7 +155,7 @@ describe("the host name of a member", () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
-    const names = members.members.map((at) => members.nameOf(at));
+    const names = members.founderIndexes.map((at) => members.namedAddressOf(at));
     const [again = 0] = members.others(leader);
     await members.stop(again);
     await members.restart(again);

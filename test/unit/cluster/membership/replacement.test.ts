@@ -228,7 +228,7 @@ describe("replacing a lost voter with a standby master", () => {
     [
       "waits for the end of a rolling upgrade",
       (model) => {
-        model.release.set(2, "2");
+        model.releaseByMember.set(2, "2");
       },
       "different releases",
     ],
@@ -242,7 +242,7 @@ describe("replacing a lost voter with a standby master", () => {
     [
       "waits while the standby's disk is nearly full",
       (model) => {
-        model.diskLow.add(4);
+        model.membersWithLowDisk.add(4);
       },
       "0 of 1 spare can replace it",
     ],

@@ -27,7 +27,7 @@ afterEach(async () => {
 async function formed(older: readonly number[] = []): Promise<SimCluster> {
   const members = SimCluster.create({ size: 3 });
   cluster = members;
-  for (const at of members.members) {
+  for (const at of members.founderIndexes) {
     await members.restart(at, older.includes(at) ? { featureVersion: 1 } : {});
   }
   await members.leader();
@@ -64,7 +64,7 @@ async function sees(members: SimCluster, at: number, waitsFor: readonly string[]
 }
 
 function versions(members: SimCluster): number[] {
-  return members.members.map((at) => members.plane(at).local().state.featureVersion);
+  return members.founderIndexes.map((at) => members.plane(at).local().state.featureVersion);
 }
 
 describe("the cluster version (which gates new features)", () => {
@@ -76,7 +76,7 @@ describe("the cluster version (which gates new features)", () => {
     const after = { featureVersion: featureVersionMax, newest: featureVersionMax, waitsFor: [] };
     expect(await finish(members, follower)).toEqual(after);
     await members.waitForAgreement();
-    expect(versions(members)).toEqual(members.members.map(() => featureVersionMax));
+    expect(versions(members)).toEqual(members.founderIndexes.map(() => featureVersionMax));
     const { version } = members.plane(0).local().state;
     expect(await finish(members, follower)).toEqual(after);
     expect(members.plane(0).local().state.version).toBe(version);
@@ -184,7 +184,7 @@ describe("the cluster version (which gates new features)", () => {
     expect(thrown).toBeInstanceOf(FatalError);
     expect(thrown).toMatchObject({ exit: exitCode.dataRefused });
     expect(String(thrown)).toContain("start this member with their release");
-    const refused = members.events.filter(({ event }) => event === "member-outdated");
+    const refused = members.logFields.filter(({ event }) => event === "member-outdated");
     expect(refused.map(({ at, member }) => [at, member])).toContainEqual([0, "m3"]);
   });
 });
@@ -193,9 +193,9 @@ describe("a new cluster", () => {
   it("reports no pending upgrade before it is initialized", async () => {
     const members = await formed();
     await members.until("the others are known", () =>
-      members.members.every((at) => members.member(at).foundingFeatureVersion > 1),
+      members.founderIndexes.every((at) => members.member(at).foundingFeatureVersion > 1),
     );
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const view = { featureVersion: 1, newest: 1, waitsFor: [] };
       expect(members.member(at).upgrade.upgrade()).toEqual(view);
     }
@@ -206,7 +206,7 @@ describe("a new cluster", () => {
     ["feature version 1 if one initial member supports only that version", [1], 1],
   ] as const)("starts with %s", async (_, older, expected) => {
     const members = await formed(older);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const member = members.member(at);
       expect(member.foundingFeatureVersion).toBe(expected);
       nameCluster(member.controlPlane, {
@@ -227,7 +227,7 @@ describe("a new cluster", () => {
   it("accepts commands for version-gated features while it is still initializing", async () => {
     const members = await formed();
     const leader = await members.leader();
-    const changes = members.members.map((at) =>
+    const changes = members.founderIndexes.map((at) =>
       members.plane(at).propose(
         {
           ...({ kind: "token.set", role: "reader", createdBy: "" } as const),

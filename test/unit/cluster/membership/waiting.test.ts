@@ -52,7 +52,7 @@ describe("the error of a failed member list request", () => {
 
   it("gives the reason if the queried master has damaged data and no reachable peer", async () => {
     cluster = await SimCluster.formed({ size: 3 });
-    for (const at of cluster.members) await cluster.stop(at);
+    for (const at of cluster.founderIndexes) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;
     writeSuspicion(createDisk(), cluster.paths(0).directory, suspicion);
     await cluster.restart(0);

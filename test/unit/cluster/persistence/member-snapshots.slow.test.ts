@@ -41,7 +41,7 @@ function names(prefix: string, count: number): string[] {
 }
 
 function taken(members: SimCluster): number {
-  return members.events.filter(({ event }) => event === "snapshot-taken").length;
+  return members.logFields.filter(({ event }) => event === "snapshot-taken").length;
 }
 
 /** Writes with `cut` away until its log alone cannot be brought up to date. */
@@ -120,7 +120,7 @@ describe("a member that is behind the leader's compacted log", () => {
     members.network.heal();
     await members.waitForAgreement();
     expect(members.network.snapshotFetchCount).toBeGreaterThan(3);
-    const failed = members.events.filter(({ event }) => event === "snapshot-fetch-failed");
+    const failed = members.logFields.filter(({ event }) => event === "snapshot-fetch-failed");
     expect(failed.length).toBeGreaterThanOrEqual(3);
   });
 
@@ -133,7 +133,7 @@ describe("a member that is behind the leader's compacted log", () => {
     let lost = 0;
     members.network.drops = (message) => {
       const answers = message.kind === "appendResponse" && message.from === cutId;
-      const installed = members.events.some(({ event }) => event === "test-installed");
+      const installed = members.logFields.some(({ event }) => event === "test-installed");
       if (!answers || installed || members.network.snapshotFetchCount === 0) return false;
       lost += 1;
       return members.plane(cut).local().state.version > 40 && lost < 50;
@@ -226,7 +226,7 @@ describe("a restarted member", () => {
     const { members, at } = await stopped();
     await members.restart(at);
     await members.waitForAgreement();
-    expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(false);
+    expect(members.logFields.some(({ event }) => event === "state-rebuild")).toBe(false);
   });
 
   it("recovers from snapshot and log if its state database was deleted", async () => {
@@ -243,7 +243,7 @@ describe("a restarted member", () => {
     rmSync(`${members.paths(at).state}/current`);
     await members.restart(at);
     await members.waitForAgreement();
-    expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(true);
+    expect(members.logFields.some(({ event }) => event === "state-rebuild")).toBe(true);
   });
 
   it("fails to start if the snapshot that precedes its log is missing", async () => {
@@ -288,12 +288,12 @@ describe("a restarted member", () => {
     await write(members, leader, names("kept", 45));
     await members.waitForAgreement();
     const { stateHash } = members.status(leader);
-    for (const at of members.members) await members.stop(at);
-    for (const at of members.members) await members.restart(at);
+    for (const at of members.founderIndexes) await members.stop(at);
+    for (const at of members.founderIndexes) await members.restart(at);
     await members.leader();
     await members.waitForAgreement();
-    expect(members.members.map((at) => members.status(at).stateHash)).toEqual(
-      members.members.map(() => stateHash),
+    expect(members.founderIndexes.map((at) => members.status(at).stateHash)).toEqual(
+      members.founderIndexes.map(() => stateHash),
     );
   });
 });

@@ -475,12 +475,12 @@ describe("a configured cluster uuid", () => {
     for (const [at, clusterUuid] of ["ours", "ours", "theirs"].entries())
       await cluster.restart(at, { clusterUuid });
     await cluster.pass(3000);
-    for (const at of cluster.members)
+    for (const at of cluster.founderIndexes)
       expect(readBootstrapRecord(createDisk(), cluster.paths(at).directory)).toBeUndefined();
     await cluster.stop(2);
     await cluster.restart(2, { clusterUuid: "ours" });
     await cluster.leader();
-    for (const at of cluster.members) expect(cluster.member(at).clusterUuid).toBe("ours");
+    for (const at of cluster.founderIndexes) expect(cluster.member(at).clusterUuid).toBe("ours");
   });
 });
 

@@ -9,7 +9,7 @@ it.each([
 ])("automatic rejoining of wiped masters %s", async (_, featureVersion, isOffered) => {
   const members = SimCluster.create({ size: 3 });
   onTestFinished(() => members.close());
-  for (const at of members.members) await members.restart(at, { featureVersion });
+  for (const at of members.founderIndexes) await members.restart(at, { featureVersion });
   const leader = await members.leader();
   expect(members.plane(leader).local().state.clusterUuid).toBe("");
   expect(members.probeResponse(leader)?.takesEmptyDisks).toBe(isOffered);

@@ -44,10 +44,10 @@ function votersOf(members: SimCluster): readonly number[] {
 
 /** Starts all founders with empty disks. Returns the exit code of each process. */
 async function reinstallFounders(members: SimCluster): Promise<(number | undefined)[]> {
-  for (const at of members.members) members.wipe(at);
-  for (const at of members.members) await members.restart(at);
+  for (const at of members.founderIndexes) members.wipe(at);
+  for (const at of members.founderIndexes) await members.restart(at);
   const exits: (number | undefined)[] = [];
-  for (const at of members.members) {
+  for (const at of members.founderIndexes) {
     const joined = members.joined(at).catch((thrown: unknown) => thrown);
     const thrown = await members.settle(joined);
     exits.push(thrown instanceof FatalError ? thrown.exit : undefined);
@@ -58,13 +58,13 @@ async function reinstallFounders(members: SimCluster): Promise<(number | undefin
 describe("wiped initial members", () => {
   it("form no second cluster while other voters are still running", async () => {
     const members = await fiveVoters();
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     expect(await reinstallFounders(members)).toEqual([79, 79, 79]);
   });
 
   it("form no second cluster after their removal from the first", async () => {
     const members = await fiveVoters();
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const memberId = members.idOf(at);
       await members.settle(members.admin(4).administer({ kind: "remove", memberId }, call));
       await members.until("it stops", () => members.takeFatal().length > 0);
@@ -113,7 +113,7 @@ describe("two wiped masters out of three", () => {
     async (_, start) => {
       cluster = await SimCluster.formed({ size: 3 });
       const members = cluster;
-      for (const at of members.members) await members.stop(at);
+      for (const at of members.founderIndexes) await members.stop(at);
       await start(members);
       const peers = [1, 2].map((at) => members.addressOf(at));
       for (const at of [1, 2]) {
@@ -147,7 +147,7 @@ describe("a new cluster", () => {
     cluster = SimCluster.create({ size: 3 });
     // Ten minutes. The test fails after one.
     const electionTimeoutTicks = 6000;
-    for (const at of cluster.members) await cluster.restart(at, { electionTimeoutTicks });
+    for (const at of cluster.founderIndexes) await cluster.restart(at, { electionTimeoutTicks });
     await cluster.leader();
   });
 });

@@ -40,12 +40,12 @@ async function write(members: SimCluster, name: string, at = 0): Promise<void> {
 /** All three are in one cluster, and each yielded as often as `gaveWay` specifies. */
 async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<void> {
   await members.until("they are one cluster", () =>
-    members.members.every((at) => members.probeResponse(at)?.members.length === 3),
+    members.founderIndexes.every((at) => members.probeResponse(at)?.members.length === 3),
   );
   await members.leader();
-  for (const at of members.members) await write(members, `by-${String(at)}`, at);
+  for (const at of members.founderIndexes) await write(members, `by-${String(at)}`, at);
   await members.waitForAgreement();
-  const events = members.events.filter(({ event }) => event === "gave-way");
+  const events = members.logFields.filter(({ event }) => event === "gave-way");
   expect(events.map(({ at }) => Number(at)).sort()).toEqual(gaveWay);
 }
 
@@ -65,13 +65,13 @@ describe("a single-member cluster without data", () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
-    for (const at of members.members) await members.restart(at);
+    for (const at of members.founderIndexes) await members.restart(at);
     await areOne(members, [0]);
   });
 
   it("merges with two other such clusters when one master lists all three masters as peers", async () => {
     const members = prepared();
-    for (const at of members.members) await foundsAlone(members, at);
+    for (const at of members.founderIndexes) await foundsAlone(members, at);
     await members.stop(2);
     await members.restart(2);
     await areOne(members, [0, 1, 2]);

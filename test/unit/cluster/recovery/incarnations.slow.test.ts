@@ -24,7 +24,7 @@ async function formAndStop(size = 3): Promise<void> {
   members = await SimCluster.formed({ size });
   await createIndexAt(members, 0, "first");
   await members.waitForAgreement();
-  for (const at of members.members) await members.stop(at);
+  for (const at of members.founderIndexes) await members.stop(at);
 }
 
 async function revive(at: number): Promise<void> {
@@ -68,7 +68,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
   it("leave every master with the data of the later recovery", async () => {
     await reviveTwice(0);
     await untilAllVote(members);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       expect(indexNamesAt(members, at)).toEqual(["first", "second-revival"]);
     }
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
@@ -77,7 +77,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
   it("are resolved in favor of the higher timestamp, even if one clock is wrong", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       expect(indexNamesAt(members, at)).toEqual(["first", "first-revival"]);
     }
     expect(readdirSync(members.paths(1).setAside).join()).toContain("superseded");
@@ -136,7 +136,7 @@ describe("an old cluster that outlives a disaster recovery", { timeout: 60_000 }
     await split(3);
     members.network.heal();
     await members.until("m2 has stopped", () => members.member(1).isSuspect);
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     members.clock.wallOffsetMs = -3_600_000;
     await revive(1);
     for (const at of [0, 2]) await members.restart(at);

@@ -10,7 +10,7 @@ import { readSuspicion, writeSuspicion } from "../../../../src/storage/set-aside
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import {
   alterStoredState,
-  copyDirectory,
+  backUpDirectory,
   damageLastBatch,
   damageTail,
   simulateUncleanReboot,
@@ -37,7 +37,7 @@ async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimClus
 }
 
 function eventsNamed(members: SimCluster, event: string): Record<string, unknown>[] {
-  return members.events.filter((fields) => fields["event"] === event);
+  return members.logFields.filter((fields) => fields["event"] === event);
 }
 
 /** Waits until the member at `at` votes under a new id and no member knows the old one. */
@@ -46,7 +46,7 @@ async function comesBack(members: SimCluster, at: number, oldId: number): Promis
   const newId = members.idOf(at);
   expect(newId).not.toBe(oldId);
   await members.until("it votes in the place of its old self", () =>
-    members.members.every((one) => {
+    members.founderIndexes.every((one) => {
       const voters = votersAt(members, one);
       return voters.includes(newId) && !voters.includes(oldId) && voters.length === 3;
     }),
@@ -61,7 +61,7 @@ async function comesBackQuietly(members: SimCluster, at: number, oldId: number):
   const newId = members.idOf(at);
   expect(newId).not.toBe(oldId);
   const isIn = (): boolean =>
-    members.members.every((one) => {
+    members.founderIndexes.every((one) => {
       const voters = votersAt(members, one);
       return voters.includes(newId) && !voters.includes(oldId) && voters.length === 3;
     });
@@ -143,7 +143,7 @@ describe("a member with a damaged log tail", () => {
     const members = await formed();
     const ids = [members.idOf(1), members.idOf(2)];
     for (const at of [1, 2]) await members.stop(at);
-    const restore = copyDirectory(members.paths(2).directory);
+    const restore = backUpDirectory(members.paths(2).directory);
     for (const at of [1, 2]) damageTail(members.paths(at));
     for (const at of [1, 2]) await members.restart(at);
     await members.until("both say several times that they wait", () => {
@@ -249,7 +249,7 @@ describe("members that are damaged one after another", () => {
       await back;
     }
     await members.waitForAgreement();
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const { indices } = members.plane(at).local().state;
       expect([...written].filter((name) => !indices.has(name))).toEqual([]);
     }
@@ -261,7 +261,7 @@ describe("a member with a suspected rollback of its data directory", () => {
   it("rejoins under a new ID after a peer detects the rollback", async () => {
     const members = await formed();
     await members.stop(1);
-    const putBack = copyDirectory(members.paths(1).directory);
+    const putBack = backUpDirectory(members.paths(1).directory);
     await members.restart(1);
     await members.settle(members.joined(1));
     await createIndexAt(members, 1, "forgotten-by-the-copy");
@@ -289,7 +289,7 @@ describe("a member with a suspected rollback of its data directory", () => {
   it("is still rejected by its peers after an operator deletes the rollback marker file", async () => {
     const members = await formed();
     await members.stop(1);
-    const putBack = copyDirectory(members.paths(1).directory);
+    const putBack = backUpDirectory(members.paths(1).directory);
     await members.restart(1);
     await members.settle(members.joined(1));
     await members.waitForAgreement();
@@ -380,7 +380,7 @@ describe("the check for diverged cluster state", () => {
     await members.restart(at);
     await members.settle(members.joined(at));
     // Before the first reports are compared.
-    const leader = members.members.find((one) => members.plane(one).leader().isSelf) ?? 0;
+    const leader = members.founderIndexes.find((one) => members.plane(one).leader().isSelf) ?? 0;
     members
       .transport(leader)
       .handlers.onMessages([
@@ -432,7 +432,7 @@ describe("the check for diverged cluster state", () => {
     await members.pass(3000);
     expect(members.fatal).toEqual([]);
     expect(eventsNamed(members, "states-differ")).toEqual([]);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       expect(members.status(at).selfCheck.differingMembersCount).toBe(0);
     }
   });

@@ -13,7 +13,7 @@ import {
   untilAllVote,
   createIndexAt,
 } from "../../../support/cluster/member-operations.js";
-import { copyDirectory } from "../../../support/cluster/damage.js";
+import { backUpDirectory } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
@@ -155,7 +155,7 @@ describe("a follower", { timeout: 60_000 }, () => {
   it("with a rolled-back disk exits instead of voting for an outdated candidate", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
-    const reset = copyDirectory(members.paths(b).directory);
+    const reset = backUpDirectory(members.paths(b).directory);
     await createIndexAt(members, a, "second");
     await members.pass(2000);
     await members.stop(c);

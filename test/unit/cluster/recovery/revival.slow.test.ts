@@ -112,7 +112,7 @@ function filesBelow(directory: string): string[] {
     });
 }
 
-async function allVoteAgain(members: SimCluster, those = members.members): Promise<void> {
+async function allVoteAgain(members: SimCluster, those = members.founderIndexes): Promise<void> {
   for (const at of those) await members.settle(members.joined(at));
   await members.until("all vote", () =>
     those.every((at) => {
@@ -150,8 +150,8 @@ describe("disaster recovery after most members' logs are damaged", { timeout }, 
     const members = await formed();
     await members.waitForAgreement();
     const { version } = members.plane(0).local().state;
-    const ids = members.members.map((at) => members.idOf(at));
-    for (const at of members.members) await members.stop(at);
+    const ids = members.founderIndexes.map((at) => members.idOf(at));
+    for (const at of members.founderIndexes) await members.stop(at);
     for (const at of [1, 2]) damageTail(members.paths(at));
     for (const at of [1, 2]) await members.restart(at);
     const before = filesBelow(members.paths(0).directory);
@@ -182,14 +182,14 @@ describe("disaster recovery after most members' logs are damaged", { timeout }, 
     expect(readIdentity(createDisk(), members.paths(0).directory)).toEqual(decided);
     await members.restart(0);
     await allVoteAgain(members);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       expect(ids).not.toContain(members.idOf(at));
       expect(namesAt(members, at)).toEqual(["first"]);
     }
     // Whatever a watcher saw of the lost versions, it does not take new ones for them.
     expect(members.plane(1).local().state.version).toBeGreaterThan(version + 1_000_000);
     await createIndexAt(members, 2, "second");
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       await members.stop(at);
       await members.leader(members.others(at));
       await members.restart(at);
@@ -211,7 +211,7 @@ describe("disaster recovery after most members' logs are damaged", { timeout }, 
     for (const at of [0, 1, 2]) await members.restart(at);
     await allVoteAgain(members);
     expect(members.idOf(0)).not.toBe(trusted);
-    for (const at of members.members) expect(namesAt(members, at)).toHaveLength(13);
+    for (const at of members.founderIndexes) expect(namesAt(members, at)).toHaveLength(13);
   });
 
   it("archives a rejoining member's log that is longer than the recovered log", async () => {
@@ -229,7 +229,7 @@ describe("disaster recovery after most members' logs are damaged", { timeout }, 
     await members.leader([2]);
     for (const at of [0, 1]) await members.restart(at);
     await allVoteAgain(members);
-    for (const at of members.members) expect(namesAt(members, at)).toEqual(["first"]);
+    for (const at of members.founderIndexes) expect(namesAt(members, at)).toEqual(["first"]);
     const { setAside } = members.paths(0);
     const [place = ""] = readdirSync(setAside);
     expect(place).toMatch(/-superseded$/);
@@ -243,7 +243,7 @@ describe("a master that performs a disaster recovery", { timeout }, () => {
   it("reconciles the cluster state with the data nodes before it becomes leader", async () => {
     const members = await formed();
     await members.waitForAgreement();
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await revive(members, 0);
     const epochs: number[] = [];
     const compareWithDataNodes: OpenDeps["compareWithDataNodes"] = (state, { epoch }) => {
@@ -266,7 +266,7 @@ describe("a master that performs a disaster recovery", { timeout }, () => {
 describe("a cluster whose member addresses are host names", { timeout }, () => {
   it("keeps those names after a disaster recovery", async () => {
     const members = await formed({ named: true });
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     await revive(members, 0);
     await members.restart(0);
     await members.leader([0]);
@@ -276,7 +276,7 @@ describe("a cluster whose member addresses are host names", { timeout }, () => {
       .admin(1)
       .known()
       ?.members.map((one) => one.peerAddress);
-    expect(known?.sort()).toEqual(members.members.map((at) => members.nameOf(at)));
+    expect(known?.sort()).toEqual(members.founderIndexes.map((at) => members.namedAddressOf(at)));
   });
 });
 
@@ -286,7 +286,7 @@ describe("`cluster revive` without --accept-data-loss", { timeout }, () => {
     async (how) => {
       const members = await formed();
       await members.waitForAgreement();
-      for (const at of members.members) await members.stop(at);
+      for (const at of members.founderIndexes) await members.stop(at);
       const { directory, state } = members.paths(0);
       if (how === "damaged") flipBit(join(state, "current"), 20);
       const dataFiles = (): string[] => filesBelow(directory).filter((one) => !/^lock/.test(one));
@@ -303,7 +303,9 @@ describe("a dry run of the `cluster revive` command", { timeout }, () => {
     const members = await formed();
     const remove = { kind: "remove", memberId: members.idOf(2) } as const;
     await members.settle(members.admin(0).administer(remove, { budgetMs: 20_000 }));
-    await members.until("it knows", () => members.events.some(({ event }) => event === "removed"));
+    await members.until("it knows", () =>
+      members.logFields.some(({ event }) => event === "removed"),
+    );
     await members.stop(2);
     members.takeFatal();
     expect((await revive(members, 2, false)).said).toContain("it was removed from the cluster");
@@ -333,7 +335,7 @@ describe("disaster recovery of a single member with a damaged log tail", { timeo
 async function restartAsTold(members: SimCluster, said: string): Promise<void> {
   await members.restart(0);
   await allVoteAgain(members);
-  const revived = members.events.find((fields) => fields["event"] === "revived");
+  const revived = members.logFields.find((fields) => fields["event"] === "revived");
   const { term, logIndex } = assertDefined(revived, "the cluster began again");
   expect(said).toContain(
     `can be recovered up to term ${String(term)}, position ${String(logIndex)};`,
@@ -406,7 +408,8 @@ describe("a member that starts a disaster recovery from its own data", { timeout
     await createIndexAt(members, 0, "meanwhile");
     await members.restart(1);
     await allVoteAgain(members);
-    for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
+    for (const at of members.founderIndexes)
+      expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
   });
 
   it.each([
@@ -418,10 +421,10 @@ describe("a member that starts a disaster recovery from its own data", { timeout
       const members = await formed();
       await initWithoutSpares(members);
       const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
-      for (const at of members.members) await members.stop(at);
+      for (const at of members.founderIndexes) await members.stop(at);
       for (const at of [1, 2]) members.wipe(at);
       await revive(members, 0);
-      for (const at of members.members) await members.restart(at, { clusterUuid });
+      for (const at of members.founderIndexes) await members.restart(at, { clusterUuid });
       const ends = [1, 2].map((at) => members.joined(at).catch((thrown: unknown) => thrown));
       await members.settle(members.joined(0));
       expect(namesAt(members, 0)).toEqual(["first"]);
@@ -432,11 +435,11 @@ describe("a member that starts a disaster recovery from its own data", { timeout
 
   it("waits while a second member attempts its own recovery", async () => {
     const members = await formed();
-    for (const at of members.members) await members.stop(at);
+    for (const at of members.founderIndexes) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);
     for (const at of [0, 1]) await members.restart(at);
     const said = (): string[] =>
-      members.events
+      members.logFields
         .filter((fields) => fields["event"] === "revival-waiting")
         .map((fields) => String(fields["why"]));
     await members.until("both have said it again", () => said().length === 4);

@@ -12,7 +12,7 @@ import type { DataPaths } from "../../../../src/storage/data-directory.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
 import { createIndexAt } from "../../../support/cluster/member-operations.js";
 import {
-  copyDirectory,
+  backUpDirectory,
   damageLastBatch,
   damageTail,
   flipBit,
@@ -59,7 +59,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     const damaged = members.others(leader);
     await Promise.all(damaged.map((at) => members.stop(at)));
     const [restored = 0, other = 0] = random.below(2) === 0 ? damaged : damaged.toReversed();
-    const restore = copyDirectory(members.paths(restored).directory);
+    const restore = backUpDirectory(members.paths(restored).directory);
     for (const at of damaged) {
       assertDefined(damages[random.below(damages.length)], "a kind of damage")(members.paths(at));
     }

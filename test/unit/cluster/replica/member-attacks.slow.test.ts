@@ -233,7 +233,7 @@ describe("the shutdown of a member", () => {
       const random = createRandom(seed);
       const calls: Promise<unknown>[] = [];
       const ask = (): void => {
-        for (const at of members.members) {
+        for (const at of members.founderIndexes) {
           const plane = members.plane(at);
           const budgetMs = random.below(3) === 0 ? undefined : 8000;
           const name = `c-${String(calls.length)}`;
@@ -246,7 +246,7 @@ describe("the shutdown of a member", () => {
       await members.pass(random.below(3000));
       for (let n = 0; n < 20; n += 1) ask();
       await members.pass(random.below(60));
-      for (const at of members.members) await members.stop(at);
+      for (const at of members.founderIndexes) await members.stop(at);
       await members.settle(Promise.all(calls));
       await members.close();
       cluster = undefined;
@@ -276,7 +276,7 @@ describe("random partitions, pauses and restarts during writes", () => {
       const acknowledged: string[] = [];
       const calls: Promise<void>[] = [];
       for (let round = 0; round < 12; round += 1) {
-        for (const at of members.members) {
+        for (const at of members.founderIndexes) {
           for (let n = 0; n < 6; n += 1) {
             const name = `r-${String(round)}-${String(at)}-${String(n)}`;
             const call = members.plane(at).propose(indexCreate(name), caller);

@@ -148,7 +148,7 @@ describe("low disk space", () => {
     const [a, b] = followersOf(members, leader);
     for (const at of [a, b]) members.freeBytes.set(at, lowBytes - 1);
     await members.pass(4000);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const refusal = await refusalOf(members, at, "never");
       expect(refusal.code).toBe("overloaded");
       for (const full of [a, b]) expect(refusal.message).toContain(String(members.idOf(full)));
@@ -166,7 +166,7 @@ describe("low disk space", () => {
     await members.restart(leader);
     for (const at of [a, b]) members.freeBytes.set(at, lowBytes * 2);
     await members.pass(8000);
-    for (const at of members.members) await write(members, at, `i-${String(at)}`);
+    for (const at of members.founderIndexes) await write(members, at, `i-${String(at)}`);
     await members.waitForAgreement();
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
@@ -174,7 +174,7 @@ describe("low disk space", () => {
   it("writes resume once a majority of the members has free space again", async () => {
     const members = await formed();
     const leader = await members.leader();
-    for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
+    for (const at of members.founderIndexes) members.freeBytes.set(at, lowBytes - 1);
     await members.pass(4000);
     expect(await codeOf(write(members, leader, "never"))).toBe("overloaded");
     const [a, b] = followersOf(members, await members.leader());

@@ -157,7 +157,7 @@ describe("a member that joins", () => {
     const options = { ...call, origin: "10.0.0.99:5555" };
     await members.settle(members.admin(follower).administer(add, options));
     const applied = (): string[] =>
-      members.events
+      members.logFields
         .filter((fields) => fields["event"] === "members-applied")
         .map((fields) => `${String(fields["what"])}: ${String(fields["origin"])}`);
     await members.until("all have applied the promotion", () => applied().length === 8);

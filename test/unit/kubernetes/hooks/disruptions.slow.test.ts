@@ -37,14 +37,14 @@ async function startPair(): Promise<OperatedCluster> {
 it("the admission webhook allows a dry-run eviction and records nothing in the cluster state", async () => {
   const operated = await startPair();
   const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
-  expect(await operated.finish(review)).toBeUndefined();
+  expect(await operated.runUntilDone(review)).toBeUndefined();
   expect(operated.state.intents.size).toBe(0);
 });
 
 it("the admission webhook denies the eviction of a ready pod whose data node is not registered", async () => {
   const operated = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
-    operated.finish(webhookOf(operated).reviewEviction(pod, false));
+    operated.runUntilDone(webhookOf(operated).reviewEviction(pod, false));
   expect(await review(podOf("other"))).toContain("quidditch.io/node-id");
   expect(await review(podOf("other", { isReady: false }))).toBeUndefined();
 });
@@ -57,13 +57,13 @@ it.each([
   async (_verb, _why, terminating, count) => {
     const operated = await startPair();
     const webhook = webhookOf(operated, new Set(terminating));
-    await operated.finish(webhook.reviewEviction(podOf("n1"), false));
-    await operated.finish(webhook.endAnnouncements());
-    expect(await operated.finish(webhook.reviewEviction(podOf("n2"), false))).toContain(
+    await operated.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
+    await operated.runUntilDone(webhook.endAnnouncements());
+    expect(await operated.runUntilDone(webhook.reviewEviction(podOf("n2"), false))).toContain(
       "[books][0]",
     );
     await operated.cluster.clock.advance(61_000);
-    await operated.finish(webhook.endAnnouncements());
+    await operated.runUntilDone(webhook.endAnnouncements());
     await operated.cluster.clock.advance(2000);
     expect(operated.state.intents.size).toBe(count);
   },
@@ -72,10 +72,12 @@ it.each([
 it("the admission webhook protects a shard's last live copy from rolling updates, but not from manual pod deletion", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
-  await operated.finish(webhook.reviewEviction(podOf("n1"), false));
+  await operated.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
   await operated.stopNode("n1");
-  expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), true))).toContain("[books][0]");
-  expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
+  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), true))).toContain(
+    "[books][0]",
+  );
+  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
 it("the admission webhook blocks a rolling update of a draining node with a shard's last live copy", async () => {
@@ -83,16 +85,16 @@ it("the admission webhook blocks a rolling update of a draining node with a shar
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
   const review = webhookOf(operated).reviewDeletion(podOf("n2"), true);
-  expect(await operated.finish(review)).toContain("[books][0]");
+  expect(await operated.runUntilDone(review)).toContain("[books][0]");
 });
 
 it("the admission webhook lets a rolling update continue as soon as the restarted data pod is back", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
-  await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
+  await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), true));
   await operated.stopNode("n2");
   await operated.startNode("n2");
-  expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
+  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
 it("the admission webhook allows a rolling update of the only data pod despite unassigned replicas", async () => {
@@ -100,17 +102,17 @@ it("the admission webhook allows a rolling update of the only data pod despite u
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);
   const review = webhookOf(operated).reviewDeletion(podOf("n1"), true);
-  expect(await operated.finish(review)).toBeUndefined();
+  expect(await operated.runUntilDone(review)).toBeUndefined();
 });
 
 it("the admission webhook's cleanup keeps an administrator's record of a planned node restart", async () => {
   const operated = await startPair();
   await operated.admin("node restart n1 --expires 1h");
   const webhook = webhookOf(operated);
-  await operated.finish(webhook.reviewDeletion(podOf("n1"), false));
+  await operated.runUntilDone(webhook.reviewDeletion(podOf("n1"), false));
   await operated.stopNode("n1");
   await operated.startNode("n1");
-  await operated.finish(webhook.endAnnouncements());
+  await operated.runUntilDone(webhook.endAnnouncements());
   expect(operated.state.intents.sortedValues()).toMatchObject([{ owner: "eve" }]);
 });
 

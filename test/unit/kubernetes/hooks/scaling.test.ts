@@ -39,12 +39,12 @@ it.each([0, 5, 3000])(
     inBackground(job(operated, drainSurplus, 2, () => isKilled));
     await operated.cluster.clock.advance(atMs);
     isKilled = true;
-    await operated.finish(job(operated, drainSurplus, 2));
+    await operated.runUntilDone(job(operated, drainSurplus, 2));
     expect(holders(operated)).toEqual(["data-0", "data-1", "other-9"]);
     const forgotten = job(operated, forgetSurplus, 2);
     await operated.stopNode("data-2");
     operated.cluster.node("data-3").crash();
-    await operated.finish(forgotten);
+    await operated.runUntilDone(forgotten);
     expect(operated.state.intents.size).toBe(0);
     expect((await operated.admin("node list")).output).toMatch(/^3 data nodes/);
   },
@@ -52,7 +52,7 @@ it.each([0, 5, 3000])(
 
 it("a scale-down is aborted if too few data nodes would remain", async () => {
   const operated = await start();
-  await expect(operated.finish(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
+  await expect(operated.runUntilDone(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
     /cannot lower dataNodes.replicas to 0.*\[books\]\[\d\] cannot leave data-\d: \w/,
   );
   expect(operated.state.intents.size).toBe(0);
@@ -62,7 +62,7 @@ it("a scale-down fails if it would remove the last copy of a deleted but still r
   const operated = await start();
   await operated.createIndex("old", 5, 0);
   await operated.admin("index delete old");
-  await expect(operated.finish(job(operated, drainSurplus, 2), 300_000)).rejects.toThrow(
+  await expect(operated.runUntilDone(job(operated, drainSurplus, 2), 300_000)).rejects.toThrow(
     "index purge",
   );
 });
@@ -70,7 +70,7 @@ it("a scale-down fails if it would remove the last copy of a deleted but still r
 it("a Helm rollback cancels the node drains that a scale-down started, but not manual drains", async () => {
   const operated = await start();
   await operated.setIntent("drain", "data-0");
-  await operated.finish(job(operated, drainSurplus, 3));
-  await operated.finish(job(operated, forgetSurplus, 4));
+  await operated.runUntilDone(job(operated, drainSurplus, 3));
+  await operated.runUntilDone(job(operated, forgetSurplus, 4));
   expect(operated.state.intents.sortedValues()).toMatchObject([{ nodeId: "data-0" }]);
 });

@@ -22,7 +22,7 @@ async function start(size = 3): Promise<Cluster> {
   await cluster.leader();
   await cluster.environment.until(
     "all have joined",
-    () => cluster?.indexes.every((at) => cluster?.member(at).status() !== undefined) === true,
+    () => cluster?.masterNumbers.every((at) => cluster?.member(at).status() !== undefined) === true,
   );
   return cluster;
 }
@@ -48,7 +48,7 @@ describe("the member list in Kubernetes mode", () => {
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
     // Each reports its position every ten seconds.
     await masters.environment.pass(11_000);
-    for (const at of masters.indexes) {
+    for (const at of masters.masterNumbers) {
       const view = await masters.settle(adminOf(masters, at).members(caller));
       expect(view.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m0", "m1", "m2"]);
       expect(view.members.filter(({ isLeader }) => isLeader)).toMatchObject([

@@ -104,8 +104,8 @@ async function startOnRestoredEtcd(leader: number, other: number): Promise<void>
 
 /** Restarts all masters, and returns the indices that they find. */
 async function storedIndices(): Promise<readonly string[]> {
-  for (const at of masters.indexes) if (masters.isRunning(at)) await masters.stop(at);
-  for (const at of masters.indexes) await masters.restart(at);
+  for (const at of masters.masterNumbers) if (masters.isRunning(at)) await masters.stop(at);
+  for (const at of masters.masterNumbers) await masters.restart(at);
   return masters
     .plane(await masters.leader())
     .local()
@@ -331,7 +331,7 @@ describe.each([
     async (_, isLate) => {
       const [leader, other] = await start(featureVersion);
       const position = await writeAndDelete(leader);
-      for (const at of masters.indexes) masters.kill(at);
+      for (const at of masters.masterNumbers) masters.kill(at);
       if (isLate) reserve(position);
       await masters.restart(other);
       expect(await write(other, "fork")).toBe(false);
@@ -413,7 +413,7 @@ describe("a master that restarts after the log entries in Kubernetes were delete
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
-    for (const at of masters.indexes) masters.kill(at);
+    for (const at of masters.masterNumbers) masters.kill(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchmasters");
     masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     await masters.restart(leader);
@@ -450,7 +450,7 @@ describe("a log with deleted entries in the middle", () => {
     async (count) => {
       const [leader] = await start();
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
-      for (const at of masters.indexes) masters.kill(at);
+      for (const at of masters.masterNumbers) masters.kill(at);
       for (let n = 0; n < count; n += 1) deleteUnseenBy(0, 2 + n);
       masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
       await masters.restart(0);
@@ -475,7 +475,7 @@ describe("a deleted leader election Lease", () => {
 describe("an empty log entry left over from a deleted cluster", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
-    for (const at of masters.indexes) await masters.stop(at);
+    for (const at of masters.masterNumbers) await masters.stop(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchsnapshots");
     masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     reserve(position);

@@ -52,20 +52,20 @@ describe("a log that lost entries in etcd", () => {
     remove(masters, "quidditchlogs");
     remove(masters, "quidditchsnapshots");
     await masters.environment.until("all say so", () =>
-      masters.indexes.every((at) => masters.member(at).waitsBecause !== undefined),
+      masters.masterNumbers.every((at) => masters.member(at).waitsBecause !== undefined),
     );
     expect(masters.member(0).waitsBecause).toMatch(/deleted.*cluster rewrite/);
-    expect(masters.indexes.some((at) => masters.plane(at).leader().isSelf)).toBe(false);
+    expect(masters.masterNumbers.some((at) => masters.plane(at).leader().isSelf)).toBe(false);
     expect(await masters.settle(codeOf(masters.plane(1).propose(indexCreate("x"), caller)))).toBe(
       "no_leader",
     );
 
     await rewrite(masters, 1);
     await masters.environment.until("all follow", () =>
-      masters.indexes.every((at) => masters.member(at).waitsBecause === undefined),
+      masters.masterNumbers.every((at) => masters.member(at).waitsBecause === undefined),
     );
     await masters.leader();
-    for (const at of masters.indexes) await create(masters, at, `after-${String(at)}`);
+    for (const at of masters.masterNumbers) await create(masters, at, `after-${String(at)}`);
     await masters.untilAgreed();
     const { state } = masters.plane(2).local();
     expect(state.indices.size).toBe(23);
@@ -102,7 +102,7 @@ describe("a log that lost entries in etcd", () => {
     await expect(rewrite(masters, 2)).rejects.toThrow(/has applied the log up to .* use that one/);
     await rewrite(masters, 0);
     await masters.environment.until("all follow", () =>
-      masters.indexes.every((at) => masters.plane(at).local().state.indices.has("two")),
+      masters.masterNumbers.every((at) => masters.plane(at).local().state.indices.has("two")),
     );
   });
 
@@ -152,7 +152,7 @@ describe("a log that lost entries in etcd", () => {
     await masters.untilAgreed();
     remove(masters, "quidditchlogs");
     await masters.environment.until("all say so", () =>
-      masters.indexes.every((at) => masters.member(at).waitsBecause !== undefined),
+      masters.masterNumbers.every((at) => masters.member(at).waitsBecause !== undefined),
     );
     const both = [0, 1].map((at) => codeOf(rewrite(masters, at)));
     const codes = await Promise.all(both);
@@ -162,7 +162,7 @@ describe("a log that lost entries in etcd", () => {
     await create(masters, writer, "since");
     expect(await codeOf(rewrite(masters, 2))).toBe("wrong_state");
     await masters.untilAgreed();
-    for (const at of masters.indexes) {
+    for (const at of masters.masterNumbers) {
       const { indices } = masters.plane(at).local().state;
       expect([...indices.keys()].sort()).toEqual(["before", "since"]);
     }
@@ -191,7 +191,7 @@ describe("a log that lost entries in etcd", () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.environment.pass(2000);
-    for (const at of masters.indexes) masters.kill(at);
+    for (const at of masters.masterNumbers) masters.kill(at);
     remove(masters, "quidditchlogs");
     await masters.restart(0);
     await masters.environment.until(
@@ -240,7 +240,7 @@ describe("a cluster state snapshot that was deleted from Kubernetes", () => {
         masters.environment.server.respond("DELETE", `${path}/${name}`);
       await masters.environment.pass(32_000);
     }
-    for (const at of masters.indexes) masters.kill(at);
+    for (const at of masters.masterNumbers) masters.kill(at);
     await masters.restart(0);
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
@@ -248,7 +248,7 @@ describe("a cluster state snapshot that was deleted from Kubernetes", () => {
   it("is reported as lost after a full cluster restart", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
-    for (const at of masters.indexes) masters.kill(at);
+    for (const at of masters.masterNumbers) masters.kill(at);
     remove(masters, "quidditchsnapshots");
     await masters.restart(0);
     await masters.environment.pass(60_000);

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { MoveView } from "../../../../src/cluster/member.js";
 import { takeoverNoticeMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { acknowledges, noDeadline } from "../../../support/kubernetes/moving/move-steps.js";
+import { tryCreateIndex, noDeadline } from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
 const arriving = 4;
@@ -42,7 +42,7 @@ async function expectNoMove(): Promise<void> {
     text: expect.stringContaining("--from-kubernetes") as string,
   });
   expect(homes.kubernetes.plane(0).local().state.backendMove).toBeUndefined();
-  expect(await acknowledges(homes, homes.kubernetes.plane(0), "meanwhile")).toBe(true);
+  expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "meanwhile")).toBe(true);
 }
 
 it("the cluster state moves from Kubernetes to Raft only once a Raft master is ready", async () => {

@@ -37,7 +37,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
     const { version } = await propose(leader, { kind: "cluster.move", to: "kubernetes" });
     await members.waitForAgreement();
     expect(seen).toEqual(["kubernetes"]);
-    for (const at of members.members) {
+    for (const at of members.founderIndexes) {
       const plane = members.plane(at);
       const { result } = await propose(at, indexCreate("late"));
       expect(result).toMatchObject({ ok: false, code: "wrong_state" });
@@ -48,10 +48,10 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
       expect(state.version).toBe(version);
       expect(told.movedTo).toBe("kubernetes");
     }
-    for (const at of members.members) await members.stop(at);
-    for (const at of members.members) await members.restart(at);
+    for (const at of members.founderIndexes) await members.stop(at);
+    for (const at of members.founderIndexes) await members.restart(at);
     await members.until("all remember it", () =>
-      members.members.every((at) => members.plane(at).leader().movedTo === "kubernetes"),
+      members.founderIndexes.every((at) => members.plane(at).leader().movedTo === "kubernetes"),
     );
     await propose(0, { kind: "cluster.move", to: "raft" });
     const next = await members.leader();

@@ -46,7 +46,7 @@ function copyBegins(): () => boolean {
 function leaders(): PlaneWithTimeouts[] {
   const raft = homes.raft.running().map((at) => homes.raft.plane(at));
   const { kubernetes } = homes;
-  const there = kubernetes.indexes.filter((at) => kubernetes.isRunning(at));
+  const there = kubernetes.masterNumbers.filter((at) => kubernetes.isRunning(at));
   const all = [...raft, ...there.map((at) => kubernetes.plane(at))];
   return all.filter((one) => one.local().state.clusterUuid === "moving" && one.leader().isSelf);
 }
@@ -80,7 +80,7 @@ async function moveBack(): Promise<void> {
   const { kubernetes } = homes;
   let view: MoveView | undefined;
   while (view?.isDone !== true) {
-    const at = kubernetes.indexes.find((place) => kubernetes.isRunning(place)) ?? 0;
+    const at = kubernetes.masterNumbers.find((place) => kubernetes.isRunning(place)) ?? 0;
     view = await homes.raft
       .settle(kubernetes.member(at).move.move("raft", { deadlineMs: undefined }))
       .catch((thrown: unknown) => {
@@ -100,7 +100,9 @@ describe("a migration of the cluster state", () => {
     const moving = homes.moveToKubernetes();
     const isThere = (): boolean =>
       isClosed
-        ? homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined)
+        ? homes.raft.founderIndexes.some(
+            (at) => homes.raft.plane(at).leader().movedTo !== undefined,
+          )
         : isCopying();
     await homes.until("the move has come so far", isThere);
     homes.server.stop();
@@ -119,7 +121,7 @@ describe("a migration of the cluster state", () => {
     const moving = moveBack();
     const { kubernetes } = homes;
     await homes.until("masters there are closed", () =>
-      kubernetes.indexes.some((at) => kubernetes.plane(at).leader().movedTo !== undefined),
+      kubernetes.masterNumbers.some((at) => kubernetes.plane(at).leader().movedTo !== undefined),
     );
     homes.server.stop();
     await homes.pass(lostMs);
@@ -190,7 +192,7 @@ describe("a Raft master that copies the cluster state from Kubernetes", () => {
       };
       await homes.raft.restart(newcomer + n, { peers: [] }, { takeOver });
       const takenCount = (): number =>
-        homes.raft.events.filter(({ event }) => event === "taken-over").length;
+        homes.raft.logFields.filter(({ event }) => event === "taken-over").length;
       await homes.until(`it takes over after ${String(iterationsCount)}`, () => takenCount() > n);
       await homes.raft.stop(newcomer + n);
     }
@@ -220,7 +222,7 @@ describe("cancelling a migration of the cluster state", () => {
     async (delayMs) => {
       const moving = orRefused(homes.moveToKubernetes());
       await homes.until("the masters are closed", () =>
-        homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
+        homes.raft.founderIndexes.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
       );
       await homes.pass(delayMs);
       const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");

@@ -8,7 +8,7 @@ import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
-  acknowledges,
+  tryCreateIndex,
   moveWithoutKubernetesLeader,
   deleteObjects,
   leaderMoveCommands,
@@ -54,8 +54,8 @@ async function takeOver(): Promise<void> {
   await homes.startTakeover(4);
   await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
   await raft.leader([4]);
-  homes.openMove(4);
-  for (const at of kubernetes.indexes) await kubernetes.stop(at);
+  homes.startMover(4);
+  for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
 }
 
 async function stopRaft(places: readonly number[]): Promise<void> {
@@ -70,7 +70,7 @@ async function startRaft(places: readonly number[]): Promise<void> {
   for (const at of places) await raft.restart(at);
   for (const at of places) {
     await raft.settle(raft.joined(at));
-    homes.openMove(at);
+    homes.startMover(at);
   }
 }
 
@@ -113,8 +113,8 @@ describe.each([10_000, 10_300, 10_600])("an etcd restore (downtime: %i ms)", (do
     const { kubernetes, raft } = homes;
     await restore(await cancelMove(), downMs);
     kubernetes.heal();
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(0), "open")).toBe(true);
     expect(kubernetes.member(0).waitsBecause).toContain("the cluster runs on Raft masters");
   });
 
@@ -122,8 +122,8 @@ describe.each([10_000, 10_300, 10_600])("an etcd restore (downtime: %i ms)", (do
     const { kubernetes, raft } = homes;
     await restore(await moveToRaft(), downMs);
     await kubernetes.restart(0);
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(4), "open")).toBe(true);
   });
 });
 
@@ -152,8 +152,8 @@ describe("a finished migration from Kubernetes storage to Raft", () => {
     await startRaft([4]);
     await restore(backup, 10_000);
     await kubernetes.restart(0);
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(4), "open")).toBe(true);
   });
 });
 
@@ -196,23 +196,23 @@ describe("after an etcd restore erases the state that was migrated to Kubernetes
     homes.interfere = undefined;
     await startRaft([4]);
     await homes.pass(10_000);
-    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(4), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
   it("cancelling the migration requires --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(4), "open")).toBe(true);
   });
 });
 
 describe("moving the cluster state to Kubernetes right after an etcd restore", () => {
   it("does not upload the state immediately", async () => {
     const { server, kubernetes } = homes;
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
     await (await leaderMoveCommands(homes)).move("kubernetes");
     await homes.pass(1500);
@@ -227,13 +227,13 @@ describe("reverting a finished migration from Raft to Kubernetes storage", () =>
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
     const lostEpoch = kubernetes.plane(await kubernetes.leader()).leader().epoch;
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
     expect(await cancel(true)).toContain("run `quidditch-admin cluster revive`");
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(10_000);
-    expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, raft.plane(0), "open")).toBe(true);
     expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
   });
 
@@ -250,8 +250,8 @@ describe("reverting a finished migration from Raft to Kubernetes storage", () =>
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(10_000);
-    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, homes.kubernetes.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "open")).toBe(true);
   });
 });
 
@@ -263,10 +263,10 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
     deleteObjects(server, "quidditchlogs");
     await homes.pass(12_000);
     expect(await rewrite(true)).toBe("done");
-    expect(await acknowledges(homes, kubernetes.plane(0), "lost")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "lost")).toBe(true);
     const { version } = kubernetes.plane(0).local().state;
     const backup = server.backup();
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
     return { backup, version };
   }
@@ -276,8 +276,8 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
     expect(await cancel(true)).toBe("done");
     await restore(backup, 10_000);
     await homes.kubernetes.restart(0);
-    expect(await acknowledges(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
   it("sends a full snapshot to a watch client that saw the lost state", async () => {
@@ -289,7 +289,7 @@ describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
     };
     homes.raft.plane(0).watch(version, sink);
     expect(await cancel(true)).toBe("done");
-    expect(await acknowledges(homes, homes.raft.plane(0), "next")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "next")).toBe(true);
     expect(sink.onSnapshot).toHaveBeenCalledOnce();
     expect(sink.onDelta).toHaveBeenCalledOnce();
   });
@@ -321,8 +321,8 @@ describe.each(["restored", "deleted"])(
     ])("cannot reclaim the cluster (attempt %s)", async (_, loses) => {
       expect(await cancel(loses)).toContain("first remove their mark");
       await homes.pass(30_000);
-      expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
-      expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
+      expect(await tryCreateIndex(homes, homes.raft.plane(0), "fork")).toBe(false);
+      expect(await tryCreateIndex(homes, homes.raft.plane(4), "open")).toBe(true);
     });
 
     it("can reclaim the cluster once the Lease's owner annotation is removed", async () => {
@@ -330,7 +330,7 @@ describe.each(["restored", "deleted"])(
       const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
       homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
       expect(await cancel(true)).toBe("done");
-      expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+      expect(await tryCreateIndex(homes, homes.raft.plane(0), "open")).toBe(true);
     });
   },
 );
@@ -343,14 +343,14 @@ describe("a master left on Kubernetes storage after a migration to Raft", () => 
       kind: "cluster.init",
       ...identity,
     });
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(3000);
     server.respond("DELETE", leaseName());
     await kubernetes.restart(0);
-    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(0), "open")).toBe(true);
   });
 
   it("stops accepting writes once the Raft masters reach the API server", async () => {
@@ -359,10 +359,10 @@ describe("a master left on Kubernetes storage after a migration to Raft", () => 
     homes.interfere = () => "fail";
     await restore(backup, 10_000);
     await kubernetes.restart(0);
-    expect(await acknowledges(homes, kubernetes.plane(0), "before")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "before")).toBe(true);
     homes.interfere = undefined;
     await homes.pass(3000);
-    expect(await acknowledges(homes, kubernetes.plane(0), "after")).toBe(false);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "after")).toBe(false);
   });
 
   it("can take over the cluster only with --accept-data-loss", async () => {
@@ -373,7 +373,7 @@ describe("a master left on Kubernetes storage after a migration to Raft", () => 
     expect(await rewrite(false)).toContain("stop them all and continue from this log");
     homes.moves[4]?.close();
     expect(await rewrite(true)).toBe("done");
-    expect(await acknowledges(homes, kubernetes.plane(0), "continued")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "continued")).toBe(true);
   });
 });
 
@@ -387,7 +387,7 @@ describe("the annotation that Raft masters write on the Kubernetes Lease", () =>
     await homes.pass(12_000);
     expect(await rewrite(true)).toBe("done");
     const lostVersion = kubernetes.plane(0).local().state.version;
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
     await homes.pass(3000);
     expect(await cancel(true)).toBe("done");
@@ -414,7 +414,7 @@ describe("the annotation that Raft masters write on the Kubernetes Lease", () =>
       await restore(await moveToRaft(), 10_000);
       untilMs = homes.clock.monotonicMs() + 1100;
       await homes.kubernetes.restart(0);
-      expect(await acknowledges(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
+      expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
     },
   );
 
@@ -434,7 +434,7 @@ describe("the annotation that Raft masters write on the Kubernetes Lease", () =>
     await move.move("kubernetes");
     await homes.pass(5000);
     expect(await outcomeOf(move.move("kubernetes"))).toContain("kubectl annotate lease");
-    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
   it("allows a cancelled migration to Kubernetes to be retried", async () => {
@@ -442,12 +442,12 @@ describe("the annotation that Raft masters write on the Kubernetes Lease", () =>
     homes.kubernetes.heal();
     await homes.pass(6000);
     await homes.moveToKubernetes();
-    expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
   });
 
   it("is polled only once per second, even if the Lease does not exist", async () => {
     const { kubernetes, server, raft } = homes;
-    for (const at of kubernetes.indexes) await kubernetes.stop(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.stop(at);
     server.respond("DELETE", leaseName());
     const paths: string[] = [];
     const openLog = homes.openLog.bind(homes);
@@ -463,8 +463,8 @@ describe("the annotation that Raft masters write on the Kubernetes Lease", () =>
         watch: api.watch.bind(api),
         close: api.close.bind(api),
       }));
-    for (const at of raft.members) homes.moves[at]?.close();
-    homes.openMove(0);
+    for (const at of raft.founderIndexes) homes.moves[at]?.close();
+    homes.startMover(0);
     await homes.pass(10_000);
     expect(paths.filter((path) => path !== leaseName())).toHaveLength(1);
     expect(paths.length).toBeGreaterThanOrEqual(10);

@@ -86,7 +86,7 @@ describe("moving the cluster state from Raft to Kubernetes", () => {
     const { move } = kubernetes.member(await kubernetes.leader());
     await raft.settle(move.move("raft", { deadlineMs: undefined }));
     await raft.settle(raft.joined(5));
-    for (const at of kubernetes.indexes) {
+    for (const at of kubernetes.masterNumbers) {
       await raft.settle(kubernetes.member(at).handOver(1000));
       await kubernetes.stop(at);
     }
@@ -164,7 +164,7 @@ describe("moving the cluster state to Kubernetes", () => {
     expect(state.clusterUuid).toBe("moving");
     expect(state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
     await homes.pass(3000);
-    for (const at of homes.raft.members) {
+    for (const at of homes.raft.founderIndexes) {
       expect(homes.raft.plane(at).leader().movedTo).toBe("kubernetes");
     }
     await homes.commit(await kubernetesPlane(), indexCreate("after"));
@@ -185,15 +185,15 @@ describe("a migration of the cluster state", () => {
       () => "moved",
       (thrown: unknown) => MasterError.from(thrown).code,
     );
-    for (const at of homes.raft.members) {
+    for (const at of homes.raft.founderIndexes) {
       homes.raft.plane(at).onLeaderChange(({ movedTo }) => {
         // They do not receive the last entries, and cannot start.
         if (movedTo === undefined) return;
-        for (const there of homes.kubernetes.indexes) homes.kubernetes.cut(there);
+        for (const there of homes.kubernetes.masterNumbers) homes.kubernetes.cut(there);
       });
     }
     const isClosed = (): boolean =>
-      homes.raft.members.every((at) => homes.raft.plane(at).leader().movedTo !== undefined);
+      homes.raft.founderIndexes.every((at) => homes.raft.plane(at).leader().movedTo !== undefined);
     await homes.until("the masters are closed", isClosed);
     await homes.pass(2000);
     await takeBack();
@@ -203,7 +203,7 @@ describe("a migration of the cluster state", () => {
     await homes.pass(20_000);
     const acknowledged = await homes.stopWriters(writers);
     expect(plane.local().state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
-    for (const at of homes.kubernetes.indexes) {
+    for (const at of homes.kubernetes.masterNumbers) {
       expect(homes.kubernetes.plane(at).leader().isSelf).toBe(false);
     }
     expect(await homes.raft.settle(moving)).toBe("wrong_state");

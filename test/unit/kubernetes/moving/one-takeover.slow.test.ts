@@ -176,8 +176,8 @@ describe("a pending migration from Kubernetes storage to Raft", () => {
   it("still times out after all masters restart", async () => {
     const { kubernetes } = homes;
     await requestMove();
-    for (const at of kubernetes.indexes) kubernetes.kill(at);
-    for (const at of kubernetes.indexes) await kubernetes.restart(at);
+    for (const at of kubernetes.masterNumbers) kubernetes.kill(at);
+    for (const at of kubernetes.masterNumbers) await kubernetes.restart(at);
     await homes.pass(12_000);
     await homes.commit(kubernetes.plane(await kubernetes.leader()), indexCreate("after"));
     await expect(requestMove(1)).rejects.toThrow("no Raft master has taken over");

@@ -5,7 +5,7 @@ import { pause } from "../../../../src/host/pause.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import type { Command } from "../../../../src/state/commands.js";
 import {
-  acknowledges,
+  tryCreateIndex,
   moveWithoutKubernetesLeader,
   deleteObjects,
   isRaftClosed,
@@ -36,11 +36,11 @@ const isLogWrite = (method: string, path: string): boolean =>
   method !== "GET" && path.includes("/quidditchlogs");
 
 async function stopPods(): Promise<void> {
-  for (const at of homes.kubernetes.indexes) await homes.kubernetes.stop(at);
+  for (const at of homes.kubernetes.masterNumbers) await homes.kubernetes.stop(at);
 }
 
 async function startPods(): Promise<void> {
-  for (const at of homes.kubernetes.indexes) await homes.kubernetes.restart(at);
+  for (const at of homes.kubernetes.masterNumbers) await homes.kubernetes.restart(at);
 }
 
 describe("cancelling a nearly finished move from Raft to Kubernetes storage", () => {
@@ -128,10 +128,10 @@ describe("moving the cluster state to Kubernetes", () => {
     await stopPods();
     await (await leaderMoveCommands(homes)).move("kubernetes");
     await transferLeadership(homes);
-    for (const at of homes.raft.members) await homes.raft.stop(at);
-    for (const at of homes.raft.members) {
+    for (const at of homes.raft.founderIndexes) await homes.raft.stop(at);
+    for (const at of homes.raft.founderIndexes) {
       await homes.raft.restart(at);
-      homes.openMove(at);
+      homes.startMover(at);
     }
     await startPods();
     await homes.until("Raft is closed", () => isRaftClosed(homes));
@@ -291,7 +291,7 @@ describe("after the state that was moved from Raft is deleted from Kubernetes", 
     const move = await leaderMoveCommands(homes);
     const outcome = await homes.raft.settle(outcomeOf(move.cancel(noDeadline)));
     expect(outcome).toContain("cluster move --cancel --accept-data-loss");
-    expect(await acknowledges(homes, homes.raft.plane(0), "early")).toBe(false);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "early")).toBe(false);
     await homes.raft.settle(move.cancel({ ...noDeadline, acceptsDataLoss: true }));
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });

@@ -6,7 +6,7 @@ import { outageMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
-  acknowledges,
+  tryCreateIndex,
   moveWithoutKubernetesLeader,
   leaderMoveCommands,
   noDeadline,
@@ -26,7 +26,7 @@ afterEach(async () => {
 
 /** Leaves the API server down. */
 async function writeAndRestore(backup: Backup): Promise<void> {
-  expect(await acknowledges(homes, homes.kubernetes.plane(0), "precious")).toBe(true);
+  expect(await tryCreateIndex(homes, homes.kubernetes.plane(0), "precious")).toBe(true);
   await homes.pass(2000);
   homes.server.stop();
   homes.server.restore(backup);
@@ -41,7 +41,7 @@ async function restoreAndWrite(backup: Backup): Promise<void> {
   server.start();
   kubernetes.heal();
   await homes.pass(12_000);
-  expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+  expect(await tryCreateIndex(homes, kubernetes.plane(0), "precious")).toBe(true);
 }
 
 async function foundOnKubernetes(): Promise<void> {
@@ -89,7 +89,7 @@ describe.each([10_000, 10_300, 10_600])("an etcd restore (downtime: %i ms)", (do
     server.start();
     homes.interfere = undefined;
     await homes.pass(40_000);
-    expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(0), "fork")).toBe(false);
     expect(indicesInKubernetes()).toContain("precious");
   });
 });
@@ -117,12 +117,12 @@ describe("a Raft master that was paused during an etcd restore", () => {
     await homes.until("a response waits", () => held.length > 0);
     await restoreCancelledMove();
     await homes.pass(10_000);
-    for (const at of kubernetes.indexes) kubernetes.pause(at);
+    for (const at of kubernetes.masterNumbers) kubernetes.pause(at);
     server.start();
     isPaused = false;
     for (const resume of held) resume();
     await homes.pass(1500);
-    for (const at of kubernetes.indexes) kubernetes.resume(at);
+    for (const at of kubernetes.masterNumbers) kubernetes.resume(at);
     await homes.pass(8000);
     expect(raft.member(4).running).toBeUndefined();
   });
@@ -144,7 +144,7 @@ describe("cancelling a move from Raft to Kubernetes storage", () => {
     await restoreAndWrite(backup);
     homes.interfere = undefined;
     expect(await raft.settle(cancelling)).toContain("already led by masters in Kubernetes mode");
-    expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(0), "fork")).toBe(false);
   });
 
   it.each([
@@ -186,9 +186,9 @@ describe("cancelling a move from Raft to Kubernetes storage", () => {
         kubernetes.member(0).log.rewriteLog({ ...noDeadline, acceptsDataLoss: true }),
       );
     }
-    expect(await acknowledges(homes, kubernetes.plane(0), "later")).toBe(true);
+    expect(await tryCreateIndex(homes, kubernetes.plane(0), "later")).toBe(true);
     expect(indicesInKubernetes()).toContain("precious");
-    expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
+    expect(await tryCreateIndex(homes, raft.plane(0), "fork")).toBe(false);
   });
 
   it("does not mistake a slow list request for an API server outage", async () => {
@@ -197,6 +197,6 @@ describe("cancelling a move from Raft to Kubernetes storage", () => {
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;
     const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
     expect(await homes.raft.settle(cancelling)).toBe("done");
-    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+    expect(await tryCreateIndex(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 });

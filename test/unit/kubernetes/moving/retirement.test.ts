@@ -25,7 +25,7 @@ function retirements(): Record<Backend, (Backend | undefined)[]> {
       const { controlPlane } = raft.member(at);
       return retiredTo({ controlPlane, moveAdmin: assertDefined(moves[at], "it runs") });
     }),
-    kubernetes: kubernetes.indexes.map((at) => {
+    kubernetes: kubernetes.masterNumbers.map((at) => {
       const { controlPlane, move } = kubernetes.member(at);
       return retiredTo({ controlPlane, moveAdmin: move });
     }),

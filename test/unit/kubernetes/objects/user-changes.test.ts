@@ -328,7 +328,7 @@ describe("when a QuidditchIndex resource is deleted", () => {
       retryAfterMs: 0,
       dateMs: undefined,
     };
-    kubectl.responseFor = (method, path) =>
+    kubectl.interceptRequest = (method, path) =>
       method === "POST" && path.includes("/quidditchindices") ? refusal : undefined;
     kubectl.delete("products");
     await kubectl.pass(3_000);
@@ -340,12 +340,12 @@ describe("when a QuidditchIndex resource is deleted", () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
-    kubectl.responseFor = (_, path) => (path.includes("dryRun=All") ? refusal : undefined);
+    kubectl.interceptRequest = (_, path) => (path.includes("dryRun=All") ? refusal : undefined);
     kubectl.delete("products");
     await kubectl.pass(10_000);
     expect(hasIndex("products")).toBe(true);
     expect(kubectl.status("products").state).toBe("DELETING");
-    kubectl.responseFor = () => undefined;
+    kubectl.interceptRequest = () => undefined;
     await kubectl.pass(60_000);
     expect(hasIndex("products")).toBe(false);
     expect(kubectl.names()).toEqual([]);
@@ -357,7 +357,7 @@ describe("a new leader", () => {
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
     const lost = new MasterError("no_leader", "the connection is gone");
-    kubectl.responseFor = (method) => {
+    kubectl.interceptRequest = (method) => {
       if (method === "GET") return undefined;
       if (left === 0) throw lost;
       left -= 1;
@@ -365,7 +365,7 @@ describe("a new leader", () => {
     };
     act();
     await kubectl.pass(500);
-    kubectl.responseFor = () => undefined;
+    kubectl.interceptRequest = () => undefined;
     await kubectl.changeLeader();
     await kubectl.pass(3_000);
   }

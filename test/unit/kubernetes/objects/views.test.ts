@@ -240,7 +240,7 @@ describe("the leader's writes of custom resources", () => {
   it("honour Retry-After only for the object whose write was throttled", async () => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
-    kubectl.server.throttledCount = 1;
+    kubectl.server.requestsToThrottleCount = 1;
     kubectl.server.retryAfterMs = 5_000;
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(4_900);
@@ -257,7 +257,7 @@ describe("the leader's writes of custom resources", () => {
     async (number) => {
       await kubectl.pass(5_000);
       kubectl.writes.length = 0;
-      kubectl.responseFor = (method) => {
+      kubectl.interceptRequest = (method) => {
         if (method === "GET" || kubectl.writes.length !== number) return undefined;
         throw new MasterError("no_leader", "the connection is gone");
       };

@@ -13,7 +13,7 @@ import { frame } from "../../../support/net/http2/raw-client.js";
 import {
   ScriptedServer,
   okHeaders,
-  headers,
+  headersFrame,
   grpcMessage,
 } from "../../../support/net/http2/scripted-server.js";
 
@@ -86,8 +86,8 @@ function theirs(): Promise<Failure | undefined> {
 
 const data = (id: number, body: Buffer, isLast = false): Buffer =>
   frame(frameType.data, isLast ? frameFlag.endStream : frameFlag.none, id, body);
-const good = (id: number): Buffer => headers(id, okHeaders);
-const end = (id: number, ...fields: readonly Header[]): Buffer => headers(id, fields, true);
+const good = (id: number): Buffer => headersFrame(id, okHeaders);
+const end = (id: number, ...fields: readonly Header[]): Buffer => headersFrame(id, fields, true);
 const ok: Header = ["grpc-status", "0"];
 
 /** Name, complete response frames, expected status code and expected details. */
@@ -114,14 +114,14 @@ const shared: readonly Row[] = [
   ],
   [
     "UNAVAILABLE if the server responds with HTTP 503",
-    (id) => [headers(id, [[":status", "503"]], true)],
+    (id) => [headersFrame(id, [[":status", "503"]], true)],
     status.UNAVAILABLE,
     "Received HTTP status code 503",
   ],
   [
     "UNIMPLEMENTED if the server responds with HTTP 404 and an HTML body",
     (id) => [
-      headers(id, [
+      headersFrame(id, [
         [":status", "404"],
         ["content-type", "text/html"],
       ]),
@@ -185,7 +185,7 @@ const own: readonly Row[] = [
   [
     "UNKNOWN if the response is not gRPC",
     (id) => [
-      headers(id, [
+      headersFrame(id, [
         [":status", "200"],
         ["content-type", "text/html"],
       ]),
@@ -213,7 +213,7 @@ const own: readonly Row[] = [
   ],
   [
     "INTERNAL if the response lacks the HTTP/2 :status header",
-    (id) => [headers(id, [["content-type", "application/grpc"]])],
+    (id) => [headersFrame(id, [["content-type", "application/grpc"]])],
     status.INTERNAL,
     "the response violates HTTP/2",
   ],

@@ -25,9 +25,9 @@ import {
   ScriptedServer,
   grpcResponse,
   okHeaders,
-  headers,
+  headersFrame,
 } from "../../../support/net/http2/scripted-server.js";
-import { grpcMessage, settled } from "../../../support/net/http2/scripted-server.js";
+import { grpcMessage, waitForDelivery } from "../../../support/net/http2/scripted-server.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const deadlineMs = 2_000;
@@ -66,13 +66,14 @@ function outcomeOf(result: UnaryResult<Buffer, CallStatus>): string {
   return `${status[code] ?? String(code)}: ${details}`;
 }
 
-const echoed = (id: number): Buffer => grpcResponse(id, server.connection.bodyOf(id).subarray(5));
+const echoed = (id: number): Buffer =>
+  grpcResponse(id, server.lastConnection.bodyOf(id).subarray(5));
 
 describe("a gRPC call", () => {
   it("is sent with the standard gRPC headers", async () => {
     server.reply = echoed;
     expect(await ask("hello")).toBe("hello");
-    expect(server.connection.fields).toMatchObject({
+    expect(server.lastConnection.firstRequestHeaders).toMatchObject({
       ":method": "POST",
       ":scheme": "http",
       ":path": "/test.Bytes/One",
@@ -82,7 +83,7 @@ describe("a gRPC call", () => {
       "grpc-accept-encoding": "identity",
     });
     // The server may take a little longer than the call has.
-    expect(server.connection.fields["grpc-timeout"]).toBe("2048m");
+    expect(server.lastConnection.firstRequestHeaders["grpc-timeout"]).toBe("2048m");
     expect(await ask("again")).toBe("again");
     expect(server.connections).toHaveLength(1);
   });
@@ -100,7 +101,7 @@ describe("a gRPC call", () => {
       const body = grpcMessage("in pieces");
       const padded = Buffer.concat([Buffer.from([3]), body.subarray(7), Buffer.alloc(3)]);
       return Buffer.concat([
-        headers(id, [[":status", "103"]]),
+        headersFrame(id, [[":status", "103"]]),
         frame(frameType.headers, frameFlag.none, id, block.subarray(0, 3)),
         frame(frameType.continuation, frameFlag.none, id, block.subarray(3, 9)),
         frame(frameType.continuation, frameFlag.endHeaders, id, block.subarray(9)),
@@ -120,13 +121,13 @@ describe("a gRPC call", () => {
 
   it("is cancelled with RST_STREAM at its deadline", async () => {
     const asked = ask();
-    await settled();
+    await waitForDelivery();
     clock.advanceSync(deadlineMs);
     expect(await asked).toBe("DEADLINE_EXCEEDED: no answer within 2000 ms");
-    await settled();
-    expect(server.connection.resetCodeOf(1)).toBe(errorCode.cancel);
+    await waitForDelivery();
+    expect(server.lastConnection.resetCodeOf(1)).toBe(errorCode.cancel);
     // Data that is still in flight does no harm.
-    server.connection.send(grpcResponse(1, "late"));
+    server.lastConnection.send(grpcResponse(1, "late"));
     server.reply = echoed;
     expect(await ask("next")).toBe("next");
     expect(server.connections).toHaveLength(1);
@@ -134,12 +135,12 @@ describe("a gRPC call", () => {
 
   it("shares one abort listener with the other calls that use the same signal", async () => {
     const asked = Array.from({ length: 50 }, () => ask());
-    await settled();
+    await waitForDelivery();
     expect(getEventListeners(session.signal, "abort")).toHaveLength(1);
     session.abort();
     expect(new Set(await Promise.all(asked))).toEqual(new Set(["CANCELLED: Cancelled on client"]));
-    await settled();
-    expect(server.connection.resetCodeOf(99)).toBe(errorCode.cancel);
+    await waitForDelivery();
+    expect(server.lastConnection.resetCodeOf(99)).toBe(errorCode.cancel);
     expect(await ask()).toBe("CANCELLED: Cancelled on client");
   });
 
@@ -167,15 +168,15 @@ describe("large messages", () => {
     expect(await ask("small")).toBe("small");
     server.reply = (id) => grpcResponse(id, "taken");
     const asked = ask("x".repeat(100_000));
-    await settled();
-    expect(server.connection.bodyOf(3)).toHaveLength(100);
-    server.connection.send(windowUpdateFrame(3, 200_000));
-    await settled();
+    await waitForDelivery();
+    expect(server.lastConnection.bodyOf(3)).toHaveLength(100);
+    server.lastConnection.send(windowUpdateFrame(3, 200_000));
+    await waitForDelivery();
     // Now the connection is full.
-    expect(server.connection.bodyOf(3).length).toBe(65_535 - "small".length - 5);
-    server.connection.send(windowUpdateFrame(0, 200_000));
-    await settled();
-    expect(server.connection.bodyOf(3)).toHaveLength(100_005);
+    expect(server.lastConnection.bodyOf(3).length).toBe(65_535 - "small".length - 5);
+    server.lastConnection.send(windowUpdateFrame(0, 200_000));
+    await waitForDelivery();
+    expect(server.lastConnection.bodyOf(3)).toHaveLength(100_005);
     expect(await asked).toBe("taken");
   });
 
@@ -183,20 +184,20 @@ describe("large messages", () => {
     const bytes = grpcMessage(Buffer.alloc(2 * connectionWindowBytes - 1000, "y"));
     const pieceBytes = 16 * 1024;
     const asked = ask();
-    await settled();
-    server.connection.send(headers(1, okHeaders));
+    await waitForDelivery();
+    server.lastConnection.send(headersFrame(1, okHeaders));
     for (let at = 0; at < bytes.length; at += responseWindowBytes / 2) {
       for (let piece = at; piece < at + responseWindowBytes / 2; piece += pieceBytes) {
-        server.connection.send(
+        server.lastConnection.send(
           frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)),
         );
       }
-      await settled();
+      await waitForDelivery();
     }
-    server.connection.send(headers(1, [["grpc-status", "0"]], true));
+    server.lastConnection.send(headersFrame(1, [["grpc-status", "0"]], true));
     expect(await asked).toHaveLength(bytes.length - 5);
     const taken = (streamId: number): number =>
-      server.connection.frames
+      server.lastConnection.frames
         .filter((one) => one.type === frameType.windowUpdate && one.streamId === streamId)
         .reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);
     expect(taken(1) + responseWindowBytes).toBeGreaterThanOrEqual(bytes.length);
@@ -211,10 +212,10 @@ describe("the gRPC client", () => {
     expect(await ask("first")).toBe("first");
     server.reply = () => undefined;
     const asked = [ask("a"), ask("b"), ask("c")];
-    await settled();
-    expect(server.connection.requests).toEqual([1, 3]);
+    await waitForDelivery();
+    expect(server.lastConnection.requestStreamIds).toEqual([1, 3]);
     server.reply = echoed;
-    server.connection.send(echoed(3));
+    server.lastConnection.send(echoed(3));
     expect(await Promise.all(asked)).toEqual(["a", "b", "c"]);
   });
 
@@ -240,11 +241,11 @@ describe("the gRPC client", () => {
     server.reply = echoed;
     server.greeting = settingsOf(first);
     expect(await ask()).toBe("?");
-    server.connection.send(settingsOf(later));
+    server.lastConnection.send(settingsOf(later));
     server.reply = () => undefined;
     const asked = Array.from({ length: 300 }, () => ask());
-    await settled();
-    expect(server.connection.requests).toHaveLength(1 + expected);
+    await waitForDelivery();
+    expect(server.lastConnection.requestStreamIds).toHaveLength(1 + expected);
     client.close();
     session.abort();
     await Promise.all(asked);
@@ -256,14 +257,14 @@ describe("the gRPC client", () => {
     expect(await ask("taken")).toBe("taken");
     server.reply = refused;
     expect(await ask()).toBe("UNAVAILABLE: Stream refused by server");
-    expect(server.connection.requests).toEqual([1, 3, 5, 7]);
+    expect(server.lastConnection.requestStreamIds).toEqual([1, 3, 5, 7]);
   });
 });
 
 describe("when the server shuts down", () => {
   it("the client resends only the calls that GOAWAY reports as unprocessed", async () => {
     const asked = [ask("a"), ask("b")];
-    await settled();
+    await waitForDelivery();
     const [first] = server.connections;
     server.reply = echoed;
     first?.send(goAwayFrame(1, errorCode.none, ""));
@@ -272,25 +273,25 @@ describe("when the server shuts down", () => {
     expect(server.connections).toHaveLength(2);
     first?.send(grpcResponse(1, "a"));
     expect(await asked[0]).toBe("a");
-    await settled();
+    await waitForDelivery();
     expect(first?.socket.destroyed).toBe(true);
   });
 
   it("an idle client reconnects for its next call", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
-    server.connection.socket.push(null);
-    await settled();
+    server.lastConnection.socket.push(null);
+    await waitForDelivery();
     expect(await ask("b")).toBe("b");
-    server.connection.socket.destroy();
+    server.lastConnection.socket.destroy();
     expect(await ask("c")).toBe("c");
     expect(server.connections).toHaveLength(3);
   });
 
   it("a running call fails at once with UNAVAILABLE if the connection is reset", async () => {
     const asked = ask();
-    await settled();
-    server.connection.socket.destroy(new Error("read ECONNRESET"));
+    await waitForDelivery();
+    server.lastConnection.socket.destroy(new Error("read ECONNRESET"));
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
@@ -309,7 +310,7 @@ describe("after a call times out", () => {
     expect(await ask("a")).toBe("a");
     server.reply = () => undefined;
     const asked = ask("b", 100);
-    await settled();
+    await waitForDelivery();
     clock.advanceSync(100);
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
@@ -322,7 +323,7 @@ describe("after a call times out", () => {
     expect(await ask("a")).toBe("a");
     server.reply = () => pingFrame(Buffer.alloc(8), false);
     const asked = ask("b", 100);
-    await settled();
+    await waitForDelivery();
     clock.advanceSync(100);
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
@@ -339,7 +340,7 @@ describe("after a call times out", () => {
     const linksCounts: number[] = [];
     for (const withinMs of [patienceMs - 100, 99, 1, 100]) {
       const asked = ask("?", withinMs);
-      await settled();
+      await waitForDelivery();
       clock.advanceSync(withinMs);
       expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
       linksCounts.push(server.connections.length);
@@ -366,13 +367,13 @@ describe("closing the gRPC client", () => {
     expect(await ask("a")).toBe("a");
     server.reply = () => undefined;
     const asked = [ask("b"), ask("c")];
-    await settled();
+    await waitForDelivery();
     client.close();
     expect(await asked[1]).toBe("UNAVAILABLE: Channel closed before call started");
     expect(await ask("d")).toBe("UNAVAILABLE: Channel closed before call started");
-    server.connection.send(echoed(3));
+    server.lastConnection.send(echoed(3));
     expect(await asked[0]).toBe("b");
-    await settled();
+    await waitForDelivery();
     expect(server.connections.map(({ socket }) => socket.destroyed)).toEqual([true]);
   });
 });

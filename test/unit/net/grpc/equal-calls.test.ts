@@ -10,7 +10,7 @@ import { windowUpdateFrame } from "../../../../src/net/http2/frames.js";
 import type { Header } from "../../../../src/net/http2/hpack.js";
 import { settingId } from "../../../../src/net/http2/frames.js";
 import { TestService } from "../../../support/net/grpc/test-service.js";
-import { RawClient, frame, request } from "../../../support/net/http2/raw-client.js";
+import { RawClient, frame, requestFrame } from "../../../support/net/http2/raw-client.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 interface Served {
@@ -59,7 +59,7 @@ function call(
   const path: Header = [":path", `/test.Bytes/${name}`];
   const all: readonly Header[] = [["content-type", "application/grpc"], ...headers];
   const data = frame(frameType.data, frameFlag.endStream, streamId, body(text));
-  return Buffer.concat([request(streamId, false, all, path), data]);
+  return Buffer.concat([requestFrame(streamId, false, all, path), data]);
 }
 
 /** Waits until the server has handled everything that was sent. */
@@ -70,13 +70,13 @@ async function settled(): Promise<void> {
 }
 
 async function codeOf(streamId: number): Promise<string | undefined> {
-  const end = await client.find(
+  const end = await client.waitForFrame(
     (seen) =>
       seen.type === frameType.headers &&
       seen.streamId === streamId &&
       (seen.flags & frameFlag.endStream) !== 0,
   );
-  return client.fields(end?.payload ?? Buffer.alloc(0))["grpc-status"];
+  return client.decodeHeaders(end?.payload ?? Buffer.alloc(0))["grpc-status"];
 }
 
 it("the gRPC server handles identical concurrent calls only once", async () => {
@@ -169,11 +169,11 @@ it("deduplicated gRPC calls all fail if the handler throws", async () => {
 it("deduplicated gRPC calls each keep their own flow-control window", async () => {
   const small = RawClient.withPreface(service.port, [[settingId.initialWindowBytes, 10]]);
   small.send(call(1, "a"), call(3, "a"));
-  await small.find(({ type }) => type === frameType.settings);
+  await small.waitForFrame(({ type }) => type === frameType.settings);
   while (served.length === 0) await settled();
   expect(served).toHaveLength(1);
   served[0]?.respond(null, Buffer.from("a longer answer"));
-  await small.find(({ type, streamId }) => type === frameType.data && streamId === 3);
+  await small.waitForFrame(({ type, streamId }) => type === frameType.data && streamId === 3);
   small.send(windowUpdateFrame(3, 1000));
   expect(await small.body(3)).toBe(body("a longer answer").toString());
   const sent = small.frames.filter(({ type, streamId }) => type === 0 && streamId === 1);

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { frameFlag, frameType, resetFrame } from "../../../../src/net/http2/frames.js";
 import type { Header } from "../../../../src/net/http2/hpack.js";
 import { TestService, requestBytesMax } from "../../../support/net/grpc/test-service.js";
-import { RawClient, frame, request } from "../../../support/net/http2/raw-client.js";
+import { RawClient, frame, requestFrame } from "../../../support/net/http2/raw-client.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 let service: TestService;
@@ -36,18 +36,18 @@ function framed(message: Buffer, isCompressed = false): Buffer {
 
 function grpcRequest(streamId: number, name: string, headers: readonly Header[] = []): Buffer {
   const path: Header = [":path", `/test.Bytes/${name}`];
-  return request(streamId, false, [["content-type", "application/grpc"], ...headers], path);
+  return requestFrame(streamId, false, [["content-type", "application/grpc"], ...headers], path);
 }
 
 /** The fields of the last header block of a call. */
 async function endOf(streamId: number): Promise<Record<string, string>> {
-  const last = await client.find(
+  const last = await client.waitForFrame(
     (seen) =>
       seen.type === frameType.headers &&
       seen.streamId === streamId &&
       (seen.flags & frameFlag.endStream) !== 0,
   );
-  return last === undefined ? {} : client.fields(last.payload);
+  return last === undefined ? {} : client.decodeHeaders(last.payload);
 }
 
 function data(streamId: number, bytes: Buffer, isLast: boolean): Buffer {
@@ -137,8 +137,8 @@ describe("the grpc-timeout header", () => {
     await endOf(3);
     expect(over).toBe(false);
     clock.advanceSync(1);
-    const end = await client.find(({ streamId }) => streamId === 1);
-    expect(client.fields(end?.payload ?? nothing)["grpc-status"]).toBe("4");
+    const end = await client.waitForFrame(({ streamId }) => streamId === 1);
+    expect(client.decodeHeaders(end?.payload ?? nothing)["grpc-status"]).toBe("4");
     expect(over).toBe(true);
   });
 
@@ -168,10 +168,10 @@ describe("the grpc-timeout header", () => {
 
 describe("a client of the gRPC server", () => {
   it("gets HTTP status 415 and an explanation for a non-gRPC content type", async () => {
-    client.send(request(1, true, [["content-type", "application/json"]]));
+    client.send(requestFrame(1, true, [["content-type", "application/json"]]));
     expect(await client.body(1)).toContain("gRPC");
     const head = client.frames.find(({ type }) => type === frameType.headers);
-    expect(client.fields(head?.payload ?? nothing)).toMatchObject({ ":status": "415" });
+    expect(client.decodeHeaders(head?.payload ?? nothing)).toMatchObject({ ":status": "415" });
   });
 
   it("is disconnected if it does not use HTTP/2", async () => {

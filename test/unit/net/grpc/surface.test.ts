@@ -245,7 +245,7 @@ describe("the gRPC server", () => {
     const soon = service.unary(Buffer.from("soon"));
     await running;
     service.drain(200);
-    const closed = service.closed();
+    const closed = service.shutDownGracefully();
     finish();
     expect(await soon).toMatchObject({ code: status.OK, message: Buffer.from("soon") });
     expect(await never).toMatchObject(cutOff);

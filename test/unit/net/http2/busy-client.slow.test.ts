@@ -22,7 +22,7 @@ import { EchoServer } from "../../../support/net/http2/echo-server.js";
 import {
   frame,
   preface,
-  request,
+  requestFrame,
   type ReceivedFrame,
 } from "../../../support/net/http2/raw-client.js";
 
@@ -86,7 +86,7 @@ class MemoryClient {
 function givenUp(first: number, count: number): Buffer {
   const calls = Array.from({ length: count }, (_, n) => {
     const id = first + 2 * n;
-    return Buffer.concat([request(id, true, [], silent), resetFrame(id, errorCode.cancel)]);
+    return Buffer.concat([requestFrame(id, true, [], silent), resetFrame(id, errorCode.cancel)]);
   });
   return Buffer.concat(calls);
 }
@@ -98,17 +98,17 @@ describe("a client that cancels many calls", () => {
     ["2000 calls per second for 10 s", 10, 2000],
   ])("is not disconnected for cancelling %s", async (_name, seconds, perSecond) => {
     const client = new MemoryClient();
-    await client.send(request(1, true, [], silent));
+    await client.send(requestFrame(1, true, [], silent));
     let id = 3;
     for (let second = 0; second < seconds; second += 1) {
-      await client.send(givenUp(id, perSecond), request(id + 2 * perSecond, true));
+      await client.send(givenUp(id, perSecond), requestFrame(id + 2 * perSecond, true));
       id += 2 * perSecond + 2;
       server.clock.advanceSync(limits.sweepMs);
     }
     expect(server.failures).toEqual([]);
     expect(client.answeredCount).toBe(seconds);
     // Only the watch is left, and nothing of the calls that were given up.
-    expect(server.openCount).toBe(1);
+    expect(server.openStreamsCount).toBe(1);
   });
 
   it("is disconnected if it exceeds the rate limit for RST_STREAM frames", async () => {
@@ -116,7 +116,7 @@ describe("a client that cancels many calls", () => {
     const { burst } = limits.frameAllowances.reset;
     await client.send(givenUp(1, burst + 1));
     expect(String(server.failures[0])).toContain(`too many RST_STREAM frames: ${String(burst)} at`);
-    expect(server.openCount).toBe(0);
+    expect(server.openStreamsCount).toBe(0);
   });
 });
 
@@ -127,7 +127,7 @@ describe("a client that gets large answers", () => {
     const parts = Array.from({ length: framesCount }, (_, n) =>
       frame(frameType.data, n === framesCount - 1 ? frameFlag.endStream : 0, id, body),
     );
-    return Buffer.concat([request(id, false), ...parts]);
+    return Buffer.concat([requestFrame(id, false), ...parts]);
   }
 
   it("may send window updates for every DATA frame without being disconnected", async () => {
@@ -165,16 +165,16 @@ describe("a client that gets large answers", () => {
 describe("a client that stops reading one response", () => {
   it("loses only the stream of that response", async () => {
     const client = new MemoryClient([[settingId.initialWindowBytes, 0]]);
-    await client.send(request(1, true, [], silent), request(3, true));
+    await client.send(requestFrame(1, true, [], silent), requestFrame(3, true));
     for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {
       await client.send(pingFrame(Buffer.alloc(8), true));
       server.clock.advanceSync(limits.sweepMs);
     }
-    await client.send(request(5, true, [], silent));
+    await client.send(requestFrame(5, true, [], silent));
     expect(client.resetCodeOf(3)).toBe(errorCode.enhanceYourCalm);
     expect(client.resetCodeOf(1)).toBeUndefined();
     expect(server.failures).toEqual([]);
-    expect(server.openCount).toBe(2);
+    expect(server.openStreamsCount).toBe(2);
   });
 });
 
@@ -184,7 +184,7 @@ describe("a client that exceeds the limit of concurrent streams", () => {
     const count = 2 * streamsCountMax;
     const ids = Array.from({ length: count }, (_, n) => 2 * n + 1);
     const data = Buffer.from("body");
-    await client.send(...ids.map((id) => request(id, false)));
+    await client.send(...ids.map((id) => requestFrame(id, false)));
     await client.send(...ids.map((id) => frame(frameType.data, frameFlag.endStream, id, data)));
     const resets = client.frames.filter(({ type }) => type === frameType.reset);
     expect(new Set(resets.map(({ payload }) => payload.readUInt32BE(0)))).toEqual(

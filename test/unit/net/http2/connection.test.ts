@@ -20,7 +20,7 @@ import {
   RawClient,
   frame,
   preface,
-  request,
+  requestFrame,
   requestHeaders,
 } from "../../../support/net/http2/raw-client.js";
 
@@ -55,7 +55,7 @@ describe("an HTTP/2 connection", () => {
     const any = fc.tuple(fc.nat(10), flags, streamId, payload).map((all) => frame(...all));
     // Without some that mean something, most connections would end at their second frame.
     const good = fc.oneof(
-      fc.nat(20).map((n) => request(2 * n + 1, n % 2 === 0)),
+      fc.nat(20).map((n) => requestFrame(2 * n + 1, n % 2 === 0)),
       fc.nat(20).map((n) => frame(frameType.data, n % 2, 2 * n + 1, Buffer.from("data"))),
       fc.nat(100).map((bytes) => settingsFrame([[settingId.initialWindowBytes, bytes]])),
     );
@@ -82,28 +82,28 @@ describe("an HTTP/2 connection", () => {
         expect(failure === undefined || failure instanceof ConnectionError).toBe(true);
         socket.destroy();
         await turn();
-        expect(server.openCount).toBe(0);
+        expect(server.openStreamsCount).toBe(0);
       }),
       { seed: 9113, numRuns: 400 },
     );
     // The run had good coverage: many kinds of endings, and connections that stayed open.
     expect(ends.size).toBeGreaterThan(8);
     expect(ends.has("none")).toBe(true);
-    client.send(request(1, true));
+    client.send(requestFrame(1, true));
     expect(await client.body(1)).toBe("/echo");
   });
 
   it("sends response data only as fast as the flow-control windows allow", async () => {
     const body = Buffer.from(Array.from({ length: 100 }, (_, n) => n));
     client.send(settingsFrame([[settingId.initialWindowBytes, 10]]));
-    client.send(request(1, false), frame(frameType.data, frameFlag.endStream, 1, body));
+    client.send(requestFrame(1, false), frame(frameType.data, frameFlag.endStream, 1, body));
     const sizes = (): readonly number[] =>
       client.frames.filter(({ type }) => type === frameType.data).map((one) => one.payload.length);
-    await client.find(({ type }) => type === frameType.data);
+    await client.waitForFrame(({ type }) => type === frameType.data);
     expect(sizes()).toEqual([10]);
     // A smaller window revokes credit: 3 are owed before more may be sent.
     client.send(settingsFrame([[settingId.initialWindowBytes, 7]]), windowUpdateFrame(1, 5));
-    await client.find(({ payload }) => payload.length === 2);
+    await client.waitForFrame(({ payload }) => payload.length === 2);
     client.send(windowUpdateFrame(1, 1000));
     expect(await client.body(1)).toBe(body.toString("latin1"));
     expect(sizes()).toEqual([10, 2, 88]);
@@ -113,7 +113,7 @@ describe("an HTTP/2 connection", () => {
     const body = Buffer.alloc(60_000, 1);
     client.send(windowUpdateFrame(0, 1_000_000));
     for (const id of [1, 3]) {
-      client.send(settingsFrame([[settingId.initialWindowBytes, 0]]), request(id, false));
+      client.send(settingsFrame([[settingId.initialWindowBytes, 0]]), requestFrame(id, false));
       for (let at = 0; at < body.length; at += 15_000) {
         const isLast = at + 15_000 >= body.length;
         client.send(frame(frameType.data, isLast ? 1 : 0, id, body.subarray(at, at + 15_000)));
@@ -132,7 +132,7 @@ describe("an HTTP/2 connection", () => {
     const idle = RawClient.withPreface(await brief.listen());
     await brief.untilRead(idle.socket);
     brief.clock.advanceSync(2000);
-    idle.send(request(1, true));
+    idle.send(requestFrame(1, true));
     expect(await idle.body(1)).toBe("/echo");
     brief.clock.advanceSync(3000);
     expect(await idle.goAwayCode()).toBe(errorCode.none);
@@ -152,19 +152,19 @@ describe("an HTTP/2 connection", () => {
       await server.untilRead(client.socket);
       if (waitMs === 0) server.http2.drain(10_000);
       else server.clock.advanceSync(waitMs);
-      await client.find(({ type }) => type === frameType.goAway);
+      await client.waitForFrame(({ type }) => type === frameType.goAway);
     });
 
     it("closes after it has served the requests in progress", async () => {
       expect(client.goAwayStreamIds).toEqual([streamIdMax]);
-      client.send(request(1, true), request(3, false), client.pong());
+      client.send(requestFrame(1, true), requestFrame(3, false), client.pong());
       expect(await client.body(1)).toBe("/echo");
-      await client.find(() => client.goAwayStreamIds.length === 2);
+      await client.waitForFrame(() => client.goAwayStreamIds.length === 2);
       expect(client.goAwayStreamIds).toEqual([streamIdMax, 3]);
       // The client knows that this request is not served, and can repeat it elsewhere.
-      client.send(request(5, true), frame(frameType.data, 1, 3, Buffer.from("finished")));
+      client.send(requestFrame(5, true), frame(frameType.data, 1, 3, Buffer.from("finished")));
       expect(await client.body(3)).toBe("finished");
-      await client.find(() => false);
+      await client.waitForFrame(() => false);
       expect(client.isClosed).toBe(true);
       expect(client.frames.some(({ streamId }) => streamId === 5)).toBe(false);
       expect(server.failures).toEqual([]);
@@ -172,13 +172,13 @@ describe("an HTTP/2 connection", () => {
 
     it("closes once an idle client acknowledges the ping after GOAWAY", async () => {
       client.send(client.pong());
-      await client.find(() => false);
+      await client.waitForFrame(() => false);
       expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
     });
 
     it("eventually closes if the client ignores the ping after GOAWAY", async () => {
       server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
-      await client.find(() => false);
+      await client.waitForFrame(() => false);
       expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
     });
   });
@@ -186,19 +186,19 @@ describe("an HTTP/2 connection", () => {
   it("serves the first request of a client that connects while the server stops", async () => {
     server.http2.drain(10_000);
     const late = RawClient.withPreface(server.port);
-    late.send(request(1, true));
+    late.send(requestFrame(1, true));
     expect(await late.body(1)).toBe("/echo");
     late.send(late.pong());
-    await late.find(() => false);
+    await late.waitForFrame(() => false);
     expect(late.goAwayStreamIds).toEqual([streamIdMax, 1]);
   });
 
   it("sends GOAWAY with the last accepted stream ID when shutdown times out", async () => {
-    client.send(request(1, true, [], [":path", "/silent"]));
+    client.send(requestFrame(1, true, [], [":path", "/silent"]));
     await server.untilRead(client.socket);
     server.http2.drain(500);
     server.clock.advanceSync(500);
-    await client.find(() => false);
+    await client.waitForFrame(() => false);
     expect(client.goAwayStreamIds).toEqual([streamIdMax, 1]);
   });
 });

@@ -24,7 +24,7 @@ import {
   RawClient,
   frame,
   preface,
-  request,
+  requestFrame,
   requestHeaders,
 } from "../../../support/net/http2/raw-client.js";
 
@@ -51,7 +51,7 @@ function greeted(settings: readonly (readonly [number, number])[] = []): RawClie
 /** Another client gets its answer. */
 async function othersAreServed(): Promise<void> {
   const other = greeted();
-  other.send(request(1, true));
+  other.send(requestFrame(1, true));
   expect(await other.body(1)).toBe("/echo");
 }
 
@@ -83,9 +83,12 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
     "RST_STREAM frames",
     () =>
       times(resets, (n) =>
-        Buffer.concat([request(2 * n + 1, false), resetFrame(2 * n + 1, errorCode.cancel)]),
+        Buffer.concat([requestFrame(2 * n + 1, false), resetFrame(2 * n + 1, errorCode.cancel)]),
       ),
-    Buffer.concat([request(2 * resets + 1, false), resetFrame(2 * resets + 1, errorCode.cancel)]),
+    Buffer.concat([
+      requestFrame(2 * resets + 1, false),
+      resetFrame(2 * resets + 1, errorCode.cancel),
+    ]),
     errorCode.enhanceYourCalm,
   ],
   [
@@ -96,7 +99,7 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
   ],
   [
     "empty DATA frames",
-    () => Buffer.concat([request(1, false), times(emptyFrames, () => frame(0, 0, 1))]),
+    () => Buffer.concat([requestFrame(1, false), times(emptyFrames, () => frame(0, 0, 1))]),
     frame(frameType.data, 0, 1),
     errorCode.enhanceYourCalm,
   ],
@@ -192,7 +195,7 @@ describe("a slow client", () => {
 
   it("loses only the affected stream if it does not send a request body in time", async () => {
     const client = greeted();
-    client.send(request(1, false));
+    client.send(requestFrame(1, false));
     await server.untilRead(client.socket);
     for (let ms = 0; ms <= limits.requestMsMax; ms += limits.sweepMs) {
       // Its answers to the pings that it receives.
@@ -201,23 +204,23 @@ describe("a slow client", () => {
       server.clock.advanceSync(limits.sweepMs);
     }
     expect(await client.resetCode(1)).toBe(errorCode.cancel);
-    client.send(request(3, true));
+    client.send(requestFrame(3, true));
     expect(await client.body(3)).toBe("/echo");
   });
 
   it("loses only the affected stream if it does not read a response in time", async () => {
     const client = greeted([[settingId.initialWindowBytes, 0]]);
-    client.send(request(1, true));
-    await client.find(({ type }) => type === frameType.headers);
+    client.send(requestFrame(1, true));
+    await client.waitForFrame(({ type }) => type === frameType.headers);
     for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {
       client.send(pingFrame(Buffer.alloc(8), true));
       await server.untilRead(client.socket);
-      expect(server.openCount).toBe(1);
+      expect(server.openStreamsCount).toBe(1);
       server.clock.advanceSync(limits.sweepMs);
     }
     expect(await client.resetCode(1)).toBe(errorCode.enhanceYourCalm);
-    expect(server.openCount).toBe(0);
-    client.send(windowUpdateFrame(0, 100), request(3, true), windowUpdateFrame(3, 100));
+    expect(server.openStreamsCount).toBe(0);
+    client.send(windowUpdateFrame(0, 100), requestFrame(3, true), windowUpdateFrame(3, 100));
     expect(await client.body(3)).toBe("/echo");
   });
 
@@ -225,10 +228,10 @@ describe("a slow client", () => {
     const client = greeted();
     await server.untilRead(client.socket);
     server.clock.advanceSync(testLimits.keepaliveIntervalMs);
-    await client.find(({ type }) => type === frameType.ping);
+    await client.waitForFrame(({ type }) => type === frameType.ping);
     await othersAreServed();
     server.clock.advanceSync(testLimits.keepaliveTimeoutMs);
-    await client.find(() => false);
+    await client.waitForFrame(() => false);
     expect(client.isClosed).toBe(true);
   });
 });
@@ -237,11 +240,11 @@ describe("a client that overloads the server", () => {
   it("gets REFUSED_STREAM for streams above the limit", async () => {
     const client = greeted();
     const { streamsCountMax } = testLimits;
-    client.send(times(streamsCountMax + 1, (n) => request(2 * n + 1, false)));
+    client.send(times(streamsCountMax + 1, (n) => requestFrame(2 * n + 1, false)));
     expect(await client.resetCode(2 * streamsCountMax + 1)).toBe(errorCode.refusedStream);
     client.send(frame(frameType.data, frameFlag.endStream, 1, Buffer.from("first")));
     expect(await client.body(1)).toBe("first");
-    client.send(request(2 * streamsCountMax + 3, true));
+    client.send(requestFrame(2 * streamsCountMax + 3, true));
     expect(await client.body(2 * streamsCountMax + 3)).toBe("/echo");
   });
 
@@ -253,7 +256,7 @@ describe("a client that overloads the server", () => {
     const many = Buffer.concat([block, field, Buffer.alloc(1000, 0xbe)]);
     client.send(frame(frameType.headers, 5, 1, many));
     expect(await client.resetCode(1)).toBe(errorCode.enhanceYourCalm);
-    client.send(request(3, true));
+    client.send(requestFrame(3, true));
     expect(await client.body(3)).toBe("/echo");
   });
 
@@ -263,21 +266,21 @@ describe("a client that overloads the server", () => {
     const data = Buffer.alloc(limits.frameBytesMax);
     const framesCount = testLimits.heldBytesMax / data.length / 4;
     for (let n = 0; n < 4; n += 1) {
-      client.send(request(2 * n + 1, false));
+      client.send(requestFrame(2 * n + 1, false));
       client.send(times(framesCount, () => frame(frameType.data, 0, 2 * n + 1, data)));
     }
-    client.send(request(9, false), frame(frameType.data, 0, 9, Buffer.from("more")));
+    client.send(requestFrame(9, false), frame(frameType.data, 0, 9, Buffer.from("more")));
     expect(await client.resetCode(9)).toBe(errorCode.enhanceYourCalm);
     client.send(frame(frameType.data, frameFlag.endStream, 1));
     expect(await client.body(1)).toHaveLength(testLimits.heldBytesMax / 4);
-    client.send(request(11, false), frame(frameType.data, 1, 11, Buffer.from("again")));
+    client.send(requestFrame(11, false), frame(frameType.data, 1, 11, Buffer.from("again")));
     expect(await client.body(11)).toBe("again");
   });
 
   it("gets RST_STREAM if it exceeds the flow-control window of a stream", async () => {
     const client = greeted();
     const data = Buffer.alloc(limits.frameBytesMax);
-    client.send(request(1, false));
+    client.send(requestFrame(1, false));
     client.send(
       times(testLimits.streamWindowBytes / data.length, () => frame(frameType.data, 0, 1, data)),
     );
@@ -291,10 +294,10 @@ describe("a client that overloads the server", () => {
     const data = Buffer.alloc(limits.frameBytesMax);
     const answersCount = testLimits.unsentBytesMax / data.length;
     for (let n = 0; n <= answersCount; n += 1) {
-      client.send(request(2 * n + 1, false), frame(frameType.data, 1, 2 * n + 1, data));
+      client.send(requestFrame(2 * n + 1, false), frame(frameType.data, 1, 2 * n + 1, data));
     }
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
-    expect(server.openCount).toBe(0);
+    expect(server.openStreamsCount).toBe(0);
     await othersAreServed();
   });
 
@@ -330,7 +333,7 @@ describe("a client that measures the round-trip time", () => {
       client.send(
         ...ids.map((id) =>
           Buffer.concat([
-            request(id, true),
+            requestFrame(id, true),
             windowUpdateFrame(0, 5),
             windowUpdateFrame(id, 5),
             ping,

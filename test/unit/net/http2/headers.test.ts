@@ -14,7 +14,7 @@ import {
 import { headerTableBytesMax } from "../../../../src/net/http2/limits.js";
 import { RequestHeads } from "../../../../src/net/http2/headers.js";
 import { EchoServer } from "../../../support/net/http2/echo-server.js";
-import { RawClient, request, requestHeaders } from "../../../support/net/http2/raw-client.js";
+import { RawClient, requestFrame, requestHeaders } from "../../../support/net/http2/raw-client.js";
 
 function fieldsOf(decoder: HeaderDecoder, hex: string): readonly Header[] {
   const bytes = Buffer.from(hex.replace(/ /g, ""), "hex");
@@ -184,7 +184,7 @@ describe("HPACK compatibility with node:http2", () => {
 
   beforeAll(async () => {
     await server.listen();
-    server.onHead = ({ fields }) => {
+    server.onRequestHead = ({ fields }) => {
       seen.push(fields);
     };
     await new Promise<void>((resolve) => {
@@ -224,7 +224,7 @@ describe("HPACK compatibility with node:http2", () => {
         const client = RawClient.withPreface(nodePort);
         for (const [n, headers] of requests.entries()) {
           const unique = Object.entries(Object.fromEntries(headers));
-          client.send(request(2 * n + 1, true, unique));
+          client.send(requestFrame(2 * n + 1, true, unique));
           expect(await client.body(2 * n + 1)).toBe("done");
           expect(received[n]).toMatchObject(Object.fromEntries(unique));
         }

@@ -30,7 +30,7 @@ import {
   type Peer,
 } from "../../../support/net/peers/members.js";
 
-afterEach(() => members.closeAll());
+afterEach(() => members.closeMembers());
 
 /** Data nodes use the server of grpc-js. */
 async function devnodePort(): Promise<number> {
@@ -130,11 +130,11 @@ describe("a Raft member whose address changes with each restart", () => {
     const cluster = { ...all, members: all.members.slice(0, 2) };
     const dialed: string[] = [];
     await silenceAt(addressOf(all, 1), dialed);
-    const one = await members.listen(1, addressOf(all, 0));
+    const one = await members.startMember(1, addressOf(all, 0));
     one.transport.join(cluster);
     for (const at of [2, 3, 4]) {
       const address = addressOf(all, at);
-      const two = await members.listen(2, address);
+      const two = await members.startMember(2, address);
       two.transport.join(cluster);
       await eventually("it is reached", () => {
         one.clock.advanceSync(at === 2 ? reconnectBackoffMaxMs : msPerPoll);
@@ -179,7 +179,7 @@ describe.each([
   ["raw TCP", true],
 ])("Raft members that use %s", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
-    members.listen(memberId, address, { bootCount, direct: isPlain });
+    members.startMember(memberId, address, { bootCount, direct: isPlain });
   const pair = (): ReturnType<typeof members.connectedPair> =>
     members.connectedPair({ direct: isPlain });
   const connected = (peer: Peer): Promise<true> => members.untilConnected(peer, isPlain);
@@ -367,7 +367,7 @@ describe.each([
   it("reject a member with an outdated release until it is upgraded", async () => {
     const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
-    const old = await members.listen(2, addressOf(formation, 1), {
+    const old = await members.startMember(2, addressOf(formation, 1), {
       featureVersion: 13,
       direct: isPlain,
     });
@@ -459,7 +459,7 @@ describe.each([
     await arrivesAt(before);
     await before.transport.close();
     const options = { direct: isPlain, peerAddress: addressOf(cluster, 3) };
-    const after = await members.listen(2, second.address, options);
+    const after = await members.startMember(2, second.address, options);
     after.transport.join({ ...cluster, members: known });
     await arrivesAt(after);
   });

@@ -2,10 +2,15 @@
 import { afterEach, expect, it } from "vitest";
 
 import type { Introduction } from "../../../../src/net/peers/types.js";
-import { addressOf, closeAll, clusterPeersOf, listen } from "../../../support/net/peers/members.js";
+import {
+  addressOf,
+  closeMembers,
+  clusterPeersOf,
+  startMember,
+} from "../../../support/net/peers/members.js";
 import { eventually } from "../../../support/processes.js";
 
-afterEach(() => closeAll());
+afterEach(() => closeMembers());
 
 const lineage = { incarnationId: 2 ** 47, firstTerm: 1.8e15, logTerm: 1.8e15 + 1 };
 const newer = { ...lineage, clusterUuid: "c", memberId: 9, nodeId: "m9", address: "m9:9300" };
@@ -15,7 +20,7 @@ it("after a forced quorum recovery, an old master receives the new master's addr
   const formation = await clusterPeersOf(2);
   const met: Introduction[] = [];
   const learned: Introduction[] = [];
-  const old = await listen(1, addressOf(formation, 0), {
+  const old = await startMember(1, addressOf(formation, 0), {
     handlers: {
       describeData: () => ({ lineage: original }),
       onNewerIncarnation: (master) => learned.push(master),
@@ -25,7 +30,7 @@ it("after a forced quorum recovery, an old master receives the new master's addr
     met.push(sender);
     return newer;
   };
-  const revived = await listen(9, addressOf(formation, 1), { handlers: { meet } });
+  const revived = await startMember(9, addressOf(formation, 1), { handlers: { meet } });
   revived.transport.join({ ...formation, members: [] });
   old.transport.join(formation);
   expect(await eventually("a rejection", () => learned[0])).toEqual(newer);
@@ -42,8 +47,8 @@ it("a master sends its log position and identity when it first contacts a peer",
     return undefined;
   };
   const describeData = (): { startPosition: typeof startPosition } => ({ startPosition });
-  const one = await listen(1, addressOf(formation, 0), { handlers: { describeData } });
-  const two = await listen(2, addressOf(formation, 1), {
+  const one = await startMember(1, addressOf(formation, 0), { handlers: { describeData } });
+  const two = await startMember(2, addressOf(formation, 1), {
     handlers: { admit: note, meet: note, onNewerIncarnation: note },
   });
   const sender = { ...newer, ...original };
@@ -57,9 +62,9 @@ it("a master sends its log position and identity when it first contacts a peer",
 it("after a restore from backup, a former member receives a removal notice", async () => {
   const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 0);
-  const old = await listen(1, address);
+  const old = await startMember(1, address);
   const describeData = (): { lineage: typeof lineage } => ({ lineage });
-  const restored = await listen(9, addressOf(formation, 1), { handlers: { describeData } });
+  const restored = await startMember(9, addressOf(formation, 1), { handlers: { describeData } });
   old.transport.join({ ...formation, members: formation.members.slice(0, 1) });
   restored.transport.join({ ...formation, members: [], removed: [1] });
   restored.transport.onFound({ memberId: 1, nodeId: "m1", address });

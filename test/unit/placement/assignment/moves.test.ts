@@ -68,21 +68,21 @@ describe("planned rebalancing moves", () => {
     expect(shardsOf(first)).toEqual([0, 1]);
     expect(first[0]).toMatchObject({ plan: "p1-1", reason: "copies spread evenly", from: "n2" });
     expect(first[0]?.assignment).toMatchObject({ action: "relocate", slot: 1, nodeId: "n3" });
-    expect(made.moves.isDone).toBe(false);
+    expect(made.desiredMoves.isDone).toBe(false);
     expect(made.planAndApplyAll()).toEqual([]);
     const [ended] = made.recoveringCopies();
-    if (ended !== undefined) made.start(ended);
+    if (ended !== undefined) made.completeRecovery(ended);
     expect(shardsOf(made.planAndApplyAll())).toEqual([2]);
     made.settle();
     expect(shardsOf(made.steps)).toEqual([0, 1, 2, 3]);
-    expect(made.moves.isDone).toBe(true);
+    expect(made.desiredMoves.isDone).toBe(true);
   });
 
   it("are refused if cluster.routing.rebalance.enable is none", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     made.setDesiredMoves([move(0), swap(1)]);
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.moves.refusedCount).toBe(2);
+    expect(made.desiredMoves.refusedCount).toBe(2);
   });
 
   it("are dropped if their shard copy or nodes do not match the cluster state", () => {
@@ -94,13 +94,13 @@ describe("planned rebalancing moves", () => {
       move(3, { toNode: "stranger" }),
     ]);
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.moves.isDone).toBe(true);
+    expect(made.desiredMoves.isDone).toBe(true);
   });
 
   it("never target a node that the allocation rules reject", () => {
     made.setDesiredMoves([move(0, { toNode: "n1" })]);
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.moves.refusedCount).toBe(1);
+    expect(made.desiredMoves.refusedCount).toBe(1);
   });
 
   it("move a copy a second time only after the set of nodes has changed", () => {
@@ -174,13 +174,13 @@ describe("planned rebalancing moves", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
     made.setDesiredMoves(many);
     let rounds = 0;
-    while (made.moves.hasMore) {
+    while (made.desiredMoves.hasMore) {
       const { units } = made.plan();
       expect(units).toBeLessThanOrEqual(limits.movesPerPlanCountMax + 1);
       rounds += 1;
     }
     expect(rounds).toBeGreaterThan(5);
-    expect(made.moves.isDone).toBe(true);
+    expect(made.desiredMoves.isDone).toBe(true);
   });
 });
 
@@ -236,7 +236,7 @@ describe("shard copies that are planned to move", () => {
       epoch: 0,
     });
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.moves.isDone).toBe(true);
+    expect(made.desiredMoves.isDone).toBe(true);
   });
 
   it("may leave a draining node even if they have only just arrived there", () => {
@@ -268,7 +268,7 @@ describe("planned swaps of primary and replica roles", () => {
     drain(made, "n2");
     made.setDesiredMoves([swap(0)]);
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.moves.refusedCount).toBe(1);
+    expect(made.desiredMoves.refusedCount).toBe(1);
   });
 });
 

@@ -206,7 +206,7 @@ describe("balancing", () => {
       life.apply(indexCreate(`i${String(i)}`, { tiering: { defaultTier: "", tierRules: {} } }));
       const made = life.planAndApplyAll();
       moves += made.filter(({ assignment }) => assignment.action === "relocate").length;
-      for (const copy of life.recoveringCopies()) life.start(copy);
+      for (const copy of life.recoveringCopies()) life.completeRecovery(copy);
     }
     expect(moves).toBeGreaterThanOrEqual(3);
   });

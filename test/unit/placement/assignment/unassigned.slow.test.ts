@@ -23,7 +23,7 @@ function growUp(life: AllocationDriver, seed: number): void {
   life.planAndApplyAll();
   for (let copies = life.recoveringCopies(); copies.length > 0; copies = life.recoveringCopies()) {
     const copy = copies[random.below(copies.length)];
-    if (copy !== undefined) life.start(copy);
+    if (copy !== undefined) life.completeRecovery(copy);
     life.planAndApplyAll();
   }
 }
@@ -86,7 +86,7 @@ describe("the initial placement of copies", () => {
     expect(meant).not.toBe("");
     expect(meant).not.toBe(primary);
     life.apply(nodeOffline(meant));
-    life.start({ name: "docs", shard: 0, slot: 0 });
+    life.completeRecovery({ name: "docs", shard: 0, slot: 0 });
     life.settle();
     const replica = life.cluster.copy("docs", 1);
     expect(replica.state).toBe("STARTED");
@@ -100,7 +100,7 @@ describe("the initial placement of copies", () => {
     }
     life.planAndApply();
     life.apply({ kind: "index.delete", name: "a" });
-    life.start({ name: "b", shard: 0, slot: 0 });
+    life.completeRecovery({ name: "b", shard: 0, slot: 0 });
     const free = ["n1", "n2", "n3"].filter((id) => id !== life.cluster.copy("b", 0).nodeId);
     const place = {
       slot: 1,

@@ -376,7 +376,7 @@ function settled(
 
 function plannerOf(cluster: PlannedCluster): Planner {
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   return planner;
 }
 

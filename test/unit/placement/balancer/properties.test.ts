@@ -288,7 +288,7 @@ function each(check: (seed: number) => void, count = seedsCount): void {
 
 function plannerOf(cluster: PlannedCluster): Planner {
   const planner = new Planner();
-  planner.feed(cluster.feed());
+  planner.feed(cluster.allFeedItems());
   return planner;
 }
 

@@ -30,7 +30,7 @@ function addIndexOn(cluster: PlannedCluster, name: string, nodeId: string, tier 
 /** Returns a planner whose first plan has found no allowed move. */
 function blockedPlanner(cluster: PlannedCluster, items: readonly FeedItem[] = []): Planner {
   const planner = new Planner();
-  planner.feed([...cluster.feed(), ...items]);
+  planner.feed([...cluster.allFeedItems(), ...items]);
   expect(planToEnd(planner).moves).toEqual([]);
   return planner;
 }

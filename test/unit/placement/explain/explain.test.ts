@@ -204,7 +204,7 @@ describe("the explanation of rebalancing moves", () => {
     expect(said).toBeGreaterThan(10);
   });
 
-  function movesSaid({ view, leaderStats, moves }: AllocationDriver): string[] {
+  function movesSaid({ view, leaderStats, desiredMoves: moves }: AllocationDriver): string[] {
     const shards = view.state.indices
       .sortedValues()
       .flatMap((index) =>

@@ -262,9 +262,9 @@ describe("the leader's periodic simulations of node and zone outages", () => {
   it("keep their previous warnings if the leader is too busy to run them", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
-    watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
+    watch.checkHook = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
     expect(await watch.findingsAfter(5 * minuteMs)).toHaveLength(1);
-    watch.run = () => Promise.reject(new Error("out of memory"));
+    watch.checkHook = () => Promise.reject(new Error("out of memory"));
     expect(await watch.findingsAfter(minuteMs)).toEqual([]);
     expect(watch.errors).toMatchObject([{ event: "loss-check-failed" }]);
   });
@@ -273,7 +273,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
-    watch.run = (_, signal) => new Promise(() => signals.push(signal));
+    watch.checkHook = (_, signal) => new Promise(() => signals.push(signal));
     watch.findingsAfter(hourMs).catch((error: unknown) => watch.errors.push(error));
     expect(await watch.findingsAfter(hourMs)).toHaveLength(1);
     watch.plane.setLeading(false);

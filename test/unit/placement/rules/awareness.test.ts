@@ -4,7 +4,7 @@ import {
   nodeQuestion,
   configure,
   setIntent,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
@@ -18,9 +18,9 @@ const forcedSetting = "cluster.routing.allocation.awareness.force.zone.values";
 function zones(...names: readonly string[]): StateFixture {
   const cluster = new StateFixture();
   for (const zone of names) {
-    for (const n of ["1", "2"]) cluster.ok(register(`${zone}${n}`, { labels: { zone } }));
+    for (const n of ["1", "2"]) cluster.ok(registerCommand(`${zone}${n}`, { labels: { zone } }));
   }
-  cluster.ok(register("x1"));
+  cluster.ok(registerCommand("x1"));
   configure(cluster, { [setting]: "zone" });
   return cluster;
 }
@@ -87,7 +87,7 @@ describe("allocation awareness", () => {
     expect(comes(cluster, "b1", 2)).toBe("yes");
     expect(stays(cluster, "a1", 0)).toBe("yes");
     const text = "no awareness: zone=a would have 3 of 3 copies of this shard, the maximum is 2";
-    cluster.ok(register("a3", { labels: { zone: "a" } }));
+    cluster.ok(registerCommand("a3", { labels: { zone: "a" } }));
     expect(comes(cluster, "a3", 2)).toBe(`${text} [${setting}=zone] (${setting})`);
   });
 
@@ -111,7 +111,7 @@ describe("allocation awareness", () => {
     const cluster = zones("a");
     placed(cluster, 1, "a1", "a2");
     expect(stays(cluster, "a1", 0)).toBe("yes");
-    cluster.ok(register("b1", { labels: { zone: "b" } }));
+    cluster.ok(registerCommand("b1", { labels: { zone: "b" } }));
     expect(stays(cluster, "a1", 0)).toBe(tooMany(2, 2, "a"));
     expect(stays(cluster, "a2", 1)).toBe(tooMany(2, 2, "a"));
     expect(comes(cluster, "b1", 0)).toBe("yes");
@@ -145,7 +145,7 @@ describe("allocation awareness", () => {
 
   it("ignores a zone that the index cannot use because of a tier, a filter or a drain", () => {
     const cluster = zones("a", "b");
-    cluster.ok(register("d1", { labels: { zone: "d" }, tier: "cold" }));
+    cluster.ok(registerCommand("d1", { labels: { zone: "d" }, tier: "cold" }));
     createIndex(cluster, "logs", {
       numberOfReplicas: 2,
       tiering: { defaultTier: "hot", tierRules: {} },
@@ -153,7 +153,7 @@ describe("allocation awareness", () => {
     cluster.assign("logs", 0, "a1");
     cluster.start("logs", 0);
     expect(comes(cluster, "a2", 1)).toBe("yes");
-    cluster.ok(register("c1", { labels: { zone: "c" } }));
+    cluster.ok(registerCommand("c1", { labels: { zone: "c" } }));
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 3, "a"));
     setIntent(cluster, "c1", "restart");
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 3, "a"));
@@ -173,7 +173,7 @@ describe("allocation awareness", () => {
       ["n3", "b", "r1"],
       ["n4", "b", "r2"],
     ] as const) {
-      cluster.ok(register(nodeId, { labels: { zone, rack } }));
+      cluster.ok(registerCommand(nodeId, { labels: { zone, rack } }));
     }
     configure(cluster, { [setting]: "zone,rack" });
     placed(cluster, 1, "n1");

@@ -4,7 +4,7 @@ import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js
 import {
   nodeQuestion,
   configure,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex, goCluster } from "../../../support/data-nodes/report-builders.js";
@@ -128,12 +128,12 @@ describe("the disk watermark check for incoming shard copies", () => {
 
   it("ignores the watermarks if there is only one data node", () => {
     const cluster = new StateFixture();
-    cluster.ok(register("n1"));
+    cluster.ok(registerCommand("n1"));
     createIndex(cluster, "logs");
     const asked = { leaderStats: disks({ n1: 99 }) };
     expect(decisionText(decideDisk(nodeQuestion(cluster, "n1", asked)))).toBe("yes");
     expect(decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", asked)))).toBe("yes");
-    cluster.ok(register("n2"));
+    cluster.ok(registerCommand("n2"));
     expect(decideDisk(nodeQuestion(cluster, "n1", asked)).code).toBe("disk_high_watermark");
   });
 

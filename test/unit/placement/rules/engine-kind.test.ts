@@ -5,7 +5,11 @@ import { OperatorRequestChecker } from "../../../../src/placement/assignment/ope
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model/model.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  nodeQuestion,
+  registerCommand,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
 
@@ -19,7 +23,7 @@ function worldWith(...nodeIds: string[]): PlacementCluster {
 
 function add(world: PlacementCluster, nodeId: string, tier = "hot"): void {
   const engine = nodeId.startsWith("e") && { engineKind: "sqlite-1" };
-  world.ok({ ...register(nodeId, { tier }), ...engine });
+  world.ok({ ...registerCommand(nodeId, { tier }), ...engine });
 }
 
 function nodesOfNewIndex(world: PlacementCluster, settings: Partial<IndexSettings> = {}): string[] {

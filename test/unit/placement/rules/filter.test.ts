@@ -3,7 +3,7 @@ import { decideFilter } from "../../../../src/placement/rules/node-selection.js"
 import {
   nodeQuestion,
   configure,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
@@ -19,7 +19,7 @@ const index = "index.routing.allocation";
 function answer(clusterSettings: Settings, custom: Settings = {}): string {
   const made = new StateFixture();
   const labels = { zone: "z1", rack: "r-12" };
-  made.ok(register("node-a1", { host: "10.0.1.7", labels }));
+  made.ok(registerCommand("node-a1", { host: "10.0.1.7", labels }));
   configure(made, clusterSettings);
   createIndex(made, "logs", { custom });
   return decisionText(decideFilter(nodeQuestion(made, "node-a1")));

@@ -3,7 +3,7 @@ import { decideIndexSpread } from "../../../../src/placement/rules/spread.js";
 import {
   nodeQuestion,
   setIntent,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
@@ -48,7 +48,7 @@ describe("the rule that spreads an index evenly over nodes", () => {
 
   it("averages the copies per node only over nodes that the index can use", () => {
     const cluster = spread(2);
-    cluster.ok(register("c1", { tier: "cold" }));
+    cluster.ok(registerCommand("c1", { tier: "cold" }));
     expect(answer(cluster)).toBe(over(2, 2));
     cluster.ok(nodeOffline("n4"));
     setIntent(cluster, "n3", "drain");

@@ -4,7 +4,7 @@ import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
 import {
   copyQuestion,
   nodeQuestion,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
@@ -14,7 +14,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 /** Returns the decision for a node with the given registered limit and shard count. */
 function answer(maxShards: number, held: number): string {
   const cluster = new StateFixture();
-  cluster.ok(register("n1", { maxShards }));
+  cluster.ok(registerCommand("n1", { maxShards }));
   for (let n = 0; n < held; n += 1) createIndexOn(cluster, `other-${String(n)}`, "n1");
   createIndex(cluster, "logs");
   return decisionText(decideMaxShards(nodeQuestion(cluster, "n1")));
@@ -40,7 +40,7 @@ describe("a node's shard limit (max_shards)", () => {
     "rejects a replica if a forced primary has just filled the node (request type '%s')",
     (kind) => {
       const cluster = StateFixture.withNodes(2);
-      cluster.ok(register("n3", { maxShards: 1 }));
+      cluster.ok(registerCommand("n3", { maxShards: 1 }));
       createIndexOn(cluster, "lost", "n1");
       createIndexOn(cluster, "logs", "n2");
       cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });

@@ -1,7 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeCpuLoad } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  nodeQuestion,
+  registerCommand,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -47,8 +51,8 @@ describe("the placement rule for CPU load", () => {
 
   it("excludes nodes that the index cannot use from the mean CPU load", () => {
     const cluster = new StateFixture();
-    for (const nodeId of ["n1", "n2"]) cluster.ok(register(nodeId));
-    for (const nodeId of ["n3", "n4"]) cluster.ok(register(nodeId, { tier: "cold" }));
+    for (const nodeId of ["n1", "n2"]) cluster.ok(registerCommand(nodeId));
+    for (const nodeId of ["n3", "n4"]) cluster.ok(registerCommand(nodeId, { tier: "cold" }));
     expect(answer(heats(95, 85, 0, 0), cluster)).toBe("yes");
   });
 

@@ -1,6 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  nodeQuestion,
+  registerCommand,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -49,8 +53,8 @@ describe("version comparison", () => {
 /** The primary, or just its assignment, on n1. */
 function versions(source: string, target: string, isStarted = true): StateFixture {
   const cluster = new StateFixture();
-  cluster.ok(register("n1", { version: source }));
-  cluster.ok(register("n2", { version: target }));
+  cluster.ok(registerCommand("n1", { version: source }));
+  cluster.ok(registerCommand("n2", { version: target }));
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   if (!isStarted) return cluster;
   cluster.assign("logs", 0, "n1");

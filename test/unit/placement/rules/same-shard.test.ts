@@ -3,7 +3,7 @@ import { decideSameShard } from "../../../../src/placement/rules/spread.js";
 import {
   nodeQuestion,
   configure,
-  register,
+  registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
@@ -14,8 +14,8 @@ const hostSetting = "cluster.routing.allocation.same_shard.host";
 /** n1 with the primary and n2 on one host, n3 and n4 on another. */
 function twoHosts(): StateFixture {
   const cluster = new StateFixture();
-  for (const nodeId of ["n1", "n2"]) cluster.ok(register(nodeId, { host: "10.0.0.1" }));
-  for (const nodeId of ["n3", "n4"]) cluster.ok(register(nodeId, { host: "10.0.0.2" }));
+  for (const nodeId of ["n1", "n2"]) cluster.ok(registerCommand(nodeId, { host: "10.0.0.1" }));
+  for (const nodeId of ["n3", "n4"]) cluster.ok(registerCommand(nodeId, { host: "10.0.0.2" }));
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   cluster.assign("logs", 0, "n1");
   cluster.start("logs", 0);

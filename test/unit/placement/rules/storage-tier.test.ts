@@ -3,7 +3,11 @@ import {
   decideStorageTier,
   decideStorageTierRemain,
 } from "../../../../src/placement/rules/node-selection.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  nodeQuestion,
+  registerCommand,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -18,7 +22,7 @@ function tiers(preferred: string, down: readonly string[] = []): StateFixture {
     ["w1", "warm"],
     ["c1", "cold"],
   ] as const) {
-    cluster.ok(register(nodeId, { tier }));
+    cluster.ok(registerCommand(nodeId, { tier }));
   }
   for (const nodeId of down) cluster.ok(nodeOffline(nodeId, { status: "unhealthy" }));
   createIndex(cluster, "logs", { tiering: { defaultTier: preferred, tierRules: {} } });

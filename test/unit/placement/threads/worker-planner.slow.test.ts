@@ -34,9 +34,9 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     for (let seed = 1; seed <= casesCount({ fast: 3, all: 6, long: 20 }); seed += 1) {
       const cluster = mixedCluster(createRandom(seed));
       const other = open();
-      other.feed(cluster.feed());
+      other.feed(cluster.allFeedItems());
       const direct = new Planner();
-      direct.feed(cluster.feed());
+      direct.feed(cluster.allFeedItems());
       expect(await finalOf(other)).toEqual(planToEnd(direct));
       other.close();
     }
@@ -48,7 +48,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     cluster.addNodes(2);
     cluster.addIndex("a", 2, { replicas: 0 });
     const port = open();
-    port.feed([...cluster.feed()]);
+    port.feed([...cluster.allFeedItems()]);
     const first = finalOf(port);
     port.feed(cluster.addIndex("b", 1, { replicas: 0 }));
     expect((await first).moves.map(({ indexName }) => indexName)).toEqual(["a", "a"]);
@@ -62,7 +62,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     cluster.addNodes(3);
     cluster.addIndex("a", 5);
     const port = open();
-    port.feed(cluster.feed());
+    port.feed(cluster.allFeedItems());
     const heard: string[] = [];
     port.request({ nowMs: 0 }, () => heard.push("replaced"));
     const cancelled = port.request({ nowMs: 0 }, () => heard.push("cancelled"));
@@ -81,7 +81,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     cluster.addNodes(100);
     for (let i = 0; i < 40; i += 1) cluster.addIndex(`i${String(i)}`, 1_000);
     const port = open();
-    port.feed(cluster.feed());
+    port.feed(cluster.allFeedItems());
     const results: PlanResult[] = [];
     await new Promise<void>((resolve) => {
       port.request({ nowMs: 0 }, (result) => {
@@ -102,7 +102,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     cluster.addNodes(3);
     cluster.addIndex("a", 5);
     const port = open();
-    port.feed(cluster.feed());
+    port.feed(cluster.allFeedItems());
     let calls = 0;
     port.request({ nowMs: 0 }, () => {
       calls += 1;
@@ -111,7 +111,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
     port.close();
     // Another planner's answer takes longer than what was left of this one's.
     const other = open();
-    other.feed(cluster.feed());
+    other.feed(cluster.allFeedItems());
     await finalOf(other);
     await finalOf(other);
     expect(calls).toBe(0);
@@ -125,7 +125,7 @@ describe("the worker thread that plans shard placement", () => {
     opened.push(port);
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
-    port.feed(cluster.feed());
+    port.feed(cluster.allFeedItems());
     for (let i = 1; i < limits.untoldFeedsCountMax - 1; i += 1) {
       port.feed(cluster.addIndex(`i${String(i)}`, 1, { replicas: 0 }));
     }

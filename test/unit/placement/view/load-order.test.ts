@@ -122,6 +122,7 @@ function happen(random: Random, life: AllocationDriver): void {
       life.apply({ kind: "index.delete", name });
       return;
     default:
-      for (const copy of life.recoveringCopies()) if (random.below(2) === 0) life.start(copy);
+      for (const copy of life.recoveringCopies())
+        if (random.below(2) === 0) life.completeRecovery(copy);
   }
 }

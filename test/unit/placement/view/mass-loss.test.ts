@@ -11,7 +11,11 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
 import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
-import { copyQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  copyQuestion,
+  registerCommand,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -31,7 +35,7 @@ function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout):
   const cluster = new StateFixture();
   cluster.isThorough = false;
   for (let n = 0; n < nodes; n += 1) {
-    cluster.ok(register(`n${String(n)}`, { labels: zoneOf ? { zone: zoneOf(n) } : {} }));
+    cluster.ok(registerCommand(`n${String(n)}`, { labels: zoneOf ? { zone: zoneOf(n) } : {} }));
   }
   const all = shards ?? Array.from({ length: nodes - 2 }, (_, n) => [0, 1, n + 2]);
   const numberOfReplicas = (all[0]?.length ?? 1) - 1;
@@ -217,7 +221,7 @@ describe("delayed allocation after node loss", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3, 4);
     expect(missingAfter(life, 4 * minuteMs)).toBe(3);
-    for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
+    for (const nodeId of ["n2", "n3"]) life.apply(registerCommand(nodeId));
     expect(missingAfter(life, 0)).toBe(1);
     expect(missingAfter(life, lateNodeWaitMs - 1)).toBe(1);
     expect(missingAfter(life, 1)).toBe(0);
@@ -226,7 +230,7 @@ describe("delayed allocation after node loss", () => {
   it("a node that returns from a mass outage and fails again gets only the normal delay", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
-    for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
+    for (const nodeId of ["n2", "n3"]) life.apply(registerCommand(nodeId));
     expect(missingAfter(life, 10_000)).toBe(0);
     life.apply(nodeOffline("n2", { incarnation: 2 }));
     expect(missingAfter(life, minuteMs)).toBe(0);

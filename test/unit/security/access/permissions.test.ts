@@ -11,7 +11,7 @@ import { checkPermissions, defaultHttpAccess } from "../../../../src/api/http/ac
 import { respondToErrors } from "../../../../src/api/rest/errors.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
-import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
+import { httpPermissions, allowsChanges } from "../../../support/api/http-permissions.js";
 
 it("the gRPC permission table lists exactly the methods of the Quidditch services", () => {
   const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
@@ -22,7 +22,7 @@ it("the gRPC permission table lists exactly the methods of the Quidditch service
 
 it("non-GET HTTP routes require more than read permission, except those that change nothing", () => {
   const others = [...httpPermissions].filter(
-    ([route, permission]) => !route.startsWith("GET ") && !isChange(permission),
+    ([route, permission]) => !route.startsWith("GET ") && !allowsChanges(permission),
   );
   expect(others.map(([route]) => route).toSorted()).toEqual([
     // `_flush` and `_refresh` only count copies.

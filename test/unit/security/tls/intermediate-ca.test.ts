@@ -37,7 +37,7 @@ function filesWith(ca: string, { cert, key }: IssuedCertificate, chain = ""): Ma
 }
 
 async function openMaster(files: MasterFiles, log = new FakeLog()): Promise<DaemonTls> {
-  const tls = await files.open({ clock, log });
+  const tls = await files.openDaemonTls({ clock, log });
   onTestFinished(() => {
     tls.close();
   });
@@ -99,7 +99,7 @@ const masters: readonly (readonly [string, IssuedCertificate, chain: string, rea
 ];
 
 it.each(masters)(
-  "a master logs that a client's chain lacks an intermediate certificate (master's issuer: %s)",
+  "a master that is certified by the %s logs that a client's certificate chain is incomplete",
   async (_, own, chain, reason) => {
     const log = new FakeLog();
     const tls = await openMaster(filesWith(rootCa.cert, own, chain), log);

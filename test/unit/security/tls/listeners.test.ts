@@ -30,7 +30,7 @@ afterAll(() => {
 
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
-  await members.closeAll();
+  await members.closeMembers();
 });
 
 function started(kind: ListenerKind, tls: DaemonTls): Promise<RunningListener> {
@@ -141,7 +141,7 @@ describe("a connection between two Raft members", () => {
     const formation = await members.clusterPeersOf(2);
     const peers = await Promise.all(
       [one, two].map((tls, at) =>
-        members.listen(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
+        members.startMember(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
       ),
     );
     for (const { transport } of peers) transport.join(formation);
@@ -176,7 +176,7 @@ describe("a connection between two Raft members", () => {
     const formation = await members.clusterPeersOf(2);
     const peers = await Promise.all(
       daemons.map((tls, at) =>
-        members.listen(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
+        members.startMember(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
       ),
     );
     const told = (at: 0 | 1): unknown[] =>
@@ -225,8 +225,8 @@ describe("a connection between two Raft members", () => {
       );
       const formation = await members.clusterPeersOf(2);
       const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
-      const { transport } = await members.listen(1, own, { security: tls.of("raft") });
-      await members.listen(2, former, { security: otherTls.of("raft") });
+      const { transport } = await members.startMember(1, own, { security: tls.of("raft") });
+      await members.startMember(2, former, { security: otherTls.of("raft") });
       const linesCount = log.lines.length;
       const [probed] = await Promise.allSettled([
         transport.probe(former, 5_000, { isFormerAddress: true }),
@@ -247,10 +247,10 @@ describe("a connection between two Raft members", () => {
       "revoked",
     );
     const [first = 0, second = 0] = await freePorts(2);
-    const asker = await members.listen(1, `127.0.0.1:${String(first)}`, {
+    const asker = await members.startMember(1, `127.0.0.1:${String(first)}`, {
       security: one.of("raft"),
     });
-    await members.listen(2, `127.0.0.1:${String(second)}`, { security: two.of("raft") });
+    await members.startMember(2, `127.0.0.1:${String(second)}`, { security: two.of("raft") });
     const probe = asker.transport.probe(`127.0.0.1:${String(second)}`, 2_000);
     await expect(probe).rejects.toThrow(/its certificate was revoked/);
     expect(log.lines.map(({ fields }) => fields.event)).not.toContain("tls-plain-peer");

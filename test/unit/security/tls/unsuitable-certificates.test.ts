@@ -326,7 +326,7 @@ function write(changed: FileContents): void {
 }
 
 async function open(config = files.config()): Promise<DaemonTls> {
-  const tls = await files.open({ clock, log }, config);
+  const tls = await files.openDaemonTls({ clock, log }, config);
   onTestFinished(() => {
     tls.close();
   });
@@ -463,7 +463,7 @@ it("the HTTP port's server certificate may come from any CA, but must have the k
   });
   write({});
   http.write(of("serverAuth"));
-  const config = files.config(http.listener());
+  const config = files.config(http.listenerTls());
   const tls = await open(config);
   expect(await checkTlsFiles(config, Date.now())).toEqual({ mistakes: [], warnings: [] });
   http.write(of("clientAuth"));

@@ -33,10 +33,10 @@ import { eventually } from "../../../../support/processes.js";
 import { VirtualClock } from "../../../../support/virtual-clock.js";
 import {
   addressOf,
-  closeAll,
+  closeMembers,
   awaitConfirmation,
   clusterPeersOf,
-  listen,
+  startMember,
   connectedPair,
   type Peer,
 } from "../../../../support/net/peers/members.js";
@@ -47,7 +47,7 @@ const servers: Server[] = [];
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
   for (const server of servers.splice(0)) server.close();
-  await closeAll();
+  await closeMembers();
 });
 
 const ends = { from: 1, to: 2 };
@@ -118,7 +118,7 @@ async function greet(
 async function memberTwo(): Promise<{ two: Peer; address: string }> {
   const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 1);
-  const two = await listen(2, address);
+  const two = await startMember(2, address);
   two.transport.join(formation);
   return { two, address };
 }
