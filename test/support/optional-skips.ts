@@ -1,4 +1,4 @@
-/** Marks a skipped test as optional. In CI, skip-reporter.mjs fails the run for any other skip. */
+/** Marks a skipped test as optional. skip-reporter.mjs describes which other skips fail CI. */
 import type { TestContext } from "vitest";
 
 export const optionalPrefix = "optional: ";

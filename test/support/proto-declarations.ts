@@ -34,7 +34,7 @@ export interface ProtoDeclaration {
 
 /** Matches any number of comment lines, and the line of code below them. */
 const commentedLinePattern = /^((?: *\/\/.*\n)*) *([^\s/].*)$/gm;
-/** The last group matches only an empty block, such as `message Empty {}`. */
+/** Matches the first line of a block. Group 3 is the `}` of an empty one: `message Empty {}`. */
 const blockPattern = /^(service|message|enum) (\w+) \{(\})?$/;
 const oneofPattern = /^oneof (\w+) \{$/;
 const methodPattern = /^rpc (\w+)\((\w+)\) returns \((stream )?(\w+)\);$/;

@@ -6,7 +6,7 @@ import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 
-/** Default dependencies. All monitors share them, because each `testDeps` starts real timers. */
+/** Created once, because `testDeps` starts real timers. Each monitor replaces some fields. */
 let baseDeps: MonitorDeps | undefined;
 
 export function findingsMonitorOf(

@@ -121,7 +121,7 @@ product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
     "Entrypoint": ["quidditch-master"]}'
 }
 
-import_image() { # BUILD_FUNCTION NAME: builds the image unless it is among the five in CACHE
+import_image() { # BUILD_FUNCTION NAME: builds the image unless CACHE has it; keeps the last 5 used
   local images=$CACHE/images
   mkdir -p "$images"
   (

@@ -10,7 +10,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
 export interface StoredContent {
   readonly dataDir: string;
-  /** Path of the copy, inside the `dataDir` of its node. */
+  /** Full path of the copy, which starts with `dataDir`. */
   readonly folder: string;
   readonly index: string;
   readonly shard: number;
@@ -63,7 +63,8 @@ export async function storedContents(
 async function hashDocuments(store: ShardStore): Promise<string> {
   const hash = createHash("sha256");
   for (let afterId: string | undefined = ""; afterId !== undefined;) {
-    const page = await store.scan(afterId, 2 ** 20); // About 1 MiB. Empty after the last ID.
+    // A page has about 1 MiB of documents. It is empty when no documents remain.
+    const page = await store.scan(afterId, 2 ** 20);
     for (const { id, sequence, term, version, body } of page) {
       if (body === undefined) continue; // A deleted document.
       hash.update(JSON.stringify([id, sequence, term, version, body.length])).update(body);

@@ -49,12 +49,15 @@ async function run(
 it.each([
   ["member add m3", [removed, ...times(70, silent), noLeader, silent]],
   ["member replace m3 m3", [...times(5, member), ...times(70, silent)]],
-])("the command '%s' waits more than a minute for the master m3 to start", async (line, errors) => {
-  const { failure, callsCount, stderr } = await run(line, errors);
-  expect(failure).toBeUndefined();
-  expect(callsCount).toBe(errors.length + 1);
-  expect(stderr.filter((one) => one === progress)).toHaveLength(1);
-});
+])(
+  "'%s' keeps waiting if the master m3 needs more than a minute to start",
+  async (line, errors) => {
+    const { failure, callsCount, stderr } = await run(line, errors);
+    expect(failure).toBeUndefined();
+    expect(callsCount).toBe(errors.length + 1);
+    expect(stderr.filter((one) => one === progress)).toHaveLength(1);
+  },
+);
 
 it.each([
   ["member add m3 --timeout 20s", silent, 18],

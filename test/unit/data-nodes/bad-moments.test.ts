@@ -31,7 +31,7 @@ it("garbage collection on the leader delays data node probes only for a limited 
   );
 });
 
-it("a leader does not mark healthy nodes offline after a garbage collection pause", async () => {
+it("a leader does not mark healthy nodes offline during a long garbage collection", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";

@@ -18,7 +18,7 @@ describe("the cleanup of an interrupted Kubernetes-to-Raft migration", () => {
     ["only snapshots", 5],
     ["only a log", 6],
     ["nothing but empty folders", 7],
-  ])("lets a master start afresh if its data directory holds %s", (_, mask) => {
+  ])("lets a master start empty after the migration has left %s", (_, mask) => {
     const disk = new MemoryDisk();
     for (const [at, part] of parts.entries()) {
       disk.makeDirectory(part);

@@ -19,8 +19,8 @@ export interface RunningListener {
 
 /**
  * Passes functions that close `tls` and the server to `addCleanup`. To stop a `members` listener,
- * the test must call `closeMembers` of net/peers/members.ts. The optional `admission` authenticates and
- * authorizes gRPC and HTTP requests.
+ * the test must call `closeMembers` of net/peers/members.ts. The optional `admission`
+ * authenticates and authorizes gRPC and HTTP requests.
  */
 export async function startTlsListener(
   kind: ListenerKind,

@@ -491,7 +491,7 @@ describe("an empty log entry left over from a deleted cluster", () => {
     expect(await write(0, "a")).toBe(true);
   });
 
-  it.each([2, 3])("does not affect a new cluster if it is at log position %i", async (position) => {
+  it.each([2, 3])("at log position %i does not affect a new cluster", async (position) => {
     await startWithPlaceholder(position);
     expect(await masters.leader()).toBe(0);
     for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);

@@ -136,7 +136,7 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
     errorCode.enhanceYourCalm,
   ],
   [
-    "the flow-control window",
+    "the total of WINDOW_UPDATE increments",
     () => windowUpdateFrame(0, limits.windowBytesMax - limits.windowBytesDefault),
     windowUpdateFrame(0, 1),
     errorCode.flowControl,
