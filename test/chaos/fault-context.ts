@@ -1,4 +1,5 @@
 /** The context that every fault of a chaos run receives. */
+import type { Calm } from "./calm.js";
 import type { ChaosCluster } from "./cluster.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 
@@ -7,7 +8,6 @@ export interface FaultContext {
   readonly nodes: ChaosDataNodes;
   /** Aborted when the run ends, so that all faults are undone early. */
   readonly over: AbortSignal;
-  /** While true, no fault starts, because an operation needs a quiet period. */
-  readonly calm: { wanted: boolean };
+  readonly calm: Calm;
   readonly say: (text: string) => void;
 }

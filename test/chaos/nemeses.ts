@@ -53,7 +53,7 @@ export class Nemeses {
     await Promise.all(
       plan.map(async (fault) => {
         await this.#hold(fault.startMs - (performance.now() - startMs));
-        if (this.#context.over.aborted || this.#context.calm.wanted) return;
+        if (this.#context.over.aborted || this.#context.calm.isWanted) return;
         await this.#carryOut(fault);
       }),
     );
@@ -307,7 +307,7 @@ export class Nemeses {
     layer: Layer,
   ): Promise<readonly Member[] | undefined> {
     const untilMs = performance.now() + claimWithinMs;
-    for (;;) {
+    while (!this.#context.calm.isWanted) {
       const members = choose();
       if (members !== undefined) {
         for (const member of members) this.#claims.add(claimOf(member, layer));
@@ -316,6 +316,7 @@ export class Nemeses {
       if (performance.now() >= untilMs || this.#context.over.aborted) return undefined;
       await this.#hold(claimEveryMs);
     }
+    return undefined;
   }
 
   /** Waits, but not beyond the end of the run. */

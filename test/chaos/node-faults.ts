@@ -9,7 +9,7 @@ import { servingMs } from "./limits.js";
 import type { Fault, NodeFaultKind } from "./plan.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
 
-type Context = Pick<FaultContext, "nodes" | "cluster" | "over">;
+type Context = Pick<FaultContext, "nodes" | "cluster" | "over" | "calm">;
 type Hold = (durationMs: number) => Promise<void>;
 
 /** Affects data nodes until `hold` resolves. Returns a description, or undefined if it failed. */
@@ -45,11 +45,12 @@ export async function onDataNodes(
 }
 
 /** On a slow machine, the planned pause can end before the nodes have served a request. */
-async function untilServing({ nodes, cluster, over }: Context): Promise<void> {
+async function untilServing(context: Context): Promise<void> {
+  const { nodes, over } = context;
   await nodes.untilListening();
   const endMs = performance.now() + promotionWithinMs;
   while (performance.now() < endMs && !over.aborted) {
-    if ((await replicatedShards(cluster)).every(({ primary }) => primary !== undefined)) return;
+    if ((await readShards(context)).every(({ primary }) => primary !== undefined)) return;
     await wait(backOffMs);
   }
 }
@@ -59,7 +60,7 @@ async function untilServing({ nodes, cluster, over }: Context): Promise<void> {
  * meanwhile. The leader waits longer if all nodes are silent.
  */
 async function restartUnnoticed({ choice }: Fault, context: Context): Promise<string | undefined> {
-  const { nodes, cluster } = context;
+  const { nodes, cluster, calm } = context;
   const before = await chooseShard(choice, context);
   if (before?.primary === undefined) return undefined;
   const node = nodes.named(before.primary);
@@ -75,8 +76,8 @@ async function restartUnnoticed({ choice }: Fault, context: Context): Promise<st
   }
   const isRegistered = (): true | undefined =>
     nodes.countInLog(node, "registered") > registrationsCount || undefined;
-  await eventually(`${node.nodeId} registers again`, isRegistered, formWithinMs);
-  const after = (await replicatedShards(cluster)).find((one) => isSameShard(one, before));
+  await calm.ifSlow(() => eventually(`${node.nodeId} registers again`, isRegistered, formWithinMs));
+  const after = (await readShards(context)).find((one) => isSameShard(one, before));
   if (after?.term !== before.term) return undefined;
   return `${node.nodeId} is still the primary of ${nameOf(before)} in term ${String(after.term)}`;
 }
@@ -87,7 +88,7 @@ async function killTwice(
   context: Context,
   hold: Hold,
 ): Promise<string | undefined> {
-  const { nodes, cluster, over } = context;
+  const { nodes, over } = context;
   const before = await chooseShard(choice, context);
   if (before?.primary === undefined) return undefined;
   const first = nodes.named(before.primary);
@@ -96,7 +97,7 @@ async function killTwice(
   let successor: string | undefined;
   while (successor === undefined && performance.now() < endMs && !over.aborted) {
     await hold(promotionPollMs);
-    const after = (await replicatedShards(cluster)).find((one) => isSameShard(one, before));
+    const after = (await readShards(context)).find((one) => isSameShard(one, before));
     if (after?.primary !== first.nodeId) successor = after?.primary;
   }
   const targets = successor === undefined ? [first] : [first, nodes.named(successor)];
@@ -111,7 +112,7 @@ async function killTwice(
 async function chooseShard(choice: number, context: Context): Promise<ShardPlace | undefined> {
   const endMs = performance.now() + promotionWithinMs;
   while (performance.now() < endMs && !context.over.aborted) {
-    const all = await replicatedShards(context.cluster);
+    const all = await readShards(context);
     const shards = all.filter(({ primary }) => primary !== undefined);
     const most = Math.max(2, ...shards.map(({ started }) => started.length));
     const best = shards.filter(({ started }) => started.length === most);
@@ -119,6 +120,10 @@ async function chooseShard(choice: number, context: Context): Promise<ShardPlace
     await wait(backOffMs);
   }
   return undefined;
+}
+
+function readShards({ cluster, calm }: Context): Promise<ShardPlace[]> {
+  return calm.ifSlow(() => replicatedShards(cluster));
 }
 
 function nameOf({ index, shard }: ShardPlace): string {

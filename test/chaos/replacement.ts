@@ -7,12 +7,11 @@ import { setTimeout as wait } from "node:timers/promises";
 
 import { eventually } from "../support/processes.js";
 import type { ChaosCluster, Member } from "./cluster.js";
-import { adminTimeoutMs, healWithinMs, replaceWithinMs } from "./limits.js";
+import { adminTimeoutMs, calmAfterMs, healWithinMs, replaceWithinMs } from "./limits.js";
 import type { FaultContext } from "./fault-context.js";
 import { listMembers, replaceMember, textOf, type ListedMember } from "./operator.js";
 
 const lookEveryMs = 300;
-const calmAfterMs = 12_000;
 
 /** Replaces `old`. Returns a description, or undefined if it failed and nothing changed. */
 export async function replace(old: Member, context: FaultContext): Promise<string | undefined> {
@@ -49,14 +48,12 @@ export async function replaceWiped(
   const newcomer = cluster.join(place);
   const wiped = await cluster.wipe(old);
   const ended = `${old.nodeId} with a wiped disk ends for good`;
-  await eventually(ended, () => (wiped.gone ? true : undefined), healWithinMs);
+  await calm.ifSlow(() => eventually(ended, () => wiped.gone || undefined, healWithinMs));
   if (cluster.hasLog(wiped)) cluster.addFinding(`${old.nodeId} took part after its disk was wiped`);
-  const shouldContinue = (tookMs: number): boolean => {
-    calm.wanted = tookMs > calmAfterMs;
-    return tookMs < healWithinMs;
-  };
-  const why = await askUntilListed({ old: wiped, newcomer, cluster, shouldContinue });
-  calm.wanted = false;
+  const shouldContinue = (tookMs: number): boolean => tookMs < healWithinMs;
+  const why = await calm.ifSlow(() =>
+    askUntilListed({ old: wiped, newcomer, cluster, shouldContinue }),
+  );
   if (why !== undefined) throw new Error(`${old.nodeId}, wiped, was never replaced: ${why}`);
   return finish(wiped, newcomer, context);
 }
@@ -90,19 +87,15 @@ async function askUntilListed(replacement: {
  */
 async function finish(old: Member, newcomer: Member, context: FaultContext): Promise<string> {
   const { cluster, calm } = context;
-  const startMs = performance.now();
-  try {
+  const endMs = performance.now() + calmAfterMs + healWithinMs;
+  await calm.ifSlow(async () => {
     while (!(await hasTakenOver(old, newcomer, cluster))) {
-      const tookMs = performance.now() - startMs;
-      if (tookMs > calmAfterMs) calm.wanted = true;
-      if (tookMs > calmAfterMs + healWithinMs) {
+      if (performance.now() > endMs) {
         throw new Error(`${newcomer.nodeId} was taken in and never got the place of ${old.nodeId}`);
       }
       await wait(lookEveryMs);
     }
-  } finally {
-    calm.wanted = false;
-  }
+  });
   await cluster.discard(old);
   return `${old.nodeId} by ${newcomer.nodeId}`;
 }
@@ -143,14 +136,11 @@ async function listed(cluster: ChaosCluster): Promise<readonly ListedMember[] | 
   return undefined;
 }
 
-/** Returns the members. Other faults pause until a member has listed them. */
-async function listedForSure({ cluster, calm }: FaultContext): Promise<readonly ListedMember[]> {
-  calm.wanted = true;
-  try {
-    return await eventually("the members are listed", () => listed(cluster), healWithinMs);
-  } finally {
-    calm.wanted = false;
-  }
+/** Waits until a member responds with the list of members. */
+function listedForSure({ cluster, calm }: FaultContext): Promise<readonly ListedMember[]> {
+  return calm.ifSlow(() =>
+    eventually("the members are listed", () => listed(cluster), healWithinMs),
+  );
 }
 
 /** Waits until a call with a lost response has timed out and can have no more effect. */
