@@ -19,6 +19,7 @@ import { openLoneMember, type MemberReport, type Opened } from "./lone-member.js
 import { residentOf } from "./memory.js";
 import { formatMs, type Part } from "./report.js";
 import { percentile } from "./statistics.js";
+import { stopBetweenSlices } from "./turns.js";
 
 const startsCount = 4_000;
 const warmUpCount = 600;
@@ -37,20 +38,24 @@ process.on("exit", () => {
 });
 
 /**
- * `npm run bench -- scale`. It gives no turns to another build, because V8 returns memory during
- * idle seconds.
+ * `npm run bench -- scale`. Two builds alternate in all phases, because V8 returns memory during
+ * idle seconds, which would favour a build that waits.
  */
 export async function benchScale(run: Run): Promise<Part> {
   run.say("filling members with 10 000 and 500 000 shards");
   const directories = [await fill(run, small), await fill(run, large)] as const;
-  const few = await LoneMember.start(run, directories[0]);
+  await run.giveTurn?.();
+  // The slow start comes first, so that no member is idle for long.
   const many = await LoneMember.start(run, directories[1]);
+  const few = await LoneMember.start(run, directories[0]);
   run.say("starting shards in both, by turns");
   await few.startSome(warmUpCount);
+  await run.giveTurn?.();
   await many.startSome(warmUpCount);
   const fewMs: number[] = [];
   const manyMs: number[] = [];
   while (manyMs.length < startsCount) {
+    await run.giveTurn?.();
     fewMs.push(...(await few.startSome(startsPerTurnCount)));
     manyMs.push(...(await many.startSome(startsPerTurnCount)));
   }
@@ -156,7 +161,7 @@ class LoneMember {
   }
 
   /** Another build needs its sources beside its `dist/`. */
-  static async start({ lifetime, build }: Run, dataDir: string): Promise<LoneMember> {
+  static async start({ lifetime, build, giveTurn }: Run, dataDir: string): Promise<LoneMember> {
     const own = fileURLToPath(new URL("./lone-member.ts", import.meta.url));
     const program = build === undefined ? own : join(build, "test/bench/lone-member.ts");
     const child = fork(program, [dataDir]);
@@ -164,9 +169,12 @@ class LoneMember {
       child.kill("SIGKILL");
     };
     lifetime.add({ close: kill, killNow: kill });
-    const first = await reportOf(child);
+    const report = reportOf(child);
+    // The member's own clock also counts the turns of the other build.
+    const ranMs = giveTurn && (await stopBetweenSlices(child, giveTurn, report));
+    const first = await report;
     assert("openedMs" in first, "it opens first");
-    return new LoneMember(child, first);
+    return new LoneMember(child, { ...first, openedMs: ranMs ?? first.openedMs });
   }
 
   get pid(): number {

@@ -2,12 +2,17 @@
  * Lets the loads of two builds take turns. The speed of a shared machine changes several times in a
  * second, so only short turns give both builds the same conditions.
  */
+import type { ChildProcess } from "node:child_process";
+import { setTimeout as wait } from "node:timers/promises";
+
 import { createRandom, type Random } from "../../src/base/random.js";
 
 /** Ends a step of a task, and resolves when its next step may run. */
 export type GiveTurn = () => Promise<void>;
 
 const sliceMs = 50;
+/** Enough for a minute. Both tasks take all of these steps, so that their later steps match. */
+const stoppingSlicesCount = 1200;
 
 interface Waiting {
   /** Number of times that the task has called `giveTurn`. */
@@ -75,6 +80,32 @@ export async function runInSlices(
     tookMs += performance.now() - startMs;
     await giveTurn?.();
   }
+  return tookMs;
+}
+
+/**
+ * Waits for `work` of a process, which is stopped while the other task has its turn.
+ * @returns The time in ms for which the process ran until `work` ended.
+ */
+export async function stopBetweenSlices(
+  child: Pick<ChildProcess, "kill">,
+  giveTurn: GiveTurn,
+  work: Promise<unknown>,
+): Promise<number> {
+  const done = work.then(() => true);
+  let tookMs = 0;
+  let isDone = false;
+  for (let slice = 0; slice < stoppingSlicesCount || !isDone; slice += 1) {
+    if (!isDone) {
+      child.kill("SIGCONT");
+      const startMs = performance.now();
+      isDone = await Promise.race([done, wait(sliceMs, false)]);
+      tookMs += performance.now() - startMs;
+      child.kill("SIGSTOP");
+    }
+    await giveTurn();
+  }
+  child.kill("SIGCONT");
   return tookMs;
 }
 

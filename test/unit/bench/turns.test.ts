@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 
 import { expect, it, onTestFinished, vi } from "vitest";
 
-import { runInSlices, Turns } from "../../bench/turns.js";
+import { runInSlices, stopBetweenSlices, Turns } from "../../bench/turns.js";
 
 /** Runs two tasks, of which the first fails at its end, and returns the order of their steps. */
 async function traceOf(firstStepsCount: number, secondStepsCount: number): Promise<string> {
@@ -56,4 +56,24 @@ it("the duration of a benchmark load excludes the turns of the other build", asy
   });
   expect(slicesMs).toEqual([40, 40, 40]);
   expect(tookMs).toBe(123);
+});
+
+it("a measured process is stopped during each turn of the other build, and runs again at the end", async () => {
+  let signal: unknown;
+  const kill = (sent: unknown): boolean => Boolean((signal = sent));
+  const turnsCountOf = async (slicesCount: number): Promise<number> => {
+    const work = Promise.withResolvers<undefined>();
+    let turnsCount = 0;
+    const giveTurn = (): Promise<void> => {
+      expect(signal).toBe("SIGSTOP");
+      turnsCount += 1;
+      if (turnsCount === slicesCount) work.resolve(undefined);
+      return Promise.resolve();
+    };
+    await stopBetweenSlices({ kill }, giveTurn, work.promise);
+    expect(signal).toBe("SIGCONT");
+    return turnsCount;
+  };
+  // With different numbers of turns, the later steps of the two builds would not match.
+  expect(await turnsCountOf(1)).toBe(await turnsCountOf(3));
 });
