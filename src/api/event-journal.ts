@@ -121,7 +121,8 @@ export class EventJournal {
 function positionOf(event: JournalEvent, entries: readonly Entry[]): number | undefined {
   let [low, high] = [0, entries.length];
   while (low < high) {
-    const middle = (low + high) >>> 1;
+    // Most events are the newest, so the search begins with the last entry.
+    const middle = high === entries.length ? high - 1 : (low + high) >>> 1;
     const { atMs, subject, text } = assertDefined(entries[middle], "it is in range").event;
     const order =
       event.atMs - atMs ||
