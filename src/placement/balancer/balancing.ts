@@ -35,10 +35,12 @@ type Stage = "to_average" | "fill" | "any";
 export function* planBalancing(draft: PlacementDraft, shortages: Shortages): Steps<void> {
   const balancer = new Balancer(draft, shortages);
   yield* runStages(balancer);
-  if (draft.workloads?.hasSparedCopies !== true) return;
-  // The first run skipped ("spared") copies with a high workload, so a second run may move them.
-  draft.workloads.sparesBusyCopies = false;
-  yield* runStages(balancer);
+  if (draft.workloads?.hasSparedCopies === true) {
+    // The first run skipped ("spared") copies with a high workload, so a second run may move them.
+    draft.workloads.sparesBusyCopies = false;
+    yield* runStages(balancer);
+  }
+  draft.hasUnevenNodes = balancer.hasUnevenNodes();
 }
 
 function* runStages(balancer: Balancer): Steps<void> {
@@ -122,10 +124,14 @@ class Balancer {
     }
   }
 
+  hasUnevenNodes(): boolean {
+    return this.#gainBound() >= gainMin;
+  }
+
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
     const hasPlacedCopies = index.unassignedCount > 0 || index.hasLeavers;
     if (!hasPlacedCopies && (which === "placed" || !this.#mayMoveAny(index))) return false;
-    const isMarked = index.needsCheck || index.awaitsBalancing;
+    const isMarked = index.needsCheck || index.awaitsBalancing || index.awaitsEvenNodes;
     if (!hasPlacedCopies && !isMarked && gainBound < gainMin) return false;
     if (index.mostHere === Infinity) this.#draft.enter(index);
     const share = this.#draft.shareOf(index);

@@ -59,6 +59,8 @@ export class IndexColumns {
   awaitsBalancing = false;
   /** True if a node without capacity has rejected a move for balance (see shortages.ts). */
   awaitsCapacity = false;
+  /** True if all checks since the last change saw uneven nodes, which can hide a useful move. */
+  awaitsEvenNodes = false;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;
   mostPrimariesHere: number = Infinity;

@@ -130,7 +130,10 @@ export class Planner {
   #markIndicesToRecheck(draft: PlacementDraft): void {
     const isIncomplete = !draft.mayBalance || draft.hasPostponedBalancing;
     for (const index of this.#model.indices) {
-      index.awaitsBalancing = isIncomplete && (index.awaitsBalancing || index.needsCheck);
+      const isMarked = index.awaitsBalancing || index.needsCheck;
+      index.awaitsBalancing = isIncomplete && isMarked;
+      index.awaitsEvenNodes =
+        (isIncomplete || draft.hasUnevenNodes) && (isMarked || index.awaitsEvenNodes);
       index.needsCheck = false;
     }
     for (const { index } of draft.relocations) index.needsCheck = true;

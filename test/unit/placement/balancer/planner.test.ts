@@ -334,6 +334,21 @@ describe("an unchanged index is balanced by a later plan", () => {
     }
   });
 
+  it("if its only target had too many copies during the first plan", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(2);
+    addIndexOn(cluster, "a", 8, ["n000"]);
+    for (let i = 0; i < 30; i += 1) addIndexOn(cluster, `b${String(i)}`, 1, ["n001"]);
+    cluster.disks.set("n000", { totalBytes: 1_000, usedBytes: 870 });
+    const planner = plannerOf(cluster);
+    expect(settle(cluster, planner)).toEqual([]);
+    const disk = { totalBytes: 1_000, usedBytes: 100 };
+    cluster.disks.set("n000", disk);
+    planner.feed([{ kind: "stats", nodeId: "n000", disk, cpuLoad: undefined }]);
+    expect(settle(cluster, planner).map(({ indexName }) => indexName)).toContain("a");
+    expect(planToEnd(plannerOf(cluster)).moves).toEqual([]);
+  });
+
   it("if the disks had no space during the first plan", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
