@@ -201,7 +201,7 @@ export class PlacementDraft {
     this.#indexRules = rules;
     this.#useSpread(index);
     this.share = this.shareOf(index);
-    this.#isMeanCpuLow = this.#isMeanCpuLowFor(rules);
+    this.#isMeanCpuLow = this.isMeanCpuLowFor(rules);
     this.#nodesWithStaleFiles = this.#staleNodes(index);
   }
 
@@ -463,7 +463,7 @@ export class PlacementDraft {
     return this.#isMeanCpuLow && isBusy(this.model.nodes.entries[node]?.cpuLoad);
   }
 
-  #isMeanCpuLowFor(rules: IndexRules): boolean {
+  isMeanCpuLowFor(rules: IndexRules): boolean {
     let isCalm = this.#isMeanCpuLowByRules.get(rules);
     if (isCalm === undefined) {
       const { entries } = this.model.nodes;

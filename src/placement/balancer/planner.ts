@@ -39,7 +39,7 @@ import { planSwapping } from "./swapping.js";
 export class Planner {
   readonly #model = new Model();
   readonly #packer = new Packer();
-  readonly #shortages = new Shortages();
+  #shortages = new Shortages();
   #rules: CompiledRules | undefined;
   #rulesEra = -1;
   #draft: PlacementDraft | undefined;
@@ -70,6 +70,8 @@ export class Planner {
       this.#rules = new CompiledRules(model);
       this.#rulesEra = model.topologyEra;
       for (const index of model.indices) index.needsCheck = true;
+      // The shortages refer to the previous rules. The checks record the remaining ones again.
+      this.#shortages = new Shortages();
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
     this.#shortages.markIndicesIfEnded(this.#draft);

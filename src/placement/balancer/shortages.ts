@@ -4,6 +4,7 @@
  * So each plan checks only these nodes, and checks the indices again when a shortage has ended.
  */
 import { isBusy } from "../rules/capacity.js";
+import type { IndexRules } from "./compiled-rules.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
 type Shortage = (draft: PlacementDraft, node: number) => boolean;
@@ -26,6 +27,8 @@ export class Shortages {
   }));
   /** By node number: the size of the smallest copy that did not fit on the disk. */
   readonly #neededBytes = new Map<number, number>();
+  /** Rules of the indices that avoid a busy CPU, but only while the mean CPU usage is low. */
+  readonly #rulesWithLowCpu = new Set<IndexRules>();
 
   /** Records the shortages of a node that has rejected the copy `at` of the current index. */
   noteRejection(draft: PlacementDraft, at: number, node: number): void {
@@ -35,6 +38,7 @@ export class Shortages {
       nodes.add(node);
       index.awaitsCapacity = true;
     }
+    if (draft.lacksCpu(node)) this.#rulesWithLowCpu.add(draft.indexRules);
     const bytes = index.bytesOf(index.shardOf(at));
     if (draft.isBelowLow(node, bytes)) return;
     this.#neededBytes.set(node, Math.min(bytes, this.#neededBytes.get(node) ?? Infinity));
@@ -49,6 +53,7 @@ export class Shortages {
     if (!this.#hasAnyEnded(draft)) return;
     for (const { nodes } of this.#kinds) nodes.clear();
     this.#neededBytes.clear();
+    this.#rulesWithLowCpu.clear();
     for (const index of draft.model.indices) {
       index.awaitsBalancing ||= index.awaitsCapacity;
       index.awaitsCapacity = false;
@@ -58,6 +63,7 @@ export class Shortages {
   #hasAnyEnded(draft: PlacementDraft): boolean {
     return (
       this.#kinds.some(({ applies, nodes }) => [...nodes].some((node) => !applies(draft, node))) ||
+      [...this.#rulesWithLowCpu].some((rules) => !draft.isMeanCpuLowFor(rules)) ||
       [...this.#neededBytes].some(([node, bytes]) => draft.isBelowLow(node, bytes))
     );
   }

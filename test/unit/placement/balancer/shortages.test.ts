@@ -11,6 +11,7 @@ const indicesCount = 40;
 const shardsCount = 8;
 const copiesPerNode = (indicesCount * shardsCount) / 2;
 const pair = ["n000", "n001"];
+const idleNodeIds = ["a", "b", "c", "d"];
 
 /** Both nodes have equally many copies, but each index is on only one of them. */
 function skewedCluster(): PlannedCluster {
@@ -40,9 +41,19 @@ function disksAt(usedBytes: number): FeedItem[] {
   return pair.map((nodeId) => ({ kind: "stats", nodeId, disk, cpuLoad: undefined }));
 }
 
-function cpusAt(cpuPercent: number): FeedItem[] {
+function cpusAt(cpuPercent: number, nodeIds = pair): FeedItem[] {
   const cpuLoad = { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
-  return pair.map((nodeId) => ({ kind: "stats", nodeId, disk: undefined, cpuLoad }));
+  return nodeIds.map((nodeId) => ({ kind: "stats", nodeId, disk: undefined, cpuLoad }));
+}
+
+function plannerWithBusyCpus(): Planner {
+  const cluster = skewedCluster();
+  // The idle nodes keep the mean CPU usage low. They are not ready to receive copies.
+  for (const nodeId of idleNodeIds) {
+    cluster.addNode(nodeId);
+    cluster.unreportedNodes.add(nodeId);
+  }
+  return blockedPlanner(cluster, [...cpusAt(0, idleNodeIds), ...cpusAt(95)]);
 }
 
 function limitedCluster(): PlannedCluster {
@@ -122,14 +133,11 @@ describe("a later plan balances the indices with rejected moves", () => {
   });
 
   it("once the CPUs are no longer busy", () => {
-    const cluster = skewedCluster();
-    // The idle nodes keep the mean CPU usage low. They are not ready to receive copies.
-    for (const nodeId of ["a", "b", "c", "d"]) {
-      cluster.addNode(nodeId);
-      cluster.unreportedNodes.add(nodeId);
-      cluster.cpuLoad.set(nodeId, { cpuPercent: 0, searchPerSec: 0, indexingPerSec: 0 });
-    }
-    expect(movesAfter(blockedPlanner(cluster, cpusAt(95)), cpusAt(10))).toBeGreaterThan(0);
+    expect(movesAfter(plannerWithBusyCpus(), cpusAt(10))).toBeGreaterThan(0);
+  });
+
+  it("once the mean CPU usage is high too", () => {
+    expect(movesAfter(plannerWithBusyCpus(), cpusAt(80, idleNodeIds))).toBeGreaterThan(0);
   });
 
   it("once the nodes that their targets replace are empty", () => {
