@@ -1,5 +1,5 @@
 /** The context that every fault of a chaos run receives. */
-import type { Calm } from "./calm.js";
+import type { FaultSuspension } from "./fault-suspension.js";
 import type { ChaosCluster } from "./cluster.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 
@@ -8,6 +8,6 @@ export interface FaultContext {
   readonly nodes: ChaosDataNodes;
   /** Aborted when the run ends, so that all faults are undone early. */
   readonly over: AbortSignal;
-  readonly calm: Calm;
+  readonly suspension: FaultSuspension;
   readonly say: (text: string) => void;
 }

@@ -11,7 +11,7 @@ import { assertDefined } from "../../src/base/assert.js";
 import { formatIndexHistory, judgeIndexHistory } from "../linearizability/index-history.js";
 import { eventually } from "../support/processes.js";
 import { createOnce, readMany } from "./calls.js";
-import { Calm } from "./calm.js";
+import { FaultSuspension } from "./fault-suspension.js";
 import { ChaosCluster, grpcAddress } from "./cluster.js";
 import { ChaosDataNodes } from "./data-nodes.js";
 import { DevNodeDocuments } from "./dev-node-documents.js";
@@ -188,7 +188,13 @@ async function runUnderFaults(
     const seconds = ((recorder.now() - startNs) / nsPerMs / 1000).toFixed(1);
     print(`${seconds.padStart(8)} s  ${text}`);
   };
-  const nemeses = new Nemeses({ cluster, nodes, over: over.signal, calm: new Calm(), say });
+  const nemeses = new Nemeses({
+    cluster,
+    nodes,
+    over: over.signal,
+    suspension: new FaultSuspension(),
+    say,
+  });
   const clients = Promise.all([
     runClients({
       addresses: () => addressesOf(run),

@@ -68,8 +68,10 @@ export const restartAfterMs = 300;
 /** Time limits for a cluster to form, and to agree after the last fault. */
 export const formWithinMs = 30_000;
 export const healWithinMs = 60_000;
-/** A step that needs a leader runs under new faults for this long. The rest of its limit is calm. */
-export const calmAfterMs = 12_000;
+/** Time after which a step that needs a leader suspends new faults. */
+export const suspendAfterMs = 12_000;
+/** Shorter, so that running faults and one failed attempt still end within `formWithinMs`. */
+export const registrationSuspendAfterMs = 4000;
 /** Time limits for an operator's call and for a replacement. */
 export const adminTimeoutMs = 8000;
 export const replaceWithinMs = 25_000;

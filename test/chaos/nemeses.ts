@@ -53,8 +53,10 @@ export class Nemeses {
     await Promise.all(
       plan.map(async (fault) => {
         await this.#hold(fault.startMs - (performance.now() - startMs));
-        if (this.#context.over.aborted || this.#context.calm.isWanted) return;
-        await this.#carryOut(fault);
+        const { over, suspension, say } = this.#context;
+        if (over.aborted) return;
+        if (suspension.isActive) say(`${fault.kind} is skipped: another fault waits for a leader`);
+        else await this.#carryOut(fault);
       }),
     );
   }
@@ -260,8 +262,8 @@ export class Nemeses {
           why = textOf(thrown);
         }
       }
-      if (this.#context.over.aborted) break;
       await this.#hold(transferRetryMs);
+      if (this.#context.over.aborted || this.#context.suspension.isActive) break;
     }
     this.#context.say(`leadership could not be transferred: ${why}`);
     return undefined;
@@ -307,7 +309,7 @@ export class Nemeses {
     layer: Layer,
   ): Promise<readonly Member[] | undefined> {
     const untilMs = performance.now() + claimWithinMs;
-    while (!this.#context.calm.isWanted) {
+    while (!this.#context.suspension.isActive) {
       const members = choose();
       if (members !== undefined) {
         for (const member of members) this.#claims.add(claimOf(member, layer));

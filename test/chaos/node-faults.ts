@@ -5,11 +5,11 @@ import { eventually } from "../support/processes.js";
 import type { DataNode } from "./data-nodes.js";
 import type { FaultContext } from "./fault-context.js";
 import { backOffMs, formWithinMs, promotionPollMs, promotionWithinMs } from "./limits.js";
-import { servingMs } from "./limits.js";
+import { registrationSuspendAfterMs, servingMs } from "./limits.js";
 import type { Fault, NodeFaultKind } from "./plan.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
 
-type Context = Pick<FaultContext, "nodes" | "cluster" | "over" | "calm">;
+type Context = Pick<FaultContext, "nodes" | "cluster" | "over" | "suspension">;
 type Hold = (durationMs: number) => Promise<void>;
 
 /** Affects data nodes until `hold` resolves. Returns a description, or undefined if it failed. */
@@ -22,7 +22,7 @@ export async function onDataNodes(
   const { nodes } = context;
   await untilServing(context);
   await hold(servingMs);
-  if (context.over.aborted) return undefined;
+  if (context.over.aborted || context.suspension.isActive) return undefined;
   if (kind === "node-restart") return restartUnnoticed(fault, context);
   if (kind === "node-kill-twice") return killTwice(fault, context, hold);
   const { all } = nodes;
@@ -60,7 +60,7 @@ async function untilServing(context: Context): Promise<void> {
  * meanwhile. The leader waits longer if all nodes are silent.
  */
 async function restartUnnoticed({ choice }: Fault, context: Context): Promise<string | undefined> {
-  const { nodes, cluster, calm } = context;
+  const { nodes, cluster, suspension } = context;
   const before = await chooseShard(choice, context);
   if (before?.primary === undefined) return undefined;
   const node = nodes.named(before.primary);
@@ -76,7 +76,10 @@ async function restartUnnoticed({ choice }: Fault, context: Context): Promise<st
   }
   const isRegistered = (): true | undefined =>
     nodes.countInLog(node, "registered") > registrationsCount || undefined;
-  await calm.ifSlow(() => eventually(`${node.nodeId} registers again`, isRegistered, formWithinMs));
+  await suspension.ifSlow(
+    () => eventually(`${node.nodeId} registers again`, isRegistered, formWithinMs),
+    registrationSuspendAfterMs,
+  );
   const after = (await readShards(context)).find((one) => isSameShard(one, before));
   if (after?.term !== before.term) return undefined;
   return `${node.nodeId} is still the primary of ${nameOf(before)} in term ${String(after.term)}`;
@@ -122,8 +125,8 @@ async function chooseShard(choice: number, context: Context): Promise<ShardPlace
   return undefined;
 }
 
-function readShards({ cluster, calm }: Context): Promise<ShardPlace[]> {
-  return calm.ifSlow(() => replicatedShards(cluster));
+function readShards({ cluster, suspension }: Context): Promise<ShardPlace[]> {
+  return suspension.ifSlow(() => replicatedShards(cluster));
 }
 
 function nameOf({ index, shard }: ShardPlace): string {

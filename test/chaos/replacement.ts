@@ -7,7 +7,7 @@ import { setTimeout as wait } from "node:timers/promises";
 
 import { eventually } from "../support/processes.js";
 import type { ChaosCluster, Member } from "./cluster.js";
-import { adminTimeoutMs, calmAfterMs, healWithinMs, replaceWithinMs } from "./limits.js";
+import { adminTimeoutMs, suspendAfterMs, healWithinMs, replaceWithinMs } from "./limits.js";
 import type { FaultContext } from "./fault-context.js";
 import { listMembers, replaceMember, textOf, type ListedMember } from "./operator.js";
 
@@ -42,16 +42,16 @@ export async function replaceWiped(
   old: Member,
   context: FaultContext,
 ): Promise<string | undefined> {
-  const { cluster, calm } = context;
+  const { cluster, suspension } = context;
   const place = cluster.sparePlace();
   if (place === undefined) return undefined;
   const newcomer = cluster.join(place);
   const wiped = await cluster.wipe(old);
   const ended = `${old.nodeId} with a wiped disk ends for good`;
-  await calm.ifSlow(() => eventually(ended, () => wiped.gone || undefined, healWithinMs));
+  await suspension.ifSlow(() => eventually(ended, () => wiped.gone || undefined, healWithinMs));
   if (cluster.hasLog(wiped)) cluster.addFinding(`${old.nodeId} took part after its disk was wiped`);
   const shouldContinue = (tookMs: number): boolean => tookMs < healWithinMs;
-  const why = await calm.ifSlow(() =>
+  const why = await suspension.ifSlow(() =>
     askUntilListed({ old: wiped, newcomer, cluster, shouldContinue }),
   );
   if (why !== undefined) throw new Error(`${old.nodeId}, wiped, was never replaced: ${why}`);
@@ -86,9 +86,9 @@ async function askUntilListed(replacement: {
  * first, so after some time other faults hold off.
  */
 async function finish(old: Member, newcomer: Member, context: FaultContext): Promise<string> {
-  const { cluster, calm } = context;
-  const endMs = performance.now() + calmAfterMs + healWithinMs;
-  await calm.ifSlow(async () => {
+  const { cluster, suspension } = context;
+  const endMs = performance.now() + suspendAfterMs + healWithinMs;
+  await suspension.ifSlow(async () => {
     while (!(await hasTakenOver(old, newcomer, cluster))) {
       if (performance.now() > endMs) {
         throw new Error(`${newcomer.nodeId} was taken in and never got the place of ${old.nodeId}`);
@@ -137,8 +137,8 @@ async function listed(cluster: ChaosCluster): Promise<readonly ListedMember[] | 
 }
 
 /** Waits until a member responds with the list of members. */
-function listedForSure({ cluster, calm }: FaultContext): Promise<readonly ListedMember[]> {
-  return calm.ifSlow(() =>
+function listedForSure({ cluster, suspension }: FaultContext): Promise<readonly ListedMember[]> {
+  return suspension.ifSlow(() =>
     eventually("the members are listed", () => listed(cluster), healWithinMs),
   );
 }

@@ -2,9 +2,10 @@
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 
 import { wire } from "../../../src/net/protocol/load.js";
-import { Calm } from "../../chaos/calm.js";
+import { FaultSuspension } from "../../chaos/fault-suspension.js";
 import type { FaultContext } from "../../chaos/fault-context.js";
-import { calmAfterMs } from "../../chaos/limits.js";
+import { suspendAfterMs } from "../../chaos/limits.js";
+import { Nemeses } from "../../chaos/nemeses.js";
 import { onDataNodes } from "../../chaos/node-faults.js";
 import { replaceWiped } from "../../chaos/replacement.js";
 import { MasterClient } from "../../support/master-client.js";
@@ -12,11 +13,11 @@ import { MasterClient } from "../../support/master-client.js";
 /** Nothing connects to it, because the calls of the clients are replaced. */
 const place = { address: "127.0.0.1" };
 let nowMs: number;
-let calm: Calm;
+let suspension: FaultSuspension;
 
 beforeEach(() => {
   nowMs = 0;
-  calm = new Calm();
+  suspension = new FaultSuspension();
   vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => {
     vi.restoreAllMocks();
@@ -25,26 +26,40 @@ beforeEach(() => {
 
 /** The simulated masters have a leader only while faults are suspended. Each call takes time. */
 function hasLeader(): boolean {
-  nowMs += calmAfterMs / 2;
-  return calm.isWanted;
+  const wasSuspended = suspension.isActive;
+  nowMs += suspendAfterMs / 2;
+  return wasSuspended;
 }
 
-function contextWith(fakes: { readonly cluster: object; readonly nodes?: object }): FaultContext {
-  return { ...fakes, calm, over: new AbortController().signal } as FaultContext;
+function contextWith(fakes: {
+  readonly cluster: object;
+  readonly nodes?: object;
+  readonly say?: object;
+}): FaultContext {
+  return { ...fakes, suspension, over: new AbortController().signal } as FaultContext;
 }
 
 it("new faults stay suspended until the last slow step has ended", async () => {
   const [first, second] = [Promise.withResolvers<number>(), Promise.withResolvers<number>()];
-  const steps = [calm.ifSlow(() => first.promise), calm.ifSlow(() => second.promise)];
-  nowMs = calmAfterMs - 1;
-  expect(calm.isWanted).toBe(false);
-  nowMs = calmAfterMs;
+  const steps = [suspension.ifSlow(() => first.promise), suspension.ifSlow(() => second.promise)];
+  nowMs = suspendAfterMs - 1;
+  expect(suspension.isActive).toBe(false);
+  nowMs = suspendAfterMs;
   first.resolve(1);
   expect(await steps[0]).toBe(1);
-  expect(calm.isWanted).toBe(true);
+  expect(suspension.isActive).toBe(true);
   second.reject(new Error("failed"));
   await expect(steps[1]).rejects.toThrow("failed");
-  expect(calm.isWanted).toBe(false);
+  expect(suspension.isActive).toBe(false);
+});
+
+it("a fault that is due during a suspension is skipped and reported", async () => {
+  const say = vi.fn();
+  const nemeses = new Nemeses(contextWith({ cluster: {}, say }));
+  const fault = { kind: "kill", startMs: 0, durationMs: 1, atLeader: false, choice: 0 } as const;
+  await suspension.ifSlow(() => nemeses.run([fault]), 0);
+  expect(say.mock.calls).toEqual([["kill is skipped: another fault waits for a leader"]]);
+  expect(nemeses.counts.get("kill")).toBe(0);
 });
 
 it("the restart of a data node completes if other faults have left the masters without a leader", async () => {
