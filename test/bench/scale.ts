@@ -164,17 +164,21 @@ class LoneMember {
   static async start({ lifetime, build, giveTurn }: Run, dataDir: string): Promise<LoneMember> {
     const own = fileURLToPath(new URL("./lone-member.ts", import.meta.url));
     const program = build === undefined ? own : join(build, "test/bench/lone-member.ts");
-    const child = fork(program, [dataDir]);
+    // Only the files of this build are in Node's compile cache, which would favour it.
+    const env = giveTurn && { ...process.env, NODE_DISABLE_COMPILE_CACHE: "1" };
+    const child = fork(program, [dataDir], { env: env ?? process.env });
     const kill = (): void => {
       child.kill("SIGKILL");
     };
     lifetime.add({ close: kill, killNow: kill });
-    const report = reportOf(child);
-    // The member's own clock also counts the turns of the other build.
-    const ranMs = giveTurn && (await stopBetweenSlices(child, giveTurn, report));
-    const first = await report;
-    assert("openedMs" in first, "it opens first");
-    return new LoneMember(child, { ...first, openedMs: ranMs ?? first.openedMs });
+    const opened = reportOf(child).then((first) => {
+      assert("openedMs" in first, "it opens first");
+      return first;
+    });
+    if (giveTurn === undefined) return new LoneMember(child, await opened);
+    const reportedMs = opened.then(({ openedMs }) => openedMs);
+    const openedMs = await stopBetweenSlices(child, giveTurn, reportedMs);
+    return new LoneMember(child, { ...(await opened), openedMs });
   }
 
   get pid(): number {

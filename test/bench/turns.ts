@@ -11,7 +11,7 @@ import { createRandom, type Random } from "../../src/base/random.js";
 export type GiveTurn = () => Promise<void>;
 
 const sliceMs = 50;
-/** Enough for a minute. Both tasks take all of these steps, so that their later steps match. */
+/** One minute in total. Both tasks take all of these slices, so that their later steps match. */
 const stoppingSlicesCount = 1200;
 
 interface Waiting {
@@ -85,28 +85,30 @@ export async function runInSlices(
 
 /**
  * Waits for `work` of a process, which is stopped while the other task has its turn.
- * @returns The time in ms for which the process ran until `work` ended.
+ * @param work Resolves with the duration of its measured part, which ends with it.
+ * @returns That duration without the time for which the process was stopped.
  */
 export async function stopBetweenSlices(
   child: Pick<ChildProcess, "kill">,
   giveTurn: GiveTurn,
-  work: Promise<unknown>,
+  work: Promise<number>,
 ): Promise<number> {
   const done = work.then(() => true);
-  let tookMs = 0;
+  const slices: (readonly [startMs: number, endMs: number])[] = [];
   let isDone = false;
   for (let slice = 0; slice < stoppingSlicesCount || !isDone; slice += 1) {
     if (!isDone) {
       child.kill("SIGCONT");
       const startMs = performance.now();
       isDone = await Promise.race([done, wait(sliceMs, false)]);
-      tookMs += performance.now() - startMs;
+      slices.push([startMs, performance.now()]);
       child.kill("SIGSTOP");
     }
     await giveTurn();
   }
   child.kill("SIGCONT");
-  return tookMs;
+  const fromMs = (slices.at(-1)?.[1] ?? 0) - (await work);
+  return slices.reduce((sum, [start, end]) => sum + Math.max(0, end - Math.max(start, fromMs)), 0);
 }
 
 /** Waits for `pause` while the other task has its turn, so that the pauses of both overlap. */

@@ -58,22 +58,36 @@ it("the duration of a benchmark load excludes the turns of the other build", asy
   expect(tookMs).toBe(123);
 });
 
-it("a measured process is stopped during each turn of the other build, and runs again at the end", async () => {
-  let signal: unknown;
-  const kill = (sent: unknown): boolean => Boolean((signal = sent));
-  const turnsCountOf = async (slicesCount: number): Promise<number> => {
-    const work = Promise.withResolvers<undefined>();
-    let turnsCount = 0;
+it("a measured process is stopped during the turns of the other build, which its time excludes", async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => {
+    clock.mockRestore();
+  });
+  const measure = async (slicesCount: number): Promise<readonly [number, number]> => {
+    const work = Promise.withResolvers<number>();
+    let [continuedCount, turnsCount, isStopped] = [0, 0, false];
+    const kill = (signal: unknown): boolean => {
+      isStopped = signal === "SIGSTOP";
+      if (isStopped) return true;
+      continuedCount += 1;
+      // Each slice takes 50 ms. The measured part starts 20 ms before the last turn.
+      queueMicrotask(() => (nowMs += 50));
+      if (continuedCount === slicesCount) work.resolve(20 + 1000 + 50);
+      return true;
+    };
     const giveTurn = (): Promise<void> => {
-      expect(signal).toBe("SIGSTOP");
+      expect(isStopped).toBe(true);
       turnsCount += 1;
-      if (turnsCount === slicesCount) work.resolve(undefined);
+      nowMs += 1000;
       return Promise.resolve();
     };
-    await stopBetweenSlices({ kill }, giveTurn, work.promise);
-    expect(signal).toBe("SIGCONT");
-    return turnsCount;
+    const tookMs = await stopBetweenSlices({ kill }, giveTurn, work.promise);
+    expect(isStopped).toBe(false);
+    return [tookMs, turnsCount];
   };
+  const [tookMs, turnsCount] = await measure(2);
+  expect(tookMs).toBe(20 + 50);
   // With different numbers of turns, the later steps of the two builds would not match.
-  expect(await turnsCountOf(1)).toBe(await turnsCountOf(3));
+  expect(await measure(4)).toEqual([tookMs, turnsCount]);
 });
