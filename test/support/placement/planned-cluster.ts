@@ -208,8 +208,8 @@ export class PlannedCluster {
     return this.#putCopy(move, { slot, role, allocationId, nodeId: move.toNode, state: "STARTED" });
   }
 
-  /** Places all copies almost evenly: each on the emptiest of a few random nodes. */
-  placeAll(random: Random, nodeIds: readonly string[] = [...this.nodes.keys()]): void {
+  /** Places all copies, or those of `onlyIndex`, each on the emptiest of a few random nodes. */
+  placeAll(random: Random, nodeIds: string[] = [...this.nodes.keys()], onlyIndex?: string): void {
     // Number of copies on each node, by its position in `nodeIds`.
     const counts = new Int32Array(nodeIds.length);
     const drawPosition = (taken: readonly number[]): number => {
@@ -223,6 +223,7 @@ export class PlannedCluster {
       return best;
     };
     for (const [name, index] of this.indices) {
+      if (onlyIndex !== undefined && name !== onlyIndex) continue;
       const shards = index.shards.map((shard) => {
         const taken: number[] = [];
         const copies = shard.copies.map(({ slot, role }): ShardCopy => {

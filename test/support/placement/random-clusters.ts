@@ -5,12 +5,18 @@
 import type { Random } from "../../../src/base/random.js";
 import type { ShardCopy, ShardRecord } from "../../../src/state/model/model.js";
 import type { DesiredMove, PlanResult } from "../../../src/placement/balancer/planner-port.js";
-import type { Planner } from "../../../src/placement/balancer/planner.js";
+import { Planner } from "../../../src/placement/balancer/planner.js";
 import { pick } from "../../sim/seeded.js";
 import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-cluster.js";
 
 const workUnitsPerStep = 1_000;
 const roundsMax = 200;
+
+export function plannerOf(cluster: PlannedCluster): Planner {
+  const planner = new Planner();
+  planner.feed(cluster.allFeedItems());
+  return planner;
+}
 
 /** Runs the planner, which works in short steps, until its plan is complete. */
 export function planToEnd(planner: Planner, nowMs = 0): PlanResult {

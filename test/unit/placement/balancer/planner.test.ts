@@ -3,11 +3,16 @@ import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
 import { limits } from "../../../../src/placement/limits.js";
-import { Planner } from "../../../../src/placement/balancer/planner.js";
+import type { Planner } from "../../../../src/placement/balancer/planner.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import type { ShardCopy } from "../../../../src/state/model/model.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
-import { carryOut, planToEnd, settle } from "../../../support/placement/random-clusters.js";
+import {
+  carryOut,
+  plannerOf,
+  planToEnd,
+  settle,
+} from "../../../support/placement/random-clusters.js";
 
 const mebibyte = 1024 * 1024;
 
@@ -387,12 +392,6 @@ function settled(
   const planner = plannerOf(cluster);
   settle(cluster, planner);
   return { cluster, planner };
-}
-
-function plannerOf(cluster: PlannedCluster): Planner {
-  const planner = new Planner();
-  planner.feed(cluster.allFeedItems());
-  return planner;
 }
 
 function placesOf(moves: readonly DesiredMove[]): DesiredMove[] {

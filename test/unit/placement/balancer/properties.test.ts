@@ -19,13 +19,13 @@ import type { CopyQuestion } from "../../../../src/placement/rules/decision.js";
 import { rules } from "../../../../src/placement/rules/rule-table.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
-import { Planner } from "../../../../src/placement/balancer/planner.js";
 import { isUnassignedByNodeLoss } from "../../../../src/state/nodes/mass-loss.js";
 import type { NodeRecord, ShardRecord } from "../../../../src/state/model/model.js";
 import type { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import {
   carryOut,
   mixedCluster,
+  plannerOf,
   planToEnd,
   settle,
   uniformCluster,
@@ -284,12 +284,6 @@ function spreadWithout(cluster: PlannedCluster, nodeId: string): number {
 function each(check: (seed: number) => void, count = seedsCount): void {
   expect(count).toBeGreaterThan(0);
   for (let seed = 1; seed <= count; seed += 1) check(seed);
-}
-
-function plannerOf(cluster: PlannedCluster): Planner {
-  const planner = new Planner();
-  planner.feed(cluster.allFeedItems());
-  return planner;
 }
 
 function isOfCopies({ kind }: DesiredMove): boolean {

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
 import type { FeedItem } from "../../../../src/placement/balancer/planner-port.js";
-import { Planner } from "../../../../src/placement/balancer/planner.js";
+import type { Planner } from "../../../../src/placement/balancer/planner.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
-import { planToEnd } from "../../../support/placement/random-clusters.js";
+import { plannerOf, planToEnd } from "../../../support/placement/random-clusters.js";
 
 const indicesCount = 40;
 const shardsCount = 8;
@@ -22,16 +22,14 @@ function skewedCluster(): PlannedCluster {
 }
 
 function addIndexOn(cluster: PlannedCluster, name: string, nodeId: string, tier = ""): void {
-  const alone = new PlannedCluster();
-  alone.addIndex(name, shardsCount, { replicas: 0, tier });
-  alone.placeAll(createRandom(1), [nodeId]);
-  for (const index of alone.indices.values()) cluster.indices.set(name, index);
+  cluster.addIndex(name, shardsCount, { replicas: 0, tier });
+  cluster.placeAll(createRandom(1), [nodeId], name);
 }
 
 /** Returns a planner whose first plan has found no allowed move. */
 function blockedPlanner(cluster: PlannedCluster, items: readonly FeedItem[] = []): Planner {
-  const planner = new Planner();
-  planner.feed([...cluster.allFeedItems(), ...items]);
+  const planner = plannerOf(cluster);
+  planner.feed(items);
   expect(planToEnd(planner).moves).toEqual([]);
   return planner;
 }
