@@ -23,9 +23,12 @@ import type { PlacementDraft } from "./placement-draft.js";
 
 export function* planLeaving(draft: PlacementDraft): Steps<void> {
   const { indices } = draft.model;
+  // Copies of one index can raise a node above the limit, and then those of any index may leave.
+  const copiesMax = draft.rules.settings.totalShardsPerNode;
+  const isAboveLimit = copiesMax > 0 && draft.staying.some((count) => count > copiesMax);
   for (const index of indices) {
     draft.spent += 1;
-    if (!index.needsCheck && !index.hasLeavers) continue;
+    if (!index.needsCheck && !index.hasLeavers && !isAboveLimit) continue;
     if (!mayHaveLeavers(draft, index)) {
       index.hasLeavers = false;
       continue;
