@@ -40,7 +40,6 @@ export function* planBalancing(draft: PlacementDraft, shortages: Shortages): Ste
     draft.workloads.sparesBusyCopies = false;
     yield* runStages(balancer);
   }
-  draft.hasUnevenNodes = balancer.hasUnevenNodes();
 }
 
 function* runStages(balancer: Balancer): Steps<void> {
@@ -74,6 +73,7 @@ class Balancer {
    * the other nodes, because filling that node may even them out anyway.
    */
   #isFilling = false;
+  #spreadGainMax = 0;
   readonly #draft: PlacementDraft;
   readonly #shortages: Shortages;
   readonly #nodes: readonly number[];
@@ -116,7 +116,10 @@ class Balancer {
       draft.spent += 1;
       if (!this.#mayImprove(index, run.which, gainBound)) continue;
       draft.enter(index);
+      this.#spreadGainMax = 0;
       yield* this.#balanceIndex(index, run);
+      const isComplete = stage === "any" && run.which === "all" && draft.mayBalance;
+      if (isComplete) draft.spreadGains.set(index, this.#spreadGainMax);
       yield;
       if (this.movesCount === movesCount) continue;
       movesCount = this.movesCount;
@@ -124,15 +127,11 @@ class Balancer {
     }
   }
 
-  hasUnevenNodes(): boolean {
-    return this.#gainBound() >= gainMin;
-  }
-
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
     const hasPlacedCopies = index.unassignedCount > 0 || index.hasLeavers;
     if (!hasPlacedCopies && (which === "placed" || !this.#mayMoveAny(index))) return false;
-    const isMarked = index.needsCheck || index.awaitsBalancing || index.awaitsEvenNodes;
-    if (!hasPlacedCopies && !isMarked && gainBound < gainMin) return false;
+    const isMarked = index.needsCheck || index.awaitsBalancing;
+    if (!hasPlacedCopies && !isMarked && gainBound + index.spreadGainMax < gainMin) return false;
     if (index.mostHere === Infinity) this.#draft.enter(index);
     const share = this.#draft.shareOf(index);
     // Skips the index if even the best possible move would gain too little.
@@ -176,7 +175,7 @@ class Balancer {
       const acceptsMore = int(draft.here, target) < share && this.#isTarget(target, stage);
       const found = acceptsMore ? this.#bestMove(index, { cells, target, stage }) : "blocked";
       yield;
-      if (found === "hopeless") targets = inOtherTiers(draft, targets, target);
+      if (found === "hopeless") targets = stillUseful(draft, targets, target);
       else if (found === "blocked") targets.splice(targetPosition, 1);
       else this.#move(index, { ...found, target, cells });
     }
@@ -270,7 +269,7 @@ class Balancer {
   /**
    * Returns the position in `cells` of the copy whose move to the target has the highest gain.
    * `blocked`: the rules reject all copies with a gain. `hopeless`: no copy has a gain, so targets
-   * of the same tier with a higher cost need no check.
+   * of the same tier need no check, unless they have fewer copies of the index.
    */
   #bestMove(
     index: IndexColumns,
@@ -278,6 +277,7 @@ class Balancer {
   ): { readonly position: number; readonly gain: number } | "blocked" | "hopeless" {
     const draft = this.#draft;
     const { cells, target, stage } = options;
+    const { here, share } = draft;
     let best = -Infinity;
     let position = -1;
     let isHopeless = true;
@@ -288,7 +288,11 @@ class Balancer {
       if (from === target || !this.#isSource(from, target, stage)) continue;
       const size = draft.sizeOf(index, index.shardOf(at));
       let gain = draft.gain(from, size) - draft.cost(target, size);
-      if (gain < gainMin) continue;
+      if (gain < gainMin) {
+        const spread = crowding(int(here, from) - 1, share) - crowding(int(here, target), share);
+        this.#spreadGainMax = Math.max(this.#spreadGainMax, spread);
+        continue;
+      }
       isHopeless = false;
       // Of equally good moves, prefer a small copy and a replica. Large copies that stay can later
       // even out the sizes of other nodes.
@@ -337,9 +341,10 @@ function isPlacedByPlan(cells: Int32Array, at: number): boolean {
   return stateOf(int(cells, at + flagsAt)) !== cellStates.none;
 }
 
-function inOtherTiers({ rules }: PlacementDraft, nodes: readonly number[], than: number): number[] {
+/** Returns the nodes in other tiers than `than`, or with fewer copies of the current index. */
+function stillUseful({ rules, here }: PlacementDraft, nodes: number[], than: number): number[] {
   const tier = int(rules.tierOf, than);
-  return nodes.filter((node) => int(rules.tierOf, node) !== tier);
+  return nodes.filter((n) => int(rules.tierOf, n) !== tier || int(here, n) < int(here, than));
 }
 
 function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {

@@ -59,8 +59,8 @@ export class IndexColumns {
   awaitsBalancing = false;
   /** True if a node without capacity has rejected a move for balance (see shortages.ts). */
   awaitsCapacity = false;
-  /** True if all checks since the last change saw uneven nodes, which can hide a useful move. */
-  awaitsEvenNodes = false;
+  /** Upper bound of the gain from `crowding` of the moves that other node totals could justify. */
+  spreadGainMax: number = Infinity;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;
   mostPrimariesHere: number = Infinity;
@@ -195,6 +195,8 @@ export class IndexColumns {
     const current = int(cells, at + currentNodeAt);
     const planned = int(cells, at + plannedNodeAt);
     if (planned === current) return;
+    // These maxima may describe the discarded plan.
+    this.mostHere = this.mostPrimariesHere = Infinity;
     cells[at + plannedNodeAt] = current;
     const isPrimary = (int(cells, at + flagsAt) & cellBits.primary) !== 0;
     if (planned >= 0) this.spread?.add(planned, -1, isPrimary);

@@ -87,8 +87,8 @@ export class PlacementDraft {
   readonly swaps: Swap[] = [];
   /** True if a phase has left some role changes or moves for balance to the next plan. */
   hasPostponedBalancing = false;
-  /** True if the totals of the nodes still differ enough for a move after all steps. */
-  hasUnevenNodes = false;
+  /** New `spreadGainMax` of each index that the plan has searched for all moves. */
+  readonly spreadGains: Map<IndexColumns, number> = new Map<IndexColumns, number>();
   /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
   readonly placedPrimaries: CellRef[] = [];
   readonly placedReplicas: CellRef[] = [];

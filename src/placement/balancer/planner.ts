@@ -134,10 +134,10 @@ export class Planner {
     for (const index of this.#model.indices) {
       const isMarked = index.awaitsBalancing || index.needsCheck;
       index.awaitsBalancing = isIncomplete && isMarked;
-      index.awaitsEvenNodes =
-        (isIncomplete || draft.hasUnevenNodes) && (isMarked || index.awaitsEvenNodes);
+      if (isMarked) index.spreadGainMax = Infinity;
       index.needsCheck = false;
     }
+    for (const [index, gain] of draft.spreadGains) index.spreadGainMax = gain;
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
     for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;
@@ -150,6 +150,7 @@ export class Planner {
     for (const { index, from, to } of draft.swaps.toReversed()) {
       index.spread?.primaries.add(to, -1);
       index.spread?.primaries.add(from, 1);
+      index.mostPrimariesHere = Infinity;
     }
     for (const { index, at } of draft.relocations) index.resetPlanned(at);
     for (const index of this.#model.indices) {

@@ -354,6 +354,33 @@ describe("an unchanged index is balanced by a later plan", () => {
     expect(planToEnd(plannerOf(cluster)).moves).toEqual([]);
   });
 
+  it("if the role changes of the first plan were not carried out", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(2);
+    addIndexOn(cluster, "a", 2, ["n000", "n001"]);
+    addIndexOn(cluster, "b", 2, ["n001", "n000"]);
+    // The CPU usage makes the plan also search for moves, after its role changes.
+    cluster.cpuLoad.set("n000", { cpuPercent: 80, searchPerSec: 0, indexingPerSec: 0 });
+    const planner = plannerOf(cluster);
+    const { moves } = planToEnd(planner);
+    expect(moves.map(({ kind }) => kind)).toEqual(["swap", "swap"]);
+    expect(planToEnd(planner).moves).toEqual(moves);
+  });
+
+  it("if its best target was not the cheapest node during the first plan", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(4);
+    cluster.addIndex("a", 13, { replicas: 0 });
+    // The nodes have 5, 5, 3 and 0 copies of this index, and 5, 5, 5 and 6 copies in total.
+    for (let i = 0; i < 13; i += 1) put(cluster, i, [`n00${String(Math.floor(i / 5))}`]);
+    for (let i = 0; i < 8; i += 1)
+      addIndexOn(cluster, `b${String(i)}`, 1, [i < 6 ? "n003" : "n002"]);
+    const planner = plannerOf(cluster);
+    expect(planToEnd(planner).moves).toEqual([]);
+    planner.feed(["b0", "b1"].map((indexName) => ({ kind: "indexGone", indexName })));
+    expect(planToEnd(planner).moves).toMatchObject([{ indexName: "a", toNode: "n003" }]);
+  });
+
   it("if the disks had no space during the first plan", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
