@@ -165,8 +165,8 @@ class LoneMember {
     const own = fileURLToPath(new URL("./lone-member.ts", import.meta.url));
     const program = build === undefined ? own : join(build, "test/bench/lone-member.ts");
     // Only the files of this build are in Node's compile cache, which would favour it.
-    const env = giveTurn && { ...process.env, NODE_DISABLE_COMPILE_CACHE: "1" };
-    const child = fork(program, [dataDir], { env: env ?? process.env });
+    const options = giveTurn && { env: { NODE_DISABLE_COMPILE_CACHE: "1" } };
+    const child = fork(program, [dataDir], options);
     const kill = (): void => {
       child.kill("SIGKILL");
     };
