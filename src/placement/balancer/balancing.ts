@@ -73,6 +73,7 @@ class Balancer {
    * the other nodes, because filling that node may even them out anyway.
    */
   #isFilling = false;
+  /** The `spreadGainMax` of the current index, as far as it has been searched. */
   #spreadGainMax = 0;
   readonly #draft: PlacementDraft;
   readonly #shortages: Shortages;
@@ -118,13 +119,19 @@ class Balancer {
       draft.enter(index);
       this.#spreadGainMax = 0;
       yield* this.#balanceIndex(index, run);
-      const isComplete = stage === "any" && run.which === "all" && draft.mayBalance;
-      if (isComplete) draft.spreadGains.set(index, this.#spreadGainMax);
+      if (this.#isComplete(run)) draft.spreadGains.set(index, this.#spreadGainMax);
       yield;
       if (this.movesCount === movesCount) continue;
       movesCount = this.movesCount;
       gainBound = this.#gainBound();
     }
+  }
+
+  /** True if the search of an index has considered all of its moves. */
+  #isComplete({ stage, which }: Run): boolean {
+    const { mayBalance, workloads } = this.#draft;
+    const hasSpared = workloads?.sparesBusyCopies === true && workloads.hasSparedCopies;
+    return stage === "any" && which === "all" && mayBalance && !hasSpared;
   }
 
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
@@ -269,7 +276,7 @@ class Balancer {
   /**
    * Returns the position in `cells` of the copy whose move to the target has the highest gain.
    * `blocked`: the rules reject all copies with a gain. `hopeless`: no copy has a gain, so targets
-   * of the same tier need no check, unless they have fewer copies of the index.
+   * of the same tier with a higher cost have none either.
    */
   #bestMove(
     index: IndexColumns,
@@ -289,8 +296,9 @@ class Balancer {
       const size = draft.sizeOf(index, index.shardOf(at));
       let gain = draft.gain(from, size) - draft.cost(target, size);
       if (gain < gainMin) {
-        const spread = crowding(int(here, from) - 1, share) - crowding(int(here, target), share);
-        this.#spreadGainMax = Math.max(this.#spreadGainMax, spread);
+        const spreadGain =
+          crowding(int(here, from) - 1, share) - crowding(int(here, target), share);
+        this.#spreadGainMax = Math.max(this.#spreadGainMax, spreadGain);
         continue;
       }
       isHopeless = false;
@@ -341,7 +349,10 @@ function isPlacedByPlan(cells: Int32Array, at: number): boolean {
   return stateOf(int(cells, at + flagsAt)) !== cellStates.none;
 }
 
-/** Returns the nodes in other tiers than `than`, or with fewer copies of the current index. */
+/**
+ * Returns the nodes that are in another tier than `than`, and those with fewer copies of the
+ * current index, which can raise its `spreadGainMax`.
+ */
 function stillUseful({ rules, here }: PlacementDraft, nodes: number[], than: number): number[] {
   const tier = int(rules.tierOf, than);
   return nodes.filter((n) => int(rules.tierOf, n) !== tier || int(here, n) < int(here, than));

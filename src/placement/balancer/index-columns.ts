@@ -59,7 +59,10 @@ export class IndexColumns {
   awaitsBalancing = false;
   /** True if a node without capacity has rejected a move for balance (see shortages.ts). */
   awaitsCapacity = false;
-  /** Upper bound of the gain from `crowding` of the moves that other node totals could justify. */
+  /**
+   * Highest gain from `crowding` among the moves whose total gain was too low in the last complete
+   * search. Infinite if unknown.
+   */
   spreadGainMax: number = Infinity;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;

@@ -69,9 +69,12 @@ export class Planner {
     if (this.#rulesEra !== model.topologyEra || this.#rules?.nodesCount !== model.nodes.count) {
       this.#rules = new CompiledRules(model);
       this.#rulesEra = model.topologyEra;
-      for (const index of model.indices) index.needsCheck = true;
       // The shortages refer to the previous rules. The checks record the remaining ones again.
       this.#shortages = new Shortages();
+      for (const index of model.indices) {
+        index.needsCheck = true;
+        index.awaitsCapacity = false;
+      }
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
     this.#shortages.markIndicesIfEnded(this.#draft);
@@ -126,8 +129,8 @@ export class Planner {
   }
 
   /**
-   * Marks the indices with planned or postponed steps for another check, and lets later plans skip
-   * all other indices until those change. An index stays marked until a plan has balanced it.
+   * Marks the indices with planned or postponed steps for another check, until a plan has balanced
+   * them. Later plans skip any other index while its `spreadGainMax` is too low for a move.
    */
   #markIndicesToRecheck(draft: PlacementDraft): void {
     const isIncomplete = !draft.mayBalance || draft.hasPostponedBalancing;

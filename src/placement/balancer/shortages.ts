@@ -1,7 +1,8 @@
 /**
  * Tracks the nodes that have rejected a move for balance because they lack capacity. Such a
  * shortage can end without a change of the index or the topology, but it can also last for months.
- * So each plan checks only these nodes, and checks the indices again when a shortage has ended.
+ * So each plan checks only these nodes and the mean CPU usage. It checks the indices again when a
+ * shortage has ended.
  */
 import { isBusy } from "../rules/capacity.js";
 import type { IndexRules } from "./compiled-rules.js";

@@ -1,10 +1,11 @@
 /** Tests plans in specific situations. General properties are in properties.test.ts. */
 import { describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { limits } from "../../../../src/placement/limits.js";
 import type { Planner } from "../../../../src/placement/balancer/planner.js";
-import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
+import type { DesiredMove, FeedItem } from "../../../../src/placement/balancer/planner-port.js";
 import type { ShardCopy } from "../../../../src/state/model/model.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import {
@@ -379,6 +380,49 @@ describe("an unchanged index is balanced by a later plan", () => {
     expect(planToEnd(planner).moves).toEqual([]);
     planner.feed(["b0", "b1"].map((indexName) => ({ kind: "indexGone", indexName })));
     expect(planToEnd(planner).moves).toMatchObject([{ indexName: "a", toNode: "n003" }]);
+  });
+
+  it("if a plan has spared its busy copies and then postponed their moves", () => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(4, (i) => ({ tier: i < 2 ? "hot" : "cold" }));
+    const addIndex = (
+      name: string,
+      shardsCount: number,
+      tier: string,
+      nodeId: string,
+    ): FeedItem[] => {
+      cluster.addIndex(name, shardsCount, { replicas: 0, tier });
+      cluster.placeAll(createRandom(1), [nodeId], name);
+      const index = assertDefined(cluster.indices.get(name), "the index exists");
+      const workload = { primary: 15, replica: 15 };
+      return [
+        { kind: "index", index },
+        ...index.shards.map(({ number: shard }): FeedItem => ({
+          kind: "workload",
+          indexName: name,
+          shard,
+          workload,
+        })),
+      ];
+    };
+    const smallNames = Array.from({ length: 30 }, (_, i) => `small${String(i)}`);
+    cluster.disks.set("n000", { totalBytes: 1_000, usedBytes: 870 });
+    const planner = plannerOf(cluster);
+    const nodeIds = [...cluster.nodes.keys()];
+    const workload = { timeMs: 1e9, typicalMsPerSec: 15, isSteady: false, doubt: 0, nodeIds };
+    const begin = planner.begin.bind(planner);
+    planner.begin = (request) => {
+      begin({ ...request, workload });
+    };
+    planner.feed(addIndex("skewed", 8, "hot", "n000"));
+    planner.feed(smallNames.flatMap((name) => addIndex(name, 1, "hot", "n001")));
+    expect(settle(cluster, planner)).toEqual([]);
+    for (const indexName of smallNames.slice(8)) {
+      cluster.indices.delete(indexName);
+      planner.feed([{ kind: "indexGone", indexName }]);
+    }
+    planner.feed(addIndex("cold", 4, "cold", "n002"));
+    expect(settle(cluster, planner).map(({ indexName }) => indexName)).toContain("skewed");
   });
 
   it("if the disks had no space during the first plan", () => {
