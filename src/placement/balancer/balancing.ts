@@ -35,11 +35,10 @@ type Stage = "to_average" | "fill" | "any";
 export function* planBalancing(draft: PlacementDraft, shortages: Shortages): Steps<void> {
   const balancer = new Balancer(draft, shortages);
   yield* runStages(balancer);
-  if (draft.workloads?.hasSparedCopies === true) {
-    // The first run skipped ("spared") copies with a high workload, so a second run may move them.
-    draft.workloads.sparesBusyCopies = false;
-    yield* runStages(balancer);
-  }
+  if (draft.workloads?.hasSparedCopies !== true) return;
+  // The first run skipped ("spared") copies with a high workload, so a second run may move them.
+  draft.workloads.sparesBusyCopies = false;
+  yield* runStages(balancer);
 }
 
 function* runStages(balancer: Balancer): Steps<void> {
