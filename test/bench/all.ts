@@ -50,12 +50,12 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ];
   }
   const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
-  // The ratios of reads vary least, so they need only half as many turns as the others.
-  const reads: readonly Chapter["run"][] = [benchSearchReads, benchRead];
+  // The ratios of these benchmarks vary least, so they need fewer turns than the others.
+  const steady: readonly Chapter["run"][] = [benchSearchReads, benchRead, benchScale];
   return [...clusters, scale, memory].map(({ title, run: benchmark }) => ({
     title,
     run: (part) => compareWithBaseline(benchmark, part, folder),
-    roundsFactor: reads.includes(benchmark) ? 1 : 2,
+    roundsFactor: steady.includes(benchmark) ? 1 : 3,
   }));
 }
 

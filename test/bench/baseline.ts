@@ -31,7 +31,7 @@ const turnRounds = new Map<Benchmark, number>([
   [benchRead, 2],
   [benchReady, 5],
   [benchOrders, 4],
-  [benchFailover, 10],
+  [benchFailover, 20],
 ]);
 
 /** These measure code that is already optimized. The others measure starts or memory. */

@@ -9,6 +9,7 @@ import type { Run } from "./compare.js";
 import { BenchMasters } from "./bench-masters.js";
 import { formatMs, formatTable, type Part } from "./report.js";
 import { median, percentile } from "./statistics.js";
+import { pauseTogether } from "./turns.js";
 
 const barMs = 300;
 const budgetMs = 20_000;
@@ -22,8 +23,14 @@ export async function benchFailover(run: Run): Promise<Part> {
   const tookMs: number[] = [];
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`kill ${String(round)} of ${String(run.rounds)}`);
+    const leader = await masters.leader();
+    const survivor = (leader + 1) % masters.cluster.masters.length;
     await run.giveTurn?.();
-    tookMs.push(await killOnce(masters, round));
+    tookMs.push(await outageMs(masters, { leader, survivor }, round));
+    // Two builds restart only after both kills, so that a restart disturbs no measurement.
+    await run.giveTurn?.();
+    masters.cluster.master(leader).start();
+    await pauseTogether(run.giveTurn, caughtUp(masters, survivor, leader));
   }
   const worstMs = Math.max(...tookMs);
   const row = [
@@ -50,20 +57,18 @@ export async function benchFailover(run: Run): Promise<Part> {
   };
 }
 
-async function killOnce(masters: BenchMasters, round: number): Promise<number> {
-  const { cluster } = masters;
-  const leader = await masters.leader();
-  const survivor = (leader + 1) % cluster.masters.length;
+/** Kills the leader, and returns the time until the survivor acknowledges a write. */
+async function outageMs(
+  { cluster }: BenchMasters,
+  { leader, survivor }: Record<"leader" | "survivor", number>,
+  round: number,
+): Promise<number> {
   const client = new MasterClient(cluster.grpcAddress(survivor));
   try {
     await client.state("CONSISTENCY_LOCAL");
-    const killed = cluster.master(leader);
     const startMs = performance.now();
-    await killed.kill();
-    const tookMs = (await firstWriteMs(client, `failover-${String(round)}`)) - startMs;
-    killed.start();
-    await caughtUp(masters, survivor, leader);
-    return tookMs;
+    await cluster.master(leader).kill();
+    return (await firstWriteMs(client, `failover-${String(round)}`)) - startMs;
   } finally {
     client.close();
   }
