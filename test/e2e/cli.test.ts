@@ -383,5 +383,9 @@ describe("quidditch-admin", () => {
 
 it("the end-to-end tests run every quidditch-admin command", () => {
   const missing = commands.filter((spec) => !seen.has(spec));
-  expect(missing.map(({ group, name }) => `${group} ${name}`)).toEqual([]);
+  const advice = "add these commands to test/support/cli/live-commands.ts";
+  expect(
+    missing.map(({ group, name }) => `${group} ${name}`),
+    advice,
+  ).toEqual([]);
 });

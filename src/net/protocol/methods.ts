@@ -67,8 +67,15 @@ export interface MethodFacts {
   readonly isUncharted?: true;
 }
 
-/** By default, no sender repeats a call, and all calls need an audit line unless they only read. */
-type Row = Pick<MethodFacts, "permission" | "runsOn"> & Partial<MethodFacts>;
+/**
+ * By default, no sender repeats a call, and all calls need an audit line unless they only read.
+ * Most reads are safe to repeat, so their rows must state `retry`.
+ */
+type Row = Pick<MethodFacts, "permission" | "runsOn"> &
+  Partial<MethodFacts> &
+  (
+    { readonly permission: Exclude<MethodFacts["permission"], "read"> } | Pick<MethodFacts, "retry">
+  );
 
 function withDefaults(row: Row): MethodFacts {
   return { retry: "never", audit: row.permission === "read" ? "none" : "required", ...row };
@@ -83,7 +90,7 @@ const table = {
     isShared: true,
     hasNameList: true,
   },
-  WatchClusterState: { permission: "read", runsOn: "receiver", isUncharted: true },
+  WatchClusterState: { permission: "read", runsOn: "receiver", retry: "never", isUncharted: true },
   CreateIndex: { permission: "index", runsOn: "member" },
   DeleteIndex: { permission: "index", runsOn: "member", isLocal: true },
   UpdateIndexSettings: { permission: "index", runsOn: "member", isLocal: true },
@@ -106,7 +113,7 @@ const table = {
   SetNodeIntent: { permission: "operate", runsOn: "leader", retry: "by-master" },
   ClearNodeIntent: { permission: "operate", runsOn: "member" },
   ListNodeIntents: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
-  WatchDrain: { permission: "read", runsOn: "receiver", isUncharted: true },
+  WatchDrain: { permission: "read", runsOn: "receiver", retry: "never", isUncharted: true },
   SafeToRestart: { permission: "read", runsOn: "leader", retry: "always" },
   Reroute: { permission: "operate", runsOn: "leader", isLocal: true },
   RetryFailed: { permission: "operate", runsOn: "member", isLocal: true },

@@ -35,7 +35,8 @@ export interface Checks<Result extends Decision = Decision> {
   readonly canPlace?: (question: NodeQuestion) => Result;
   /** Follows `canPlace` if a move only improves the balance. */
   readonly canBalanceTo?: (question: NodeQuestion) => Result;
-  readonly canRemain?: (question: NodeQuestion) => Result;
+  /** Decides whether a copy may stay on its node. Undefined if the rule moves no copy away. */
+  readonly canRemain?: ((question: NodeQuestion) => Result) | undefined;
   /** Decides whether a copy may be rebalanced now, regardless of the target node. */
   readonly canRebalance?: (question: CopyQuestion) => Result;
 }
@@ -46,7 +47,8 @@ export interface Checks<Result extends Decision = Decision> {
  * move, because it would plan a rejected step again and again.
  */
 type PlannedChecks =
-  | (Checks & { readonly planner: "checks" })
+  | (Checks & { readonly planner: "checks"; readonly canPlace?: never })
+  | (Checks & { readonly planner: "checks"; readonly canRemain: Checks["canRemain"] })
   | (Checks<SoftDecision> & { readonly planner: "ignores" });
 
 export type Rule<Code extends string> = PlannedChecks & {

@@ -466,7 +466,8 @@ describe("the cluster health check", () => {
     scene.registerNodes("n1", "n2", "n3");
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
-    expect(findings.map(({ severity, kind }) => `${severity} ${kind}`)).toEqual(finds);
+    const reported = findings.map(({ severity, kind }) => `${severity} ${kind}`);
+    expect(reported, "`clusterFindings` must call the function of each finding").toEqual(finds);
     // The dashboard must not look for these subjects among the names of the other type.
     for (const { kind, subjects } of findings) {
       const nodeIds = subjects.filter((name) => /^n\d+$/.test(name));

@@ -42,7 +42,8 @@ it("each cluster problem in docs/findings.md is reported somewhere in src/", () 
     .map(sourceOf)
     .filter((text) => /base\/finding(-kinds)?\.js/.test(text))
     .flatMap((text) => text.match(/(?<=(?<![=!]== |case )")\w+(?=")/g) ?? []);
-  expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
+  const unreported = kinds.filter((kind) => !reported.includes(kind));
+  expect(unreported, "create these findings with `newFinding`").toEqual([]);
 });
 
 it("each cluster problem in docs/findings.md is named in a test of findings", () => {

@@ -29,6 +29,7 @@ import type { ClusterState } from "../../../src/state/model/model.js";
 import { creationBlock, shardLimitProblem } from "../../../src/state/settings/protections.js";
 import {
   clusterSettings,
+  indexSettings,
   settingFamilies,
   type OwnedSetting,
 } from "../../../src/state/settings/settings-table.js";
@@ -142,7 +143,7 @@ describe("validation of settings", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("each cluster setting is read by code in src/, unless it is declared to have no effect", () => {
+  it("each setting is read by code in src/, unless it is declared to have no effect", () => {
     const folder = new URL("../../../src/", import.meta.url);
     const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter(
@@ -152,7 +153,8 @@ describe("validation of settings", () => {
       .map((file) => readFileSync(new URL(file, folder), "utf8"))
       .join("\n");
     const words = new Set(source.match(/\w+/g));
-    const unused = Object.entries<OwnedSetting>(clusterSettings)
+    const unused = [clusterSettings, indexSettings]
+      .flatMap((table) => Object.entries<OwnedSetting>(table))
       .filter(([name, { key }]) => !words.has(name) && !source.includes(`"${key}"`))
       .filter(([, row]) => row.isStoredOnly !== true)
       .map(([name]) => name);

@@ -38,6 +38,9 @@ const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
 /** Several seconds of work, many times as long on a busy machine. */
 const patient = { timeout: 120_000 };
 const threeKinds = [undefined, "sqlite-1", "other-1"];
+const noRemainAdvice = "add `canRemain` to the rule that moves this copy, in rule-table.ts";
+const noLeaveAdvice =
+  "add the rule's `canRemain` to `#mustLeave` (compiled-rules.ts) or leaving.ts";
 
 it(
   "the generated test clusters exercise every placement rule that the planner checks",
@@ -89,7 +92,7 @@ describe.each([
       const causes = new Set(moves.map(({ cause }) => cause));
       // Placed copies may use the capacity that others would have moved to.
       const isIdle = !causes.has("place") && !causes.has("must_leave");
-      if (isIdle) expect(judge.leavable(), `seed ${String(seed)}`).toEqual([]);
+      if (isIdle) expect(judge.leavable(), `seed ${String(seed)}: ${noLeaveAdvice}`).toEqual([]);
       if (!causes.has("place")) expect(judge.placeable(), `seed ${String(seed)}`).toEqual([]);
     });
   });
@@ -101,12 +104,11 @@ describe.each([
       settle(cluster, planner);
       const { moves } = planToEnd(plannerOf(cluster));
       expect(moves, `seed ${String(seed)}`).toEqual([]);
-      const advice = "the planner ignores a rule with canRemain";
       // The planner reserves the zone of a replica whose node may still return.
       const left = new Judge(cluster).leavable(
         ({ copies }) => !copies.some(isUnassignedByNodeLoss),
       );
-      expect(left, `seed ${String(seed)}: ${advice}`).toEqual([]);
+      expect(left, `seed ${String(seed)}: ${noLeaveAdvice}`).toEqual([]);
     });
   });
 
@@ -322,11 +324,12 @@ class Judge {
     const { verdict, code } = decideNode({ ...question, node: this.#node(move.toNode) });
     const isForced = move.cause !== "balance";
     const allowed = isForced ? ["yes", "throttle", "not_preferred"] : ["yes", "throttle"];
-    expect(allowed, `${what}: check ${code} in placement-draft.ts`).toContain(verdict);
+    const advice = `check ${code} in \`findEligible\` (node-selection.ts) or placement-draft.ts`;
+    expect(allowed, `${what}: ${advice}`).toContain(verdict);
     if (move.kind === "place") return;
     const from = this.#node(move.fromNode);
     const remains = decideRemain({ ...question, node: from }).verdict;
-    if (move.cause === "must_leave") expect(remains, what).toBe("no");
+    if (move.cause === "must_leave") expect(remains, `${what}: ${noRemainAdvice}`).toBe("no");
     else expect(["yes", "throttle"], what).toContain(decideRebalance(question).verdict);
   }
 
