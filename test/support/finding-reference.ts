@@ -4,7 +4,7 @@ import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.j
 import { headingOf } from "../../src/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
-/** Regenerates the text of the page from the heading "Kinds" on. Throws without that heading. */
+/** Replaces the heading "Kinds" and all text after it. Throws if `page` lacks that heading. */
 export async function findingReference(page: string): Promise<string> {
   const sections = Object.entries(findingSections).map(([title, section]) => ({
     title,
@@ -31,7 +31,7 @@ function kindBlocks([kind, { severities, cause, remedy }]: [string, KindFacts]):
   return [`### \`${kind}\``, items.join("\n")];
 }
 
-/** Returns the label of a severity: `info`, `attention` (warning) or `act now` (critical). */
+/** Returns the label that users see: "attention" for warning, "act now" for critical, or "info". */
 function severityText(severity: Severity): string {
   return `\`${severity === "info" ? severity : headingOf([{ severity }])}\``;
 }

@@ -31,7 +31,7 @@ export interface WatchedDrain {
   readonly events: WatchDrainResponse__Output[];
   /** Resolves with undefined if the stream ended without an error. */
   readonly ended: Promise<ServiceError | undefined>;
-  /** Resolves when `count` events have arrived, or the stream has ended. One caller at a time. */
+  /** Resolves when `count` events have arrived, or the stream has ended. Calls must not overlap. */
   until(count: number): Promise<void>;
   cancel(): void;
 }

@@ -6,7 +6,7 @@ export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;
 
-/** Returns "rebuild" if the result of `hashItems` differs from the saved hash. */
+/** Returns all items. The store verifies them by comparing `hashItems` with its saved hash. */
 export async function loadItems(
   store: StateStore,
   hashItems: (items: ReadonlyMap<string, string>) => string,

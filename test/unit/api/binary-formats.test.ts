@@ -103,7 +103,7 @@ describe("the decoder of OpenSearch's binary formats", () => {
 });
 
 /** The expected texts and bytes come from the parsers and generators of OpenSearch 2.19. */
-describe("the REST API", () => {
+describe("the converter between JSON and binary formats", () => {
   const inSmile = (hex: string): Buffer => Buffer.from(`3a290a00${hex}`, "hex");
 
   it.each([

@@ -84,14 +84,17 @@ describe("a healthy data node", () => {
 describe("marking a data node offline", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("takes at most 4 s after the node freezes (timing offset: %i ms)", async (ms) => {
-    const harness = await started({ capable: 1 });
-    await pass(harness, 90_000 + ms);
-    harness.node("n1").condition = "hung";
-    expect(await untilOffline(harness, "n1")).toBeLessThanOrEqual(
-      limits.lostFloorMs + limits.tickMs,
-    );
-  });
+  it.each(phases)(
+    "takes at most 4.1 s after the node freezes (timing offset: %i ms)",
+    async (ms) => {
+      const harness = await started({ capable: 1 });
+      await pass(harness, 90_000 + ms);
+      harness.node("n1").condition = "hung";
+      expect(await untilOffline(harness, "n1")).toBeLessThanOrEqual(
+        limits.lostFloorMs + limits.tickMs,
+      );
+    },
+  );
 
   it.each(phases)(
     "takes at most 1.2 s after the node crashes (timing offset: %i ms)",

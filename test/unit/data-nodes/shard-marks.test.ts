@@ -263,7 +263,7 @@ it.each(seeds)(
 it.each([
   ["records the deletion of a relocated shard's old copy", true],
   ["does not record a shard copy as deleted while its node still accepts older leaders", false],
-])("a busy leader %s", async (_, isFenced) => {
+])("a leader with a backlog of shards to check %s", async (_, isFenced) => {
   const plane = FakeControlPlane.withInvariantChecks();
   const { fixture } = plane;
   fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });

@@ -52,7 +52,7 @@ describe("the first Raft term after a disaster recovery (derived from the wall c
   });
 });
 
-describe("deciding whose data wins after a disaster recovery", () => {
+describe("deciding which of two masters has the newer data", () => {
   const first = nowMs * 1000;
 
   it.each([
@@ -87,7 +87,7 @@ describe("deciding whose data wins after a disaster recovery", () => {
 
   it.each([
     [
-      "both belong to the original cluster but have different Raft terms",
+      "no disaster recovery has taken place, even if their Raft terms differ",
       lineageOf(undefined, 1),
       lineageOf(undefined, 5000),
     ],

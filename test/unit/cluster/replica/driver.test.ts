@@ -375,7 +375,7 @@ describe("the commit of a membership change", () => {
   });
 
   it.each([0, 3])(
-    "is sent to the followers at once by a new leader (large entries before the change: %i)",
+    "is announced immediately by a new leader if %i large log entries precede the change",
     (count) => {
       const { driver, hear, sent, fatal } = follower();
       const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));

@@ -159,7 +159,7 @@ async function stay(seed: number): Promise<boolean> {
 describe("the early warning about too little disk space to survive an outage", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `appears at least a day before the shortage in each of ${clustersCount} random clusters with growing data`,
+    `stays on for at least a day before the shortage in each of ${clustersCount} random clusters with growing data`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
