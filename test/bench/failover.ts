@@ -23,9 +23,9 @@ export async function benchFailover(run: Run): Promise<Part> {
   const tookMs: number[] = [];
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`kill ${String(round)} of ${String(run.rounds)}`);
+    await run.giveTurn?.();
     const leader = await masters.leader();
     const survivor = (leader + 1) % masters.cluster.masters.length;
-    await run.giveTurn?.();
     tookMs.push(await outageMs(masters, { leader, survivor }, round));
     // Two builds restart only after both kills, so that a restart disturbs no measurement.
     await run.giveTurn?.();
