@@ -172,7 +172,7 @@ describe("generated code", () => {
         .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
         .sort();
       const kept = filesBelow(generated).map((file) => file.slice(generated.length));
-      expect(kept).toEqual(fresh);
+      expect(kept, "run: npm run gen:wire").toEqual(fresh);
       const stale = fresh.filter(
         (file) => readFileSync(join(folder, file), "utf8") !== read(join(generated, file)),
       );

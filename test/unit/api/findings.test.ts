@@ -467,7 +467,8 @@ describe("the cluster health check", () => {
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
     const reported = findings.map(({ severity, kind }) => `${severity} ${kind}`);
-    expect(reported, "`clusterFindings` must call the function of each finding").toEqual(finds);
+    const advice = "call a missing finding from `clusterFindings`, or add an extra one to `finds`";
+    expect(reported, advice).toEqual(finds);
     // The dashboard must not look for these subjects among the names of the other type.
     for (const { kind, subjects } of findings) {
       const nodeIds = subjects.filter((name) => /^n\d+$/.test(name));

@@ -76,7 +76,8 @@ describe("the placement rules", () => {
     ]);
     expect([...asked].sort()).toEqual(Object.keys(rules).sort());
     const tests = filesOf(new URL("test/unit/placement/rules/", root), ".test.ts");
-    expect(tests).toEqual([...asked].map(testOf).sort());
+    const advice = "each rule needs one file in test/unit/placement/rules/";
+    expect(tests, advice).toEqual([...asked].map(testOf).sort());
   });
 
   it("cover every supported routing setting", () => {
@@ -85,6 +86,14 @@ describe("the placement rules", () => {
       (row) => row.key.includes(".routing.") && row.isStoredOnly !== true && !used.has(row),
     );
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
+  });
+
+  it("select nodes only by index settings that begin with index.routing.", () => {
+    const keys = Object.values(rules)
+      .filter(({ canPlace }) => canPlace !== undefined)
+      .flatMap(({ settings }) => settings.map(({ key }) => key));
+    const ignored = keys.filter((key) => /^index\.(?!routing\.)/.test(key));
+    expect(ignored, "rename these settings, because `placementClass` ignores them").toEqual([]);
   });
 
   it("do not define the same rejection code in two different ways", () => {
