@@ -264,8 +264,10 @@ export class Machine {
 
   /** Copies the fields one by one, because spreading the state would call its `hash` getter. */
   #advance({ logIndex, term }: Entry, updates: Partial<Omit<MachineState, "hash">>): void {
-    const { cluster, leader, timeMs, directory } = this.#state;
-    const state = { cluster, leader, timeMs, directory, ...updates, logIndex, term };
+    const old = this.#state;
+    const { cluster = old.cluster, leader = old.leader } = updates;
+    const { timeMs = old.timeMs, directory = old.directory } = updates;
+    const state = { cluster, leader, timeMs, directory, logIndex, term };
     this.#state = new LazyHashState(state, this.#hash.reader());
   }
 }

@@ -120,11 +120,11 @@ function sendShardRequest(
   authority: ShardRequestAuthority,
   limits: CallLimits,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
-  const shard = { index_name: shardRequest.indexName, shard_id: shardRequest.shard };
-  const commonFields = { ...shard, order: wireOrder(shardRequest, authority) };
+  const order = wireOrder(shardRequest, authority);
+  const commonFields = { index_name: shardRequest.indexName, shard_id: shardRequest.shard, order };
   switch (shardRequest.kind) {
     case "create":
-      return link.call("CreateShard", { ...commonFields, ...createFields(shardRequest) }, limits);
+      return link.call("CreateShard", createRequest(shardRequest, order), limits);
     case "update": {
       const request = {
         ...commonFields,
@@ -147,10 +147,11 @@ const wireSources = {
   stale: "RECOVERY_SOURCE_STALE",
 } as const;
 
-function createFields(
-  shardRequest: CreateCopyRequest,
-): Omit<CreateShardRequest, "index_name" | "shard_id" | "order"> {
+function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): CreateShardRequest {
   return {
+    index_name: shardRequest.indexName,
+    shard_id: shardRequest.shard,
+    order,
     is_primary: shardRequest.primary,
     settings: shardRequest.settings,
     source: wireSources[shardRequest.source],

@@ -299,7 +299,10 @@ function createIfPossible(
   const shardRequest: CreateCopyRequest = {
     kind: "create",
     nodeId: copy.nodeId,
-    ...shardRefOf(index, shard),
+    // Not `...shardRefOf()`: V8 adds the fields after a spread much more slowly.
+    indexName: index.name,
+    indexUuid: index.uuid,
+    shard: shard.number,
     allocationId: copy.allocationId,
     primaryTerm: shard.primaryTerm,
     primary: copy.role === "primary",

@@ -137,7 +137,7 @@ const untilChanged: Parking = { waitsFor: [], atMs: undefined };
 
 function questionOf({ scope, place, key }: ShardTask, copy: ShardCopy): CopyQuestion {
   const { view, loads, leaderStats } = scope;
-  return { view, loads, leaderStats, key, ...place, copy };
+  return { view, loads, leaderStats, key, index: place.index, shard: place.shard, copy };
 }
 
 function placePrimary(task: ShardTask): PlannedAssignment | undefined {

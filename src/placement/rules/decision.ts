@@ -115,7 +115,7 @@ export function questionAt(
   const place = view.place(key);
   const copy = place && copyInSlot(place.shard, slot);
   if (place === undefined || copy === undefined) return undefined;
-  return { view, loads, leaderStats, key, ...place, copy };
+  return { view, loads, leaderStats, key, index: place.index, shard: place.shard, copy };
 }
 
 /** Returns a question for each copy of the shard, or none if there is no such shard. */
