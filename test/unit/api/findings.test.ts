@@ -467,7 +467,7 @@ describe("the cluster health check", () => {
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
     const reported = findings.map(({ severity, kind }) => `${severity} ${kind}`);
-    const advice = "call a missing finding from `clusterFindings`, or add an extra one to `finds`";
+    const advice = "call each finding's function from `clusterFindings`, and list all in `finds`";
     expect(reported, advice).toEqual(finds);
     // The dashboard must not look for these subjects among the names of the other type.
     for (const { kind, subjects } of findings) {

@@ -88,12 +88,15 @@ describe("the placement rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("select nodes only by index settings that begin with index.routing.", () => {
+  it("list only index settings that begin with index.routing., if the planner checks them", () => {
     const keys = Object.values(rules)
-      .filter(({ canPlace }) => canPlace !== undefined)
-      .flatMap(({ settings }) => settings.map(({ key }) => key));
+      .filter(({ planner }) => planner === "checks")
+      .flatMap(({ settings }) => settings)
+      // The planner reads this setting from the index, without a cache.
+      .filter((row) => row !== indexSettings.delayedTimeout)
+      .map(({ key }) => key);
     const ignored = keys.filter((key) => /^index\.(?!routing\.)/.test(key));
-    expect(ignored, "rename these settings, because `placementClass` ignores them").toEqual([]);
+    expect(ignored, "rename these settings, or add them to `placementClass`").toEqual([]);
   });
 
   it("do not define the same rejection code in two different ways", () => {
