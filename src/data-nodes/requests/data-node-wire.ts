@@ -121,10 +121,11 @@ function sendShardRequest(
   limits: CallLimits,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
   const order = wireOrder(shardRequest, authority);
+  if (shardRequest.kind === "create") {
+    return link.call("CreateShard", createRequest(shardRequest, order), limits);
+  }
   const commonFields = { index_name: shardRequest.indexName, shard_id: shardRequest.shard, order };
   switch (shardRequest.kind) {
-    case "create":
-      return link.call("CreateShard", createRequest(shardRequest, order), limits);
     case "update": {
       const request = {
         ...commonFields,

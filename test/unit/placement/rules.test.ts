@@ -19,6 +19,7 @@ import type {
   NodeQuestion,
   Verdict,
 } from "../../../src/placement/rules/decision.js";
+import { placementClass } from "../../../src/placement/rules/node-selection.js";
 import { reasonOf, rules } from "../../../src/placement/rules/rule-table.js";
 import type { NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { clusterSettings, indexSettings } from "../../../src/state/settings/settings-table.js";
@@ -88,14 +89,19 @@ describe("the placement rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("list only index settings that begin with index.routing., if the planner checks them", () => {
+  it("list only index settings that are part of the planner's cache key", () => {
     const keys = Object.values(rules)
       .filter(({ planner }) => planner === "checks")
       .flatMap(({ settings }) => settings)
       // The planner reads this setting from the index, without a cache.
       .filter((row) => row !== indexSettings.delayedTimeout)
       .map(({ key }) => key);
-    const ignored = keys.filter((key) => /^index\.(?!routing\.)/.test(key));
+    const { settings } = started().index("logs");
+    const classWith = (custom: Record<string, string>): string =>
+      placementClass({ ...settings, custom });
+    const ignored = keys.filter(
+      (key) => key.startsWith("index.") && classWith({ [key]: "x" }) === classWith({}),
+    );
     expect(ignored, "rename these settings, or add them to `placementClass`").toEqual([]);
   });
 
