@@ -16,7 +16,8 @@ const commands = `status, member list, member add, member remove, member replace
   upgrade check, node list, node drain, node restart, node replace, node intents, shard explain,
   shard moves, shard move, plan apply, settings get, settings set, index create, index list,
   index delete, wal inspect, cluster revive, cluster move, backup create, backup restore, tls issue,
-  token create`.split(/,\s+/);
+  token create, node rollout, node remove, index adopt, index discard, index undelete,
+  shard allocate-stale-primary, shard allocate-empty-primary`.split(/,\s+/);
 const jsonCommands = `status, member list, upgrade check, node list, node intents, shard moves,
   node safe-to-restart n1, shard explain logs 0, shard recoveries, settings get, index list,
   index show logs, token list`.split(/,\s+/);
@@ -53,7 +54,7 @@ async function probesOf({ url }: ProbedBuild): Promise<readonly string[]> {
     .filter(([path, methods]) => "get" in methods && !/hot_?threads/.test(path))
     .map(([path]) => path.replace(/\{(\w+)\}/g, (_, name: string) => pathParts[name] ?? "_all"));
   const probes = [
-    ...["master --help", "devnode --help"],
+    ...["master --help", "devnode --help", "node --help"],
     ...commands.map((command) => `admin ${command} --help`),
     ...jsonCommands.map((command) => `admin ${command} --json`),
   ];

@@ -1,6 +1,6 @@
 /**
- * Clients that create indices, write to them from the first moment, and continue to write to older
- * ones. They keep what was acknowledged, and compare it with what the copies hold.
+ * Clients of `quidditch-devnode` that create indices, write to them from the first moment, and
+ * continue to write to older ones. They compare the acknowledged documents with each copy.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -8,6 +8,7 @@ import type { ClusterStateResponse__Output } from "../../src/generated/quidditch
 import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
+import type { Writers } from "./writers.js";
 
 const shardsCount = 2;
 const clientsCount = 3;
@@ -25,7 +26,7 @@ export interface Addresses {
   readonly nodes: ReadonlyMap<string, number>;
 }
 
-export class DocumentWriters {
+export class DocumentWriters implements Writers {
   readonly #masters: readonly MasterClient[];
   readonly #nodes: ReadonlyMap<string, DocumentClient>;
   /** Acknowledged documents, by index and shard. */
@@ -58,7 +59,7 @@ export class DocumentWriters {
   }
 
   /** The newest state, from any master. */
-  state(): Promise<ClusterStateResponse__Output> {
+  #state(): Promise<ClusterStateResponse__Output> {
     return Promise.any(this.#masters.map((one) => one.state("CONSISTENCY_LINEARIZABLE", 3_000)));
   }
 
@@ -75,7 +76,7 @@ export class DocumentWriters {
   }
 
   async #compare(): Promise<readonly string[]> {
-    const routing = routingOf(await this.state());
+    const routing = routingOf(await this.#state());
     const problems: string[] = [];
     for (const [key, ids] of this.#acknowledged) {
       const [index = "", shard = ""] = key.split("/");

@@ -1,113 +1,165 @@
 /**
  * Data nodes of another build are replaced by this build, one after the other, and then the other
- * way around, while clients create indices and write documents to them at once.
+ * way around, while clients create indices and write documents to them at once. The masters are
+ * upgraded in between, so the nodes of each build meet the masters of each build.
  */
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { setTimeout as wait } from "node:timers/promises";
 
+import { MasterClient } from "../support/master-client.js";
+import { NodeCluster } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { devnodeProgram, eventually, freePorts } from "../support/processes.js";
+import { eventually, freePorts, masterProgram } from "../support/processes.js";
 import type { ManagedProcess } from "../support/processes.js";
 import { DocumentWriters } from "./document-writers.js";
+import { HttpWriters } from "./http-writers.js";
 import type { RollingOptions } from "./rolling.js";
+import type { Writers } from "./writers.js";
 
-const nodesCount = 3;
+const nodeIds = ["n1", "n2", "n3"];
+const documentsPerStepCountMin = 30;
 const patienceMs = 120_000;
 /** Lines that a data node logs if its files are damaged or incomplete. */
-const badEvents = /"event":"(shard-damaged|shard-not-loaded|new-copies-unreadable|server-failed)"/;
+const badEvents =
+  /"event":"(shard-damaged|shard-failed|shard-not-loaded|new-copies-unreadable|server-failed)"/;
 
-/** Returns what went wrong. */
+interface Started {
+  readonly nodes: readonly ManagedProcess[];
+  readonly clients: Writers;
+}
+
+/** Starts the nodes with `program`, and the clients that fit them. */
+type Start = (cluster: ProcessCluster, program: string) => Promise<Started>;
+
+const startByProgram: Readonly<Record<string, Start>> = {
+  "quidditch-node": async (masters, program) => {
+    const cluster = new NodeCluster(masters);
+    masters.nodeProgram = program;
+    for (const nodeId of nodeIds) await cluster.launch(nodeId);
+    const nodes = cluster.nodes.map((node) => node.process);
+    return { nodes, clients: new HttpWriters(cluster.nodes) };
+  },
+  "quidditch-devnode": async (cluster, program) => {
+    const ports = await freePorts(nodeIds.length);
+    cluster.nodeProgram = program;
+    const nodes = nodeIds.map((nodeId, at) => cluster.addNode(nodeId, ports[at] ?? 0));
+    const clients = new DocumentWriters({
+      masters: cluster.configs.map((_, at) => cluster.grpcAddress(at)),
+      nodes: new Map(nodes.map(({ name }, at) => [name, ports[at] ?? 0])),
+    });
+    return { nodes, clients };
+  },
+};
+
+/** Runs once for each data node that the old build has. Returns what went wrong. */
 export async function rollNodes(options: RollingOptions): Promise<readonly string[]> {
-  const cluster = await ProcessCluster.create();
-  options.onExit(() => {
-    for (const master of cluster.masters) master.signal("SIGKILL");
-    rmSync(cluster.directory, { recursive: true, force: true });
-  });
-  try {
-    return await rollThrough(cluster, options);
-  } finally {
-    await cluster.close();
+  const problems: string[] = [];
+  for (const [name, start] of Object.entries(startByProgram)) {
+    const oldNode = join(dirname(options.oldProgram), name);
+    if (!existsSync(oldNode)) continue;
+    const cluster = await ProcessCluster.create();
+    let started: Started | undefined;
+    options.onExit(() => {
+      for (const child of [...cluster.masters, ...(started?.nodes ?? [])]) child.signal("SIGKILL");
+      rmSync(cluster.directory, { recursive: true, force: true });
+    });
+    try {
+      for (const master of cluster.masters) master.program = options.oldProgram;
+      cluster.startAll();
+      started = await start(cluster, oldNode);
+      problems.push(...(await rollThrough(cluster, started, name, options)));
+    } finally {
+      await started?.clients.stop();
+      started?.clients.close();
+      await cluster.close();
+    }
   }
+  return problems;
 }
 
 async function rollThrough(
   cluster: ProcessCluster,
+  { nodes, clients }: Started,
+  name: string,
   { oldProgram, steadyMs, say }: RollingOptions,
 ): Promise<readonly string[]> {
-  const oldNode = join(dirname(oldProgram), "quidditch-devnode");
-  cluster.startAll();
-  const ports = await freePorts(nodesCount);
-  cluster.nodeProgram = oldNode;
-  const nodes = ports.map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
-  const clients = new DocumentWriters({
-    masters: cluster.configs.map((_, at) => cluster.grpcAddress(at)),
-    nodes: new Map(nodes.map(({ name }, at) => [name, ports[at] ?? 0])),
-  });
+  const exchange = async (node: ManagedProcess, master: string): Promise<void> => {
+    await node.stop();
+    node.program = join(dirname(master), name);
+    await startAgain(cluster, node);
+    await wait(steadyMs);
+    await untilMoreAcknowledged(clients);
+  };
+  await untilGreen(cluster);
+  await untilMoreAcknowledged(clients);
+  say(`three nodes run ${name} of the old build`);
+  for (const node of nodes) await exchange(node, masterProgram);
+  say(`three nodes run ${name} of this build; ${countsOf(clients)}`);
+  for (const [at, master] of cluster.masters.entries()) {
+    await master.stop();
+    master.program = masterProgram;
+    master.start();
+    await untilGreen(cluster, at);
+  }
+  say("the masters run this build");
+  for (const [at, node] of nodes.entries()) {
+    const isKilled = at === 1;
+    if (isKilled) await node.kill();
+    // An older devnode does not find all new copies that a killed one leaves: see docs/upgrade.md.
+    if (isKilled && name === "quidditch-devnode") await startAgain(cluster, node);
+    await exchange(node, oldProgram);
+    say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);
+  }
+  await clients.stop();
+  await untilGreen(cluster);
+  say(countsOf(clients));
+  const found = nodes.flatMap((node) =>
+    node
+      .log()
+      .split("\n")
+      .filter((line) => badEvents.test(line))
+      .map((line) => `${node.name} logged ${line}`),
+  );
+  return [...(await clients.judge()), ...found];
+}
+
+/** Waits for the registration first, because the masters may not have noticed the absence. */
+async function startAgain(cluster: ProcessCluster, node: ManagedProcess): Promise<void> {
+  const startsCount = registrationsOf(node);
+  node.start();
+  const isBack = (): true | undefined => registrationsOf(node) > startsCount || undefined;
+  await eventually(`${node.name} is back`, isBack, patienceMs);
+  await untilGreen(cluster);
+}
+
+async function untilGreen(cluster: ProcessCluster, masterAt = 0): Promise<void> {
+  const client = new MasterClient(cluster.grpcAddress(masterAt));
   const isGreen = async (): Promise<true | undefined> => {
-    const state = await clients.state();
+    const state = await client.state("CONSISTENCY_LINEARIZABLE", 3_000);
     const healthy = state.nodes.filter(({ status }) => status === "NODE_STATUS_HEALTHY");
-    const isWhole = state.status === "CLUSTER_STATUS_GREEN" && healthy.length === nodesCount;
+    const isWhole = state.status === "CLUSTER_STATUS_GREEN" && healthy.length === nodeIds.length;
     return isWhole || undefined;
   };
-  const untilGreen = (): Promise<true> => eventually("all copies are started", isGreen, patienceMs);
-  const exchange = async (
-    node: ManagedProcess,
-    program: string,
-    isKilled: boolean,
-  ): Promise<void> => {
-    await untilGreen();
-    if (isKilled) {
-      // The older release does not find all new copies that a killed node leaves: see docs/upgrade.md.
-      const startsCount = registrationsOf(node);
-      await node.kill();
-      node.start();
-      // The masters may not have noticed yet that the node was away.
-      await eventually(
-        `${node.name} is back`,
-        () => registrationsOf(node) > startsCount || undefined,
-        patienceMs,
-      );
-      await untilGreen();
-    }
-    await node.stop();
-    node.program = program;
-    node.start();
-    await wait(steadyMs);
-  };
   try {
-    await untilGreen();
-    say("three data nodes of the old build serve");
-    for (const node of nodes) await exchange(node, devnodeProgram, false);
-    await untilGreen();
-    say(`three data nodes of this build serve; ${countsOf(clients)}`);
-    for (const [at, node] of nodes.entries()) {
-      const isKilled = at === 1;
-      await exchange(node, oldNode, isKilled);
-      say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);
-    }
-    await clients.stop();
-    await untilGreen();
-    say(countsOf(clients));
-    const found = nodes.flatMap((node) =>
-      node
-        .log()
-        .split("\n")
-        .filter((line) => badEvents.test(line))
-        .map((line) => `${node.name} logged ${line}`),
-    );
-    return [...(await clients.judge()), ...found];
+    await eventually("all copies are started", isGreen, patienceMs);
   } finally {
-    await clients.stop();
-    clients.close();
+    client.close();
   }
+}
+
+/** Ensures that each mix of builds has stored documents. */
+async function untilMoreAcknowledged(clients: Writers): Promise<void> {
+  const count = clients.documentsCount + documentsPerStepCountMin;
+  const isReached = (): true | undefined => clients.documentsCount >= count || undefined;
+  await eventually("more documents are acknowledged", isReached, patienceMs);
 }
 
 function registrationsOf(node: ManagedProcess): number {
   return node.log().split('"event":"registered"').length - 1;
 }
 
-function countsOf({ indicesCount, documentsCount }: DocumentWriters): string {
+function countsOf({ indicesCount, documentsCount }: Writers): string {
   return `${String(documentsCount)} documents were acknowledged in ${String(indicesCount)} indices`;
 }
