@@ -1,4 +1,5 @@
 /** Helpers for files: error messages, permissions and block sizes. */
+import { shellWord } from "./text.js";
 
 export const missingFile = "there is no such file; correct the path";
 
@@ -33,7 +34,7 @@ export function exposureOf(
 ): string | undefined {
   if ((mode & 0o007) === 0) return undefined;
   const bits = (mode & 0o777).toString(8);
-  return `other users can read this ${secret} (mode ${bits}); run: chmod 600 ${path}`;
+  return `other users can read this ${secret} (mode ${bits}); run: chmod 600 ${shellWord(path)}`;
 }
 
 interface BlockSizes {

@@ -39,7 +39,7 @@ export function unicodeEscape(character: string): string {
 }
 
 /** Quotes `text` if a shell would not read it as one literal word. */
-function shellWord(text: string): string {
+export function shellWord(text: string): string {
   return /^[\p{L}\p{N}_.,:=%/@+-]+$/u.test(text)
     ? text
     : `'${text.replaceAll("'", String.raw`'\''`)}'`;
@@ -57,6 +57,11 @@ export function commandLine(
 /** Appends a name to a command. Node IDs and UUIDs can begin with a hyphen, like a flag. */
 export function commandFor(command: string, name: string): string {
   return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
+}
+
+/** Encloses a command in single quotes, or in backticks if one of its words is quoted. */
+export function citedCommand(command: string): string {
+  return command.includes("'") ? `\`${command}\`` : `'${command}'`;
 }
 
 /** Cuts `text` to `lengthMax` characters, of which the last one is an ellipsis. */

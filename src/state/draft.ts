@@ -8,6 +8,7 @@ import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import { compareStrings, sortedNumbers } from "../base/sorted.js";
+import { shellWord } from "../base/text.js";
 import { isRemoved } from "./model/absence.js";
 import type { AccessToken } from "./model/access-token.js";
 import { keepDeletedMs } from "./settings/allocation-settings.js";
@@ -417,7 +418,7 @@ export function deleteBlock(state: ClusterState, index: IndexRecord): Rejection 
   if (index.settings.custom[key] !== "true" || !isEnabled(state, "undelete")) return undefined;
   const text =
     `index [${index.name}] is protected from deletion; to remove the block: ` +
-    `\`quidditch-admin index settings ${index.name} ${key}=false\``;
+    `\`quidditch-admin index settings ${shellWord(index.name)} ${shellWord(key)}=false\``;
   return rejection("wrong_state", text, { index: index.name });
 }
 

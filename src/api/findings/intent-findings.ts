@@ -4,7 +4,7 @@
  */
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
-import { commandFor, durationText } from "../../base/text.js";
+import { commandFor, durationText, citedCommand } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { isRemoved } from "../../state/model/absence.js";
 import type { NodeIntent, NodeIntentKind } from "../../state/model/model.js";
@@ -91,7 +91,9 @@ function stuckTexts({ state, unfinishedDrains }: ClusterFacts, intent: NodeInten
   const hasLastCopy = isEmptying(intent) && unfinishedDrains?.get(nodeId) === "last_copy";
   return [
     ...(hasLastCopy
-      ? [`It has last copies that cannot move: see 'quidditch-admin node intents ${nodeId}'`]
+      ? [
+          `It has last copies that cannot move: see ${citedCommand(commandFor("quidditch-admin node intents", nodeId))}`,
+        ]
       : []),
     ...(isRemoved(state, replacementId) ? [`Its replacement ${replacementId} was removed`] : []),
   ];

@@ -3,7 +3,7 @@
  * that do not open, and full disks. `facts.missing` has the missing copies in groups, one for each
  * lost node or other cause.
  */
-import { commandLine, durationText } from "../../base/text.js";
+import { commandLine, durationText, citedCommand, commandFor } from "../../base/text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
@@ -89,7 +89,7 @@ function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "comman
   const advice = "If the nodes will not return, remove them, or end the delay now";
   // `--expires` is not available until an upgrade has enabled the history of settings.
   if (!isEnabled(state, "settingsHistory")) {
-    const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
+    const later = `When the copies are built, restore it with ${citedCommand(commandFor("quidditch-admin settings unset", key))}`;
     return { advice: `${advice}. ${later}`, commands: [commandLine`settings set ${key}=0`] };
   }
   // The suggested command sets the delay to 0 for a limited time, which must not end before the
@@ -198,7 +198,7 @@ function conditionOf(
 
 function removalAdvice([name = "", ...others]: readonly string[]): string {
   return others.length === 0
-    ? `remove it with 'quidditch-admin node remove ${name}'`
+    ? `remove it with ${citedCommand(commandFor("quidditch-admin node remove", name))}`
     : "remove each of them with 'quidditch-admin node remove NODE'";
 }
 

@@ -4,6 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { MasterError, throwIfRejected } from "../../base/errors.js";
+import { shellWord } from "../../base/text.js";
 import type { DeletedIndex__Output as DeletedIndex } from "../../generated/quidditch/master/DeletedIndex.js";
 import {
   countLostShards,
@@ -61,7 +62,7 @@ export async function undeleteIndex(
   const { unavailable_shards_count: count = 0 } = index;
   const incomplete =
     `${counted(count, "shard has", "shards have")} no copy on a running node, so the index is red; ` +
-    `to see the nodes: \`quidditch-admin shard explain ${name}\``;
+    `to see the nodes: \`quidditch-admin shard explain ${shellWord(name)}\``;
   const warnings = [...(earlier.length > 0 ? [warning] : []), ...(count > 0 ? [incomplete] : [])];
   return { index, cluster_version: version, warnings };
 }

@@ -8,6 +8,7 @@ import { basename, dirname, resolve } from "node:path";
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { shellWord } from "../../base/text.js";
 import type { BackupHead } from "../../cluster/backup/backup-reader.js";
 import { isInterruptedRestore } from "../../storage/interrupted-restore.js";
 import { restoreInto } from "../../cluster/backup/restoration.js";
@@ -179,8 +180,10 @@ function argumentsOf(
     resolve(path),
     ...(directory === undefined ? [] : [resolve(directory)]),
     ...(isCopy ? ["--new-uuid"] : []),
-    ...(isLocal ? [] : endpoints.map((one) => `--endpoint ${one}`)),
-  ].join(" ");
+    ...(isLocal ? [] : endpoints.flatMap((one) => ["--endpoint", one])),
+  ]
+    .map(shellWord)
+    .join(" ");
 }
 
 function requireOwner(directory: string, args: string, { otherOwner }: RestoreDeps): void {
@@ -188,7 +191,7 @@ function requireOwner(directory: string, args: string, { otherOwner }: RestoreDe
   if (owner === undefined) return;
   const text =
     `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing was ` +
-    `changed. Run: runuser -u ${owner} -- quidditch-admin backup restore ${args}`;
+    `changed. Run: runuser -u ${shellWord(owner)} -- quidditch-admin backup restore ${args}`;
   throw new FatalError(refusedExit, text);
 }
 

@@ -10,6 +10,7 @@ import { basename, dirname, join, resolve } from "node:path";
 
 import { exitCode, FatalError, type ExitCode, refusedExit } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
+import { shellWord } from "../../base/text.js";
 import {
   readRestartState,
   type RestartState,
@@ -87,8 +88,8 @@ export async function revive(
     const flag = command.acceptDataLoss ? " --accept-data-loss" : "";
     const text =
       `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing ` +
-      `was changed. Run: runuser -u ${owner} -- quidditch-admin cluster revive `;
-    return refuse(`${text}${directory}${flag}`);
+      `was changed. Run: runuser -u ${shellWord(owner)} -- quidditch-admin cluster revive `;
+    return refuse(`${text}${shellWord(directory)}${flag}`);
   }
   if (disk.stat(dataPaths(directory).identity) === undefined) {
     return refuse(

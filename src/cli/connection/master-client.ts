@@ -15,6 +15,7 @@ import {
 import { assertDefined } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { commandFor } from "../../base/text.js";
 import { unaryCall } from "../../net/protocol/grpc-client.js";
 import {
   methodDefinitions,
@@ -194,7 +195,11 @@ export class MasterClient {
       stream.on("end", resolve);
       stream.on("error", (error: ServiceError) => {
         reject(
-          changeFailure(error, { endpoint, budgetMs, checkCommand: `node intents ${nodeId}` }),
+          changeFailure(error, {
+            endpoint,
+            budgetMs,
+            checkCommand: commandFor("node intents", nodeId),
+          }),
         );
       });
     });

@@ -66,13 +66,13 @@ export async function showIndexSettings(name: string, context: CommandContext): 
 }
 
 export async function openIndex(name: string, context: CommandContext): Promise<void> {
-  const call = changeCall(`index show ${name}`, context);
+  const call = changeCall(commandLine`index show ${name}`, context);
   const response = await context.client.change("OpenIndex", { index_name: name }, call);
   show(response, () => [`opened index ${name}`], context);
 }
 
 export async function closeIndex(name: string, context: CommandContext): Promise<void> {
-  const call = changeCall(`index show ${name}`, context);
+  const call = changeCall(commandLine`index show ${name}`, context);
   const response = await context.client.change("CloseIndex", { index_name: name }, call);
   show(response, () => [`closed index ${name}`], context);
 }
@@ -90,7 +90,7 @@ export async function changeIndexSettings(
   context: CommandContext,
 ): Promise<void> {
   const request = { index_name: name, settings: toSettings(changes) };
-  const call = changeCall(`index settings ${name}`, context);
+  const call = changeCall(commandLine`index settings ${name}`, context);
   const { warnings } = await context.client.change("UpdateIndexSettings", request, call);
   warn(warnings, context);
 }
@@ -121,7 +121,7 @@ export async function createIndex(
       ...(shards === undefined ? {} : { number_of_shards: Number(shards.value ?? 0) }),
     },
   };
-  const call = changeCall(`index show ${name}`, context);
+  const call = changeCall(commandLine`index show ${name}`, context);
   const response = await context.client.change("CreateIndex", request, call);
   context.terminal.interruptNote = `index ${name} was created`;
   show(response, () => [`created index ${name}`], context);
@@ -302,7 +302,7 @@ export async function adoptIndex(
   const { index_name: indexName, accept_data_loss: acceptDataLoss, dry_run: isDryRun } = request;
   const question = `Create index ${indexName}, even if documents are lost?`;
   const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
-  const call = changeOrDryRunCall(`index show ${indexName}`, isDryRun, context);
+  const call = changeOrDryRunCall(commandLine`index show ${indexName}`, isDryRun, context);
   const response = await context.client.change("AdoptIndex", request, call);
   const verb = isDryRun ? "would create" : "created";
   const head = `${verb} index ${indexName} from dangling shards`;

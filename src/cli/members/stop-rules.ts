@@ -3,6 +3,7 @@
  * (obstacles), both derived from facts that upgrade.ts collects from the masters.
  */
 import { counted } from "../../base/counted.js";
+import { commandFor } from "../../base/text.js";
 import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
 
 export interface MasterFacts {
@@ -98,7 +99,7 @@ export function obstaclesTo(nodeId: string, facts: ClusterFacts): readonly Obsta
 function silentText(nodeId: string): string {
   return (
     `${nodeId} does not answer the leader: wait until it is back. If it is lost, run: ` +
-    `quidditch-admin member remove ${nodeId}`
+    commandFor("quidditch-admin member remove", nodeId)
   );
 }
 

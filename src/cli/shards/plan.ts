@@ -4,6 +4,7 @@
  */
 
 import { counted } from "../../base/counted.js";
+import { shellWord } from "../../base/text.js";
 import type { AllocationPlan__Output } from "../../generated/quidditch/master/AllocationPlan.js";
 import type { Hypothetical } from "../../generated/quidditch/master/Hypothetical.js";
 import type { LastingChange__Output } from "../../generated/quidditch/master/LastingChange.js";
@@ -66,7 +67,7 @@ function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
     ...renderChanges(plan.changes, "The plan also makes these changes, until you cancel them:"),
     "",
     plan.can_be_applied
-      ? `To apply this plan: quidditch-admin plan apply ${plan.plan_id}`
+      ? `To apply this plan: quidditch-admin plan apply ${shellWord(plan.plan_id)}`
       : "This plan adds or removes nodes, so it cannot be applied.",
   ];
 }

@@ -211,7 +211,7 @@ async function adopt(
     created_at_ms: (createdAt?.seconds ?? 0) * 1_000,
     node_ids: [...nodeIds],
   };
-  const call = changeCall(`index show ${name}`, withCallTimeout(context));
+  const call = changeCall(commandLine`index show ${name}`, withCallTimeout(context));
   try {
     const response = await context.client.change("AdoptIndex", request, call);
     const away = response.shards.filter((shard) => shard.is_away).map((shard) => shard.node_id);

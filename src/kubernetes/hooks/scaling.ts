@@ -1,6 +1,7 @@
 /** Empties the data nodes that a lower `dataNodes.replicas` removes, and later forgets them. */
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { shellWord } from "../../base/text.js";
 import { pause } from "../../host/pause.js";
 import { numberOf } from "./master-facts.js";
 import { drainKind, intentOf, type Masters, type Progress, isRunning } from "./masters.js";
@@ -97,7 +98,7 @@ function whyStuck(nodeId: string, progress: Progress | null | undefined): string
   }
   if (last === undefined) return undefined;
   const remedy = last.is_deleted
-    ? `the index is deleted; to give it up: quidditch-admin index purge -- ${last.index_uuid}`
+    ? `the index is deleted; to give it up: quidditch-admin index purge -- ${shellWord(last.index_uuid)}`
     : "see quidditch-admin status";
   return `${nodeId} has the last copy of [${last.index_name}][${last.shard_id}]: ${remedy}`;
 }

@@ -4,6 +4,7 @@
  * Lease, the Role in config/kubernetes grants exactly {@link neededRights}.
  */
 import { exitCode, FatalError } from "../../base/errors.js";
+import { shellWord } from "../../base/text.js";
 import { customGroup, customPath, leaseGroup, type ObjectPlace } from "../client/paths.js";
 import { failure } from "../client/requests.js";
 import type { KubeApi } from "../client/types.js";
@@ -83,7 +84,7 @@ function groupOf(groupVersion: string): { readonly group: string } {
 function notAuthenticated(namespace: string): FatalError {
   const text =
     "the Kubernetes API rejected the token of this account: write a new one to " +
-    `kubernetes_token_file, from \`kubectl create token -n ${namespace} quidditch-master\``;
+    `kubernetes_token_file, from \`kubectl create token -n ${shellWord(namespace)} quidditch-master\``;
   return new FatalError(exitCode.config, text, { namespace });
 }
 
@@ -100,6 +101,6 @@ function notAllowed(missing: readonly Right[], namespace: string): FatalError {
   );
   const text =
     `this account lacks permissions in namespace ${namespace} (${rights.join("; ")}): grant them with ` +
-    `\`kubectl apply -n ${namespace} -f config/kubernetes/rendered/kubernetes.yaml\``;
+    `\`kubectl apply -n ${shellWord(namespace)} -f config/kubernetes/rendered/kubernetes.yaml\``;
   return new FatalError(exitCode.config, text, { namespace });
 }

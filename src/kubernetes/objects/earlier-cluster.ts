@@ -3,6 +3,7 @@
  * new one have usually been installed in the wrong mode, or without their volumes.
  */
 import type { Clock } from "../../base/clock.js";
+import { shellWord } from "../../base/text.js";
 import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
 import { customPath, type CustomResource, type ObjectPlace } from "../client/paths.js";
@@ -71,7 +72,7 @@ export class FoundingGuard {
     if (typeof log === "string" || log.some(isOwn)) return undefined;
     return (
       `the cluster ${cluster} (${earlier}) already exists, but ${waysBack[mode]}, or restore a backup. ` +
-      `For a new, empty cluster: \`kubectl -n ${namespace} delete quidditchcluster ${cluster}\``
+      `For a new, empty cluster: \`kubectl -n ${shellWord(namespace)} delete quidditchcluster ${shellWord(cluster)}\``
     );
   }
 

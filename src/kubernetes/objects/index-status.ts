@@ -1,6 +1,7 @@
 /**
  * Builds the `status` of a QuidditchIndex: the state of its index, and the result for its `spec`.
  */
+import { shellWord } from "../../base/text.js";
 import { indexHealth, whyUnassigned } from "../../state/health.js";
 import { replicaWarnings } from "../../state/indices/allocation-forecast.js";
 import { assert } from "../../base/assert.js";
@@ -126,7 +127,7 @@ function replicasMessageOf({ index, state }: StatusSources): string {
   const why =
     replicaWarnings(state, index)[0] ??
     (failed === undefined ? "" : `shard ${failed.number}: ${failed.copy.detail}; `) +
-      `for details: quidditch-admin shard explain ${index.name}`;
+      `for details: quidditch-admin shard explain ${shellWord(index.name)}`;
   const all = counted(index.shards.length * index.settings.numberOfReplicas, "replica");
   return `${unassigned.length} of ${all} unassigned; ${why}`.slice(0, limits.messageLengthMax);
 }

@@ -8,6 +8,7 @@
 import type { X509Certificate } from "node:crypto";
 
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
+import { commandLine } from "../../base/text.js";
 
 /**
  * The role `client` predates the finer roles in `AccessRole`, and has the permissions of an
@@ -52,8 +53,9 @@ export function identityOf(certificate: X509Certificate): Identity | undefined {
 
 /** Returns the arguments of `quidditch-admin` that issue a new certificate for this holder. */
 export function renewalOf({ role, name }: Pick<Identity, "role" | "name">): string {
-  if (role === "master" || role === "node" || role === "client") return `tls issue ${role} ${name}`;
-  return `tls issue client ${name} --role ${role}`;
+  if (role === "master" || role === "node" || role === "client")
+    return commandLine`tls issue ${role} ${name}`;
+  return commandLine`tls issue client ${name} --role ${role}`;
 }
 
 export interface TlsRefusal {

@@ -8,6 +8,7 @@ import type { SecureContext } from "node:tls";
 
 import { errorText, exitCode, FatalError } from "../../base/errors.js";
 import { readFailure, exposureOf } from "../../base/files.js";
+import { shellWord } from "../../base/text.js";
 import { decoded } from "../../config/encoding.js";
 import { comparableSerial, type Identity, identityOf } from "./identity.js";
 import { fileBytesMax } from "./limits.js";
@@ -137,7 +138,7 @@ export async function withNewRevocations(paths: TlsPaths, tlsFiles: TlsFiles): P
 
 function serialsIn(path: string, text: string): Set<string> {
   if (text.includes("BEGIN X509 CRL")) {
-    const list = `openssl crl -in ${path} -noout -text | sed -n 's/ *Serial Number: //p' > NEW_FILE`;
+    const list = `openssl crl -in ${shellWord(path)} -noout -text | sed -n 's/ *Serial Number: //p' > NEW_FILE`;
     const reason = "this is a CRL, but the file must have a serial number in each line";
     throw new RejectedFile(path, { reason, advice: `convert it: ${list}` });
   }
@@ -210,13 +211,13 @@ function missingContentProblem(
     const convert = `openssl ${content === "key" ? "pkey" : "x509"} -inform der`;
     return {
       reason: "the file is not in PEM format, but binary",
-      advice: `if its format is DER, convert it: ${convert} -in ${path} -out NEW_FILE`,
+      advice: `if its format is DER, convert it: ${convert} -in ${shellWord(path)} -out NEW_FILE`,
     };
   }
   if (content === "key" && text.includes("ENCRYPTED")) {
     return {
       reason: "the private key has a password",
-      advice: `remove the password: openssl pkey -in ${path} -out NEW_FILE`,
+      advice: `remove the password: openssl pkey -in ${shellWord(path)} -out NEW_FILE`,
     };
   }
   const isOther = text.includes(content === "key" ? "BEGIN CERTIFICATE-" : "PRIVATE KEY-");

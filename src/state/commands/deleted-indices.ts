@@ -7,6 +7,7 @@
  */
 import { assertDefined } from "../../base/assert.js";
 import { sortedNumbers } from "../../base/sorted.js";
+import { shellWord } from "../../base/text.js";
 import { isLeaving, isRemoved, isRunning } from "../model/absence.js";
 import { boolean, list, natural, object, optional, string } from "../encoding/codec.js";
 import {
@@ -215,7 +216,7 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
   const later = laterIndexOf(draft.before, index.uuid);
   if (later !== undefined) {
     const remedy = later.kept
-      ? `to delete them permanently: \`quidditch-admin index purge -- ${later.indexUuid}\``
+      ? `to delete them permanently: \`quidditch-admin index purge -- ${shellWord(later.indexUuid)}\``
       : "try again after the nodes have deleted these files";
     const text = `data nodes still have the files of a later index [${name}]; ${remedy}`;
     return rejection("wrong_state", text, { index: name, indexUuid: later.indexUuid });

@@ -4,6 +4,7 @@
  * administration of nodes, because the cluster must still repair itself.
  */
 import { counted } from "../../base/counted.js";
+import { shellWord } from "../../base/text.js";
 import { clusterHealth } from "../health.js";
 import { copiesCountOf, type ClusterState } from "../model/model.js";
 import { rejection, type Rejection } from "../outcome.js";
@@ -77,7 +78,7 @@ export function settingsBlock(state: WithSettings, keys: readonly string[]): Rej
 }
 
 function blocked(description: string, { key }: OwnedSetting): Rejection {
-  const text = `blocked by: [${description}]; to remove the block: \`quidditch-admin settings unset ${key}\``;
+  const text = `blocked by: [${description}]; to remove the block: \`quidditch-admin settings unset ${shellWord(key)}\``;
   return rejection("cluster_blocked", text, { setting: key });
 }
 

@@ -8,6 +8,7 @@
 import { basename, dirname, join } from "node:path";
 import { assert, assertDefined } from "../../base/assert.js";
 import { FatalError, exitCode, replaceMemberAdvice } from "../../base/errors.js";
+import { shellWord } from "../../base/text.js";
 import { discardFile, type Disk, type FileId, workNow, writeFailure } from "../disk.js";
 import { assertAligned, assertSegmentHeader, assertWalState } from "../invariants.js";
 import { sectorBytes, tornCopiesKeptCount, walReadWindowBytes } from "../limits.js";
@@ -333,9 +334,9 @@ const reasons: Readonly<Record<LogProblem["fact"], string>> = {
 
 function remedyOf(directory: string, problem: LogProblem): string {
   if (problem.fact === "newerFormat") return "start the newer program that wrote it";
-  const inspect = `check it offline with "quidditch-admin wal inspect ${directory}"`;
+  const inspect = `check it offline with "quidditch-admin wal inspect ${shellWord(directory)}"`;
   if (problem.fact === "otherOwner")
     return `${inspect}, or give this member its own data directory`;
-  const revive = `"quidditch-admin cluster revive ${dirname(directory)}"`;
+  const revive = `"quidditch-admin cluster revive ${shellWord(dirname(directory))}"`;
   return `${inspect}; replace this member with an empty one, or see ${revive} if a majority of the members is lost`;
 }
