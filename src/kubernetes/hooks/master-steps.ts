@@ -7,6 +7,7 @@
  * - A volume is deleted only if a Job has released it for the cluster that has a leader now, and if
  *   its pod is no member of that cluster.
  */
+import { shellWord } from "../../base/text.js";
 import { isEnabled } from "../../state/versions.js";
 import { claimOf, numberOf } from "./master-facts.js";
 import type { Leader, MastersPlan, Member, Mode, Seen, Workload } from "./master-facts.js";
@@ -162,9 +163,9 @@ function growthStep(now: Led, set: Workload): MasterStep | undefined {
   const { plan, leader, pods } = now;
   const missing = missingPods(now);
   const adds = plan.addsMembers || set.firstNewNumber !== undefined;
-  const cleanup = renewalStep(now, set) ?? volumeStep(now, missing);
-  if (cleanup !== undefined && (adds || cleanup.kind !== "reject")) return cleanup;
-  if (!adds) return undefined;
+  // With `join`, unknown volumes are left to the operator, but released ones are still deleted.
+  const cleanup = renewalStep(now, set) ?? (adds ? volumeStep : deletionStep)(now, missing);
+  if (cleanup !== undefined || !adds) return cleanup;
   const lacksPods = missing.length > 0 || set.count < plan.raftCount;
   if (lacksPods && now.startedWith !== false) {
     const count = Math.max(set.count, plan.raftCount);
@@ -222,20 +223,29 @@ function majorityProblem(now: Led): string | undefined {
 
 /** Returns undefined if these pods, which are no members, can start on their volumes. */
 function volumeStep(now: Led, names: readonly string[]): MasterStep | undefined {
-  const volumes = now.volumes.filter(({ pod }) => names.includes(pod));
-  const isReleased = ({ releasedBy }: Seen["volumes"][number]): boolean =>
-    releasedBy === now.leader.clusterUuid;
   const usedCount = now.workloads.raft?.count ?? 0;
-  const unknown = volumes
-    .filter((one) => !one.isDeleted && !isReleased(one) && numberOf(one.pod, now.plan) >= usedCount)
+  const unknown = now.volumes
+    .filter(({ pod }) => names.includes(pod) && numberOf(pod, now.plan) >= usedCount)
+    .filter((one) => !one.isDeleted && !isReleased(one, now))
     .map(({ pod }) => claimOf(pod));
   if (unknown.length > 0) {
-    const remedy = `If you do not need their data: kubectl delete pvc ${unknown.join(" ")}`;
+    const remedy = `If you do not need their data: kubectl delete pvc ${unknown.map(shellWord).join(" ")}`;
     return reject(
       `new masters need empty volumes, and earlier masters have left theirs. ${remedy}`,
     );
   }
-  const released = volumes.find((one) => isReleased(one) && !one.isDeleted);
+  return deletionStep(now, names);
+}
+
+function isReleased({ releasedBy }: Seen["volumes"][number], now: Led): boolean {
+  return releasedBy === now.leader.clusterUuid;
+}
+
+/** Returns undefined if none of these pods has a released volume. */
+function deletionStep(now: Led, names: readonly string[]): MasterStep | undefined {
+  const volumes = now.volumes.filter(({ pod }) => names.includes(pod));
+  const usedCount = now.workloads.raft?.count ?? 0;
+  const released = volumes.find((one) => isReleased(one, now) && !one.isDeleted);
   if (released !== undefined) return { kind: "deleteVolume", pod: released.pod };
   const deleted = volumes.find(({ isDeleted }) => isDeleted);
   if (deleted === undefined) return undefined;

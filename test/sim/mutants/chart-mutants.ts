@@ -24,7 +24,7 @@ const bugs: readonly Omit<Mutant, "mode">[] = [
     name: "job-deletes-an-unreleased-volume",
     file: steps,
     find: "releasedBy === now.leader.clusterUuid;",
-    replace: "releasedBy !== undefined || (now.workloads.raft?.count ?? 0) < names.length;",
+    replace: "releasedBy !== undefined || (now.workloads.raft?.count ?? 0) < now.plan.raftCount;",
     foundBy: "needed volumes",
     seedsMax: 100,
   },

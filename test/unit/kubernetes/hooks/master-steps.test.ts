@@ -74,6 +74,18 @@ describe("the Helm hook Job for masters", () => {
   const led = { ...leader, members };
   const retired = pod("k", "moved");
 
+  it("deletes a released volume with `join`, although another volume is unknown", () => {
+    const now = situation({
+      plan: { ...plan, addsMembers: false },
+      workloads: { raft: { count: 1 } },
+      leader: { ...leader, members: members.slice(0, 1) },
+      volumes: volumes.map((one) => (one.pod === "m-1" ? { ...one, releasedBy: "own" } : one)),
+    });
+    expect(nextMasterStep(now)).toEqual({ kind: "deleteVolume", pod: "m-1" });
+    const rest = now.volumes.filter((one) => one.pod !== "m-1");
+    expect(nextMasterStep({ ...now, volumes: rest })).toEqual({ kind: "done" });
+  });
+
   it.each<[string, Partial<Situation>, MasterStep]>([
     [
       "keeps the existing volumes when it resumes a migration to Raft",
