@@ -12,7 +12,7 @@ import { globOf } from "../../base/glob.js";
 import { sortedBy } from "../../base/sorted.js";
 import { filterSteps, lastSteps, type Steps } from "../../base/steps.js";
 import { fullName, type RequestedSettings } from "../settings/requested-settings.js";
-import { isOfFamily, rangeProblem } from "../settings/setting-names.js";
+import { isOfFamily, addressProblem } from "../settings/setting-names.js";
 import { indexSettingsOf } from "../settings/setting-values.js";
 import { parseAliases } from "./requested-aliases.js";
 import { mappingOfTemplate, overlaid } from "../mappings/requested-mapping.js";
@@ -236,12 +236,12 @@ function withSettings(
     ...Object.keys(fields).flatMap((field) => namesOfFields[field as keyof typeof fields]),
   ]);
   const others = [...below].filter(([name]) => !own.has(name));
-  const hasRange = ([key, value]: readonly [string, string]): boolean =>
-    isOfFamily("index", key) && rangeProblem(key, value) !== undefined;
-  const tolerated = others.filter(hasRange);
+  const matchesNoNode = ([key, value]: readonly [string, string]): boolean =>
+    isOfFamily("index", key) && addressProblem(key, value) !== undefined;
+  const tolerated = others.filter(matchesNoNode);
   return {
     fields,
-    named: { ...Object.fromEntries(others.filter((one) => !hasRange(one))), ...named },
+    named: { ...Object.fromEntries(others.filter((one) => !matchesNoNode(one))), ...named },
     ...(tolerated.length > 0 && { tolerated: Object.fromEntries(tolerated) }),
   };
 }

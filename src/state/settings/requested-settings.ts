@@ -38,7 +38,7 @@ import {
   nameProblem,
   rows,
   type SettingScope,
-  rangeProblem,
+  addressProblem,
 } from "./setting-names.js";
 import { indexFields, indexSettings, type OwnedSetting } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
@@ -238,7 +238,7 @@ export interface RequestedSettings {
   readonly fields: RequestedFields;
   /** By flat name. An empty text resets a setting to its default. */
   readonly named: Stored;
-  /** Filters with an address range, from a template that an earlier release has accepted. */
+  /** Filters with a range or a port, from a template that an earlier release has accepted. */
   readonly tolerated?: Stored;
 }
 
@@ -312,12 +312,12 @@ export function newIndexSettings(
   const { fields, tolerated } = requested;
   if (tolerated !== undefined) {
     const { settings, warnings } = newIndexSettings({ fields, named: requested.named }, state);
-    const ranges = Object.entries(tolerated).flatMap(
-      ([key, text]) => rangeProblem(key, text) ?? [],
+    const problems = Object.entries(tolerated).flatMap(
+      ([key, text]) => addressProblem(key, text) ?? [],
     );
     return {
       settings: { ...settings, custom: { ...settings.custom, ...tolerated } },
-      warnings: [...ranges, ...warnings],
+      warnings: [...problems, ...warnings],
     };
   }
   // If the request does not set the number of replicas, an empty value selects the default.

@@ -4,6 +4,7 @@
  * a node attribute.
  */
 import { nearestWord } from "../../base/edit-distance.js";
+import { shellWord } from "../../base/text.js";
 import { knownSetting, knownSettingsOf } from "../opensearch/known-settings.js";
 import { listOf } from "./setting-values.js";
 import {
@@ -49,12 +50,29 @@ export function familyProblem(
 ): string | undefined {
   const nearest = nearestWord(key, rows[scope].keys(), typoLettersMax);
   if (nearest.distance <= typoLettersMax) return noSuchSetting(key, nearest.word);
-  return rangeProblem(key, value);
+  return addressProblem(key, value);
 }
 
-export function rangeProblem(key: string, value: string | null): string | undefined {
-  const isAddress = /\._(?:ip|host|host_ip|publish_ip)$/.test(key);
-  const range = isAddress ? listOf(value ?? "").find((one) => one.includes("/")) : undefined;
+/** An IPv6 address has several colons, and none after a dot. `fe80:*` is a pattern for one. */
+function hasPort(address: string): boolean {
+  const colon = address.lastIndexOf(":");
+  if (colon < 0) return false;
+  const host = address.slice(0, colon);
+  return /[.\]]/.test(host) || !(host.includes(":") || address.includes("*"));
+}
+
+/** Returns a message if a filter by address has a range or a port, and so matches no node. */
+export function addressProblem(key: string, value: string | null): string | undefined {
+  if (!/\._(?:ip|host|host_ip|publish_ip)$/.test(key)) return undefined;
+  const addresses = listOf(value ?? "");
+  const address = addresses.find(hasPort);
+  if (address !== undefined) {
+    return (
+      `invalid IP address [${address}] for [${key}]: an address with a port matches no node; ` +
+      "omit the port, or select one node of a machine with [_name]"
+    );
+  }
+  const range = addresses.find((one) => one.includes("/"));
   if (range === undefined) return undefined;
   return (
     `invalid IP address [${range}] for [${key}]: a range matches no node; list the addresses, ` +
@@ -71,8 +89,8 @@ export function nameProblem(scope: SettingScope, key: string): string | undefine
   const other = scope === "cluster" ? "index" : "cluster";
   if (rows[other].has(key) || isOfFamily(other, key)) {
     return scope === "cluster"
-      ? `[${key}] is a setting of an index: \`quidditch-admin index settings INDEX ${key}=VALUE\``
-      : `[${key}] is a setting of the cluster: \`quidditch-admin settings set ${key}=VALUE\``;
+      ? `[${key}] is a setting of an index: \`quidditch-admin index settings INDEX ${shellWord(key)}=VALUE\``
+      : `[${key}] is a setting of the cluster: \`quidditch-admin settings set ${shellWord(key)}=VALUE\``;
   }
   if (knownSetting(scope, key)?.changes === "dynamic") return undefined;
   // An index can have hundreds of these names, and none resembles a name of the masters.

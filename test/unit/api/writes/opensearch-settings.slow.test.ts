@@ -3,6 +3,10 @@ import { readFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
+import {
+  clusterSettingProblem,
+  indexSettingProblem,
+} from "../../../../src/state/settings/allocation-settings.js";
 import { checkSetting } from "../../../../src/state/settings/requested-settings.js";
 import { isOfFamily } from "../../../../src/state/settings/setting-names.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";
@@ -107,6 +111,27 @@ it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
     expect(checkSetting("cluster", key, "10.0.0.0/8")).toContain("matches no node");
   },
 );
+
+const addressFilters = scopes.flatMap((scope) =>
+  ["include", "require", "exclude"].flatMap((action) =>
+    ["_ip", "_host", "_host_ip", "_publish_ip"].map(
+      (name) => [`${scope}.routing.allocation.${action}.${name}`, scope] as const,
+    ),
+  ),
+);
+
+it.each(addressFilters)("requests for %s reject an address with a port", (key, scope) => {
+  const withPorts = ["10.0.0.1:9303", "10.0.0.2,10.0.0.*:9303", "10.0.0.1:*", "[::1]:9303", "a:1"];
+  const applyProblem = scope === "cluster" ? clusterSettingProblem : indexSettingProblem;
+  for (const value of withPorts) {
+    expect(checkSetting(scope, key, value)).toContain("omit the port");
+    // The log can have such a value from a master of an earlier release.
+    expect(applyProblem(key, value)).toBeUndefined();
+  }
+  for (const value of ["10.0.0.1", "::1", "fe80:*", "2001:db8::9303", "::ffff:10.0.0.1", null]) {
+    expect(checkSetting(scope, key, value)).toMatchObject({ key, value });
+  }
+});
 
 it.each(scopes)(
   "a request with too many or overlong %s setting names is rejected before the names are looked up",
