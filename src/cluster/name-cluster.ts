@@ -3,6 +3,7 @@
  * new leader proposes it while the state has no UUID; only the first proposal has an effect.
  */
 import type { Clock } from "../base/clock.js";
+import { crashLaterIfAssertion } from "../base/crash-later.js";
 import { MasterError } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
 import type { Command } from "../state/commands.js";
@@ -49,6 +50,7 @@ export function nameCluster(
     controlPlane
       .propose(command, { deadlineMs, origin: "founding", epoch: leader.epoch })
       .catch((thrown: unknown) => {
+        crashLaterIfAssertion(thrown, clock);
         const { code, message } = MasterError.from(thrown);
         log.warn({ event: "naming-failed", code }, message);
         clock.after(retryMs, () => {

@@ -2,8 +2,8 @@
  * Prevents a deposed leader from proposing commands, and from sending requests (to create, update
  * or delete a copy) to data nodes.
  */
-import { AssertionError } from "../base/assert.js";
 import type { Clock } from "../base/clock.js";
+import { crashLaterIfAssertion } from "../base/crash-later.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits } from "./limits.js";
 import type { Logger } from "../base/log.js";
@@ -61,7 +61,8 @@ export class LeadershipFence {
     const options = { deadlineMs: clock.monotonicMs() + limits.confirmBudgetMs, signal };
     try {
       return await controlPlane.confirmLeadership(epoch, options);
-    } catch {
+    } catch (thrown) {
+      crashLaterIfAssertion(thrown, clock);
       return false;
     }
   }
@@ -79,7 +80,8 @@ export class LeadershipFence {
         });
       }
     };
-    this.confirmNow().then(settle, () => {
+    this.confirmNow().then(settle, (thrown: unknown) => {
+      crashLaterIfAssertion(thrown, clock);
       settle(false);
     });
   }
@@ -124,12 +126,7 @@ export class Proposer {
       }
       return result;
     } catch (thrown) {
-      if (thrown instanceof AssertionError) {
-        // Callers catch all errors. In a timer, only the crash handler catches this one.
-        clock.after(0, () => {
-          throw thrown;
-        });
-      }
+      crashLaterIfAssertion(thrown, clock);
       const { code, message } = MasterError.from(thrown);
       log.warn(
         { event: "proposal-failed", command: command.kind, code, message },
@@ -141,7 +138,8 @@ export class Proposer {
 
   /** Like {@link propose}, for callers that do not wait. */
   submit(command: Command, onSettled: (result: CommandResult | undefined) => void): void {
-    this.propose(command).then(onSettled, () => {
+    this.propose(command).then(onSettled, (thrown: unknown) => {
+      crashLaterIfAssertion(thrown, this.#deps.clock);
       onSettled(undefined);
     });
   }

@@ -3,6 +3,7 @@
  * Calls ExplainShard on the leader and caches the result.
  */
 import { Cache } from "../../base/cache.js";
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import { commandLine } from "../../base/text.js";
 import { clusterHealth } from "../../state/health.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
@@ -58,7 +59,8 @@ export class ShardAdvisor {
     const ttlMs = this.isSlow ? slowCacheTtlMs : cacheTtlMs;
     try {
       return toAdvice(await this.#responses.get(key, () => explainShard(request), ttlMs));
-    } catch {
+    } catch (thrown) {
+      crashLaterIfAssertion(thrown, this.#deps.clock);
       return undefined;
     }
   }

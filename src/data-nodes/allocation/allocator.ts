@@ -5,6 +5,7 @@
  * holds the shards with unassigned copies. `NewIndexPlacer` chooses the nodes for a new index
  * before the index is created.
  */
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../../placement/assignment/moves.js";
 import { placeNewIndex, shardsWithoutNodes } from "../../placement/assignment/unassigned.js";
@@ -280,7 +281,10 @@ export class Allocator {
       this.#session.wake();
     };
     const proposals = decisions.batches.map((batch) => this.#proposeBatch(batch));
-    Promise.all([...proposals, this.#proposeNoPlace(decisions)]).then(settle, settle);
+    Promise.all([...proposals, this.#proposeNoPlace(decisions)]).then(settle, (thrown: unknown) => {
+      crashLaterIfAssertion(thrown, this.#session.clock);
+      settle();
+    });
   }
 
   async #proposeNoPlace({ noPlace: items }: Pick<Plan, "noPlace">): Promise<void> {

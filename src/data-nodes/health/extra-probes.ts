@@ -2,6 +2,7 @@
  * The prober waits for each response before it sends the next probe, so a few lost messages could
  * look like a silent node. Extra probes give such a node more chances before it counts as lost.
  */
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import { hasCapability } from "../../state/model/model.js";
 import { limits } from "../limits.js";
 import { observe } from "./liveness.js";
@@ -23,7 +24,9 @@ export class ExtraProbes {
       if (record.status === "offline" || !hasCapability(record, "peer_recovery")) continue;
       if (nowMs - (this.#sentAtMs.get(tracker) ?? -Infinity) < limits.extraProbeGapMs) continue;
       this.#sentAtMs.set(tracker, nowMs);
-      this.#probe(tracker).catch(() => undefined);
+      this.#probe(tracker).catch((thrown: unknown) => {
+        crashLaterIfAssertion(thrown, this.#session.clock);
+      });
     }
   }
 

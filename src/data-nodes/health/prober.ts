@@ -3,6 +3,7 @@
  * statistics. When necessary, a probe also requests a full report of the node's shards. Only a
  * limited number of reports can be in progress, each of which occupies a _slot_.
  */
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { TimerHandle } from "../../base/clock.js";
 import { hasCapability, type IndexRecord } from "../../state/model/model.js";
@@ -159,7 +160,10 @@ export class Prober {
       if (agenda.changed.size > 0 || this.#times.hasWaiting) wake();
       else this.#setTimer(clock.monotonicMs());
     };
-    this.#probe(tracker, includeShards).then(done, done);
+    this.#probe(tracker, includeShards).then(done, (thrown: unknown) => {
+      crashLaterIfAssertion(thrown, this.#session.clock);
+      done();
+    });
   }
 
   async #probe(tracker: NodeTracker, includeShards: boolean): Promise<void> {

@@ -1,5 +1,7 @@
 /** Limits the number of requests that run at the same time. */
 import { assert } from "../../base/assert.js";
+import type { Clock } from "../../base/clock.js";
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 
 interface ShardRequestQueueLimits {
   readonly perNodeCountMax: number;
@@ -21,14 +23,16 @@ interface NodeQueue {
  */
 export class ShardRequestQueue {
   readonly #limits: ShardRequestQueueLimits;
+  readonly #clock: Clock;
   readonly #nodeQueues = new Map<string, NodeQueue>();
   #running = 0;
   #queued = 0;
   #closed = false;
 
-  constructor(limits: ShardRequestQueueLimits) {
+  constructor(limits: ShardRequestQueueLimits, clock: Clock) {
     assert(limits.perNodeCountMax > 0 && limits.countMax > 0, "the queue can run tasks");
     this.#limits = limits;
+    this.#clock = clock;
   }
 
   get running(): number {
@@ -95,6 +99,9 @@ export class ShardRequestQueue {
         this.#nodeQueues.delete(nodeId);
       this.#startWaiting();
     };
-    task().then(done, done);
+    task().then(done, (thrown: unknown) => {
+      // The next task would fail in the same way, before the timer can end the process.
+      if (!crashLaterIfAssertion(thrown, this.#clock)) done();
+    });
   }
 }

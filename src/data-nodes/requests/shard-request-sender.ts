@@ -42,11 +42,14 @@ export class ShardRequestSender {
     this.#session = session;
     this.#events = events;
     this.#contexts = contexts;
-    this.#queue = new ShardRequestQueue({
-      perNodeCountMax: limits.requestsPerNodeCountMax,
-      countMax: limits.requestsCountMax,
-      queuedCountMax: requestsQueuedCountMax,
-    });
+    this.#queue = new ShardRequestQueue(
+      {
+        perNodeCountMax: limits.requestsPerNodeCountMax,
+        countMax: limits.requestsCountMax,
+        queuedCountMax: requestsQueuedCountMax,
+      },
+      session.clock,
+    );
   }
 
   close(): void {

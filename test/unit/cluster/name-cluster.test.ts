@@ -1,10 +1,12 @@
 /** Tests the first command of a new cluster, which may find no free space at first. */
 import { describe, expect, it } from "vitest";
 
+import { AssertionError } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
 import type { ControlPlane, LeaderView } from "../../../src/cluster/control-plane.js";
 import { nameCluster } from "../../../src/cluster/name-cluster.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 const leader = { epoch: 3, nodeId: "m1", grpcAddress: "", electedAtMs: 0, isSelf: true };
@@ -40,5 +42,17 @@ describe("the leader of a new cluster", () => {
     await Promise.resolve();
     clock.advanceSync(5000);
     expect(proposed).toHaveLength(4);
+  });
+
+  it("passes a failed assertion to the crash handler", async () => {
+    const clock = new VirtualClock();
+    const error = new AssertionError("broken invariant");
+    const controlPlane = new FakeControlPlane(clock);
+    controlPlane.state = { ...controlPlane.state, clusterUuid: "" };
+    controlPlane.propose = () => Promise.reject(error);
+    const clusterUuid = (): string => "uuid";
+    nameCluster(controlPlane, { clusterName: "c", clusterUuid, log: silentLogger, clock });
+    controlPlane.setLeader(leader);
+    await expect(clock.advance(100)).rejects.toBe(error);
   });
 });

@@ -1,6 +1,7 @@
 /** Tests concurrency per node and in total, fairness between nodes, and closing. */
 import { describe, expect, it } from "vitest";
 import { ShardRequestQueue } from "../../../src/data-nodes/requests/shard-request-queue.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCountMax?: number }): {
   readonly queue: ShardRequestQueue;
@@ -8,7 +9,7 @@ function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCou
   readonly add: (nodeId: string, name: string) => boolean;
   readonly finish: (name: string) => Promise<void>;
 } {
-  const queue = new ShardRequestQueue({ queuedCountMax: 100, ...limits });
+  const queue = new ShardRequestQueue({ queuedCountMax: 100, ...limits }, new VirtualClock());
   const started: string[] = [];
   const ends = new Map<string, () => void>();
   const add = (nodeId: string, name: string): boolean =>
