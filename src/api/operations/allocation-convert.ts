@@ -202,6 +202,7 @@ function commandLineOf(change: Change, ref: ShardName): string {
       return commandLine`shard ${verb} ${ref.indexName} ${ref.shard} ${target} --accept-data-loss`;
     }
     case "raise_max_shards":
+    case "add_labels":
     case "free_disk":
     case "return_node":
     case "add_node":

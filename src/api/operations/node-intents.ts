@@ -179,6 +179,7 @@ async function progressOf(
       advice: toAdvice(copy.advice, copy, leaderStats.nowMs),
     })),
     stuck_count: progress.stuckCount,
+    unchecked_count: progress.uncheckedCount,
     ...(progress.etaSeconds === undefined ? {} : { eta_seconds: progress.etaSeconds }),
     is_empty: progress.isEmpty,
     last_copies: progress.lastCopies.slice(0, limits.listedShardsCountMax).map((copy) => ({

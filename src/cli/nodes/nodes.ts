@@ -33,7 +33,7 @@ import {
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
-import { commandFor, commandLine } from "../../base/text.js";
+import { commandFor, commandLine, shellWord } from "../../base/text.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { LastCopy__Output } from "../../generated/quidditch/master/LastCopy.js";
 import type { DrainProgress__Output } from "../../generated/quidditch/master/DrainProgress.js";
@@ -77,7 +77,7 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
     reason: command.reason,
     expires_in_ms: command.expiresInMs,
   };
-  const call = changeCall(`node intents ${nodeId}`, context);
+  const call = changeCall(commandFor("node intents", nodeId), context);
   const response = await context.client.change("SetNodeIntent", request, call);
   const absent = response.is_registered ? "" : "; it is not registered now";
   // Only a warning, because the copies stay on the old node until the replacement joins.
@@ -203,7 +203,7 @@ export async function clearIntents(
   const responses = [];
   for (const intent of intents) {
     const request = { node_id: nodeId, kind: kinds[intent] };
-    const call = changeCall(`node intents ${nodeId}`, context);
+    const call = changeCall(commandFor("node intents", nodeId), context);
     responses.push(await context.client.change("ClearNodeIntent", request, call));
   }
   const cleared = responses.flatMap((response) => response.cleared);
@@ -378,6 +378,9 @@ function progressText(progress: DrainProgress__Output): string {
       ? []
       : [`${String(progress.waiting_count)} waiting (${waiting.join(", ")})`]),
     ...(progress.stuck_count === 0 ? [] : [`${String(progress.stuck_count)} STUCK`]),
+    ...(progress.unchecked_count > 0
+      ? [`${String(progress.unchecked_count)} not checked (the check reached its limit of work)`]
+      : []),
     ...(progress.last_copies_count === 0
       ? []
       : [`${counted(progress.last_copies_count, "last copy", "last copies")} cannot move`]),
@@ -403,15 +406,15 @@ function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy_
   if (copy.is_deleted) {
     return (
       `the node has the last copy of a shard of the deleted index ${name}, until that index expires. ` +
-      `To give it up now: quidditch-admin index purge -- ${uuid}. To keep it, if no other index has ` +
-      `its name: quidditch-admin index undelete -- ${uuid}`
+      `To give it up now: quidditch-admin index purge -- ${shellWord(uuid)}. To keep it, if no other index has ` +
+      `its name: quidditch-admin index undelete -- ${shellWord(uuid)}`
     );
   }
   if (copy.is_dangling) {
     return `the node has a dangling shard of ${name}, with documents that may exist nowhere else. While the node runs, \`quidditch-admin status\` shows how to use or discard it. To give it up, stop the node, and run \`quidditch-admin node remove\``;
   }
   return copy.is_outdated
-    ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${name}`
+    ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${shellWord(name)}`
     : `the node is down, and has the last copy of a shard of ${name}: start it again`;
 }
 

@@ -30,6 +30,12 @@ export type Change =
       readonly from: number;
       readonly to: number;
     }
+  /** Restart the node with awareness labels that it lacks. The values are examples. */
+  | {
+      readonly kind: "add_labels";
+      readonly nodeId: string;
+      readonly labels: Readonly<Record<string, string>>;
+    }
   | { readonly kind: "free_disk"; readonly nodeId: string; readonly bytes: number }
   /** Start the node again, with the files on its disk. */
   | { readonly kind: "return_node"; readonly nodeId: string }
@@ -113,6 +119,7 @@ export function commandOf(
         ],
       };
     case "raise_max_shards":
+    case "add_labels":
     case "free_disk":
     case "return_node":
     case "add_node":
@@ -135,6 +142,12 @@ export function suppose(
       if (node === undefined) return false;
       const attributes = { ...node.attributes, maxShards: change.to };
       return simulation.register({ ...node, attributes });
+    }
+    case "add_labels": {
+      const node = state.nodes.get(change.nodeId);
+      if (node === undefined) return false;
+      const labels = { ...node.attributes.labels, ...change.labels };
+      return simulation.register({ ...node, attributes: { ...node.attributes, labels } });
     }
     case "return_node": {
       const node = state.nodes.get(change.nodeId);
@@ -210,6 +223,8 @@ export function describeChange(change: Change, indexName: string): string {
     }
     case "raise_max_shards":
       return `restart ${change.nodeId} with max_shards=${String(change.to)} or more`;
+    case "add_labels":
+      return `restart ${change.nodeId} with ${describeLabels(change.labels)}`;
     case "free_disk":
       return `free ${bytesText(change.bytes)} on the disk of ${change.nodeId}`;
     case "return_node":
@@ -227,6 +242,11 @@ export function describeChange(change: Change, indexName: string): string {
     default:
       return assertNever(change, "an unknown change");
   }
+}
+
+function describeLabels(labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  return `the missing ${pairs.length === 1 ? "label" : "labels"}, such as ${pairs.join(" ")}`;
 }
 
 function describeNodes(change: Extract<Change, { kind: "add_node" }>): string {

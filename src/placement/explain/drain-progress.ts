@@ -63,6 +63,8 @@ export interface DrainProgress {
   /** The first few stuck copies, those with the fewest other copies first. */
   readonly stuck: readonly StuckCopy[];
   readonly stuckCount: number;
+  /** Copies that may be waiting or stuck, because the check reached its limit of work. */
+  readonly uncheckedCount: number;
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
   /**
@@ -107,6 +109,7 @@ export function* checkDrainInSteps(
     waitingCount: check.waitingCount,
     stuck: check.stuck,
     stuckCount: check.stuckCount,
+    uncheckedCount: check.uncheckedCount,
     etaSeconds: check.stuckCount + lastCopies.length > 0 ? undefined : etaSeconds(sizes, rate),
     lastCopies,
     // The first report of a node can show files that the state does not know.
@@ -156,6 +159,7 @@ class DrainCheck {
   movingNow = 0;
   waitingCount = 0;
   stuckCount = 0;
+  uncheckedCount = 0;
   #checksCount = 0;
 
   *checkCopy({ question, leaving }: CopyOnNode): Steps<void> {
@@ -164,7 +168,10 @@ class DrainCheck {
       this.movingNow += 1;
       return;
     }
-    if (this.#checksCount >= limits.drainJudgementsCountMax) return;
+    if (this.#checksCount >= limits.drainJudgementsCountMax) {
+      this.uncheckedCount += 1;
+      return;
+    }
     if (copy.state === "INITIALIZING" || primaryOf(shard)?.state === "INITIALIZING") {
       this.#wait("shard_not_active");
       return;

@@ -60,6 +60,7 @@ interface Proposal {
 const costs: Readonly<Record<Change["kind"], number>> = {
   retry: 1,
   clear_intent: 2,
+  add_labels: 3,
   setting: 4,
   raise_max_shards: 6,
   free_disk: 8,

@@ -185,7 +185,7 @@ function nameableValue(node: NodeRecord, attribute: string): string | undefined 
 function awarenessRemedies(question: NodeQuestion): readonly Change[] {
   const { view } = question;
   const { awarenessAttributes } = allocationSettings(view.state.settings);
-  const changes: Change[] = [];
+  const changes: Change[] = [...labelRemedies(question, awarenessAttributes)];
   for (const attribute of awarenessAttributes) {
     const key = `${forcePrefix}${attribute}.values`;
     if (view.state.settings[key] !== undefined) changes.push(setting(question, key, null));
@@ -196,6 +196,17 @@ function awarenessRemedies(question: NodeQuestion): readonly Change[] {
     changes.push(setting(question, clusterSettings.awarenessAttributes.key, to));
   }
   return changes;
+}
+
+/** Proposes nothing if no node has a missing label, because the setting is then the likely error. */
+function labelRemedies(question: NodeQuestion, attributes: readonly string[]): readonly Change[] {
+  const { view, node } = question;
+  const missing = attributes.filter((attribute) => labelOf(node, attribute) === undefined);
+  const isInUse = (attribute: string): boolean =>
+    view.dataNodes.some((other) => labelOf(other, attribute) !== undefined);
+  if (missing.length === 0 || !missing.every(isInUse)) return [];
+  const labels = missing.map((name) => [name, scarcestValue(question, name)] as const);
+  return [{ kind: "add_labels", nodeId: node.nodeId, labels: Object.fromEntries(labels) }];
 }
 
 /**

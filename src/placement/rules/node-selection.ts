@@ -138,6 +138,7 @@ export function isEmptying({ kind }: NodeIntent): boolean {
 /** Nodes that may have copies of an index, whether or not they have free capacity now. */
 export interface EligibleNodes {
   readonly nodes: readonly NodeRecord[];
+  /** Ignores nodes that lack one of the awareness labels, because they get no copies. */
   valuesOf(attribute: string): ReadonlySet<string>;
 }
 
@@ -224,7 +225,8 @@ function findEligible(view: ClusterView, index: IndexRecord): EligibleNodes {
     valuesOf: (attribute) => {
       let ofLabel = values.get(attribute);
       if (ofLabel === undefined) {
-        const found = nodes.map((node) => labelOf(node, attribute));
+        const labelled = nodes.filter((node) => decideLabels(view.state.settings, node) === yes);
+        const found = labelled.map((node) => labelOf(node, attribute));
         ofLabel = new Set(found.filter((value) => value !== undefined));
         values.set(attribute, ofLabel);
       }

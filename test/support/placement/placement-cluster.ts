@@ -111,6 +111,11 @@ export class PlacementCluster {
       case "raise_max_shards":
         this.#registerAgain(change.nodeId, { maxShards: change.to });
         return;
+      case "add_labels": {
+        const known = this.fixture.state.nodes.get(change.nodeId)?.attributes.labels;
+        this.#registerAgain(change.nodeId, { labels: { ...known, ...change.labels } });
+        return;
+      }
       case "return_node":
         this.#registerAgain(change.nodeId);
         return;

@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
+import { limits } from "../../../src/placement/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
@@ -233,6 +234,19 @@ describe("commands for data nodes", () => {
       intents: [{ intent: { node_id: "n1" }, progress: { stuck_count: 1 } }],
     });
     expect(JSON.stringify(parsed)).not.toContain('"_');
+  });
+
+  it("'node intents' says that the check of a drain has reached its limit of work", async () => {
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
+    await run("node drain n1");
+    const { drainJudgementsCountMax } = limits;
+    Object.assign(limits, { drainJudgementsCountMax: 0 });
+    onTestFinished(() => void Object.assign(limits, { drainJudgementsCountMax }));
+    expect(await run("node intents n1")).toContain("1 not checked (the check reached its limit");
+    expect(JSON.parse(await run("node intents --json"))).toMatchObject({
+      intents: [{ progress: { stuck_count: 0, unchecked_count: 1 } }],
+    });
   });
 
   it("'node safe-to-restart' approves only nodes whose shards have a copy elsewhere", async () => {

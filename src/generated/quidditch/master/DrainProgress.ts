@@ -20,6 +20,7 @@ export interface DrainProgress {
   'next'?: (_quidditch_master_LeavingCopy)[];
   'last_copies'?: (_quidditch_master_LastCopy)[];
   'last_copies_count'?: (number | string | Long);
+  'unchecked_count'?: (number | string | Long);
   '_copies_at_start'?: "copies_at_start";
   '_eta_seconds'?: "eta_seconds";
 }
@@ -39,6 +40,7 @@ export interface DrainProgress__Output {
   'next': (_quidditch_master_LeavingCopy__Output)[];
   'last_copies': (_quidditch_master_LastCopy__Output)[];
   'last_copies_count': (number);
+  'unchecked_count': (number);
   '_copies_at_start'?: "copies_at_start";
   '_eta_seconds'?: "eta_seconds";
 }

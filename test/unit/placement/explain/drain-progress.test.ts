@@ -1,6 +1,7 @@
 /** The progress of a drain: what is left, what waits, and what is really stuck. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { DrainProgress } from "../../../../src/placement/explain/drain-progress.js";
+import { limits } from "../../../../src/placement/limits.js";
 import { intentKey, type NodeIntent } from "../../../../src/state/model/model.js";
 import { drainProgress } from "../../../support/placement/sync-queries.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
@@ -50,6 +51,20 @@ function relocate(world: PlacementCluster, shard: number, nodeId: string): void 
 }
 
 describe("the progress report of a node drain", () => {
+  it("counts the copies that it has not checked at its limit of work", () => {
+    const [shardsCount, othersCount] = [5, 2];
+    const { drainJudgementsCountMax } = limits;
+    Object.assign(limits, { drainJudgementsCountMax: 6 });
+    onTestFinished(() => void Object.assign(limits, { drainJudgementsCountMax }));
+    const world = drainedWorld(shardsCount, othersCount + 1);
+    expect(progress(world)).toMatchObject({ waitingCount: shardsCount, uncheckedCount: 0 });
+    world.ok({
+      kind: "cluster.settings",
+      changes: { "cluster.routing.allocation.include._name": "n1" },
+    });
+    expect(progress(world)).toMatchObject({ stuckCount: 3, uncheckedCount: 2 });
+  });
+
   it("counts remaining, moving and queued copies until none is left", () => {
     const world = drainedWorld(4, 2);
     expect(progress(world)).toMatchObject({

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideAwareness } from "../../../../src/placement/rules/spread.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import {
   nodeQuestion,
   configure,
@@ -8,7 +9,8 @@ import {
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
-import { nodeOffline } from "../../../support/state/commands.js";
+import { adviseShard } from "../../../support/placement/sync-queries.js";
+import { nodeOffline, indexCreate } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.awareness.attributes";
@@ -180,5 +182,36 @@ describe("allocation awareness", () => {
     expect(comes(cluster, "n2", 1)).toContain("zone=a would");
     expect(comes(cluster, "n3", 1)).toContain("rack=r1 would");
     expect(comes(cluster, "n4", 1)).toBe("yes");
+  });
+});
+
+describe("a node that lacks one of two awareness labels", () => {
+  function withoutRack(replicasCount: number): PlacementCluster {
+    const world = new PlacementCluster();
+    for (const [nodeId, zone, rack] of [
+      ["n1", "a", "1"],
+      ["n2", "a", "2"],
+      ["n3", "b", "3"],
+    ] as const) {
+      world.ok(registerCommand(nodeId, { labels: { zone, rack } }));
+    }
+    world.ok(registerCommand("n4", { labels: { zone: "c" } }));
+    world.ok({ kind: "cluster.settings", changes: { [setting]: "zone,rack" } });
+    world.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: replicasCount }));
+    world.settle();
+    return world;
+  }
+
+  it("does not reduce the copies for each zone", () => {
+    const { copies } = withoutRack(2).fixture.shard("logs", 0);
+    expect(copies.map(({ nodeId }) => nodeId).sort()).toEqual(["n1", "n2", "n3"]);
+  });
+
+  it("is advised to get the label if a copy needs the node", () => {
+    const { view, leaderStats } = withoutRack(3);
+    expect(adviseShard(view, leaderStats, { indexName: "logs", shard: 0 })).toMatchObject({
+      changes: [{ kind: "add_labels", nodeId: "n4" }],
+      text: expect.stringContaining("restart n4 with the missing label, such as rack=") as string,
+    });
   });
 });
