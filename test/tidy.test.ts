@@ -139,6 +139,54 @@ describe("source files", () => {
   });
 });
 
+describe("commands in messages", () => {
+  const adminGroups = "backup|cluster|index|member|node|plan|settings|shard|tls|token|wal";
+  const headings = read("docs/commands.md").matchAll(/^#+ `?([a-z]+ [a-z-]+)`?$/gm);
+  const adminVerbs = [...headings].map(([, words]) => words);
+  const starts = [
+    `quidditch-admin (${adminGroups})`,
+    `(?<=^|: )(${adminVerbs.join("|")})`,
+    ...["chmod", "chown", "helm upgrade", "journalctl", "kubectl (-n|apply|create|delete)"],
+    ...["openssl", "runuser", "systemctl"],
+  ];
+  /** Matches a text that ends where a command has its next argument. */
+  const openCommand = new RegExp(`(${starts.join("|")})( [\\w=:/-]+)*[ =]$`);
+  /** Numbers, quoted words, and variables that hold several words of a command. */
+  const safeValue = /^String\(|\bshellWord\b|^(args|command)$|^content === /;
+
+  it("quote each value for the shell", () => {
+    expect(adminVerbs).toContain("index show");
+    const unquoted: string[] = [];
+    const sources = filesBelow("src").filter((file) => /^src\/(?!tooling).*\.tsx?$/.test(file));
+    for (const file of sources.filter((one) => read(one).includes("${"))) {
+      const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest, true);
+      const visit = (node: ts.Node): void => {
+        if (ts.isTemplateExpression(node) && !ts.isTaggedTemplateExpression(node.parent)) {
+          let before = node.head.text;
+          for (const { expression, literal } of node.templateSpans) {
+            const value = expression.getText();
+            if (openCommand.test(before) && !safeValue.test(value)) {
+              unquoted.push(`${file}: ${before.slice(-40)}\${${value}}`);
+            }
+            before += `VALUE${literal.text}`;
+          }
+        }
+        ts.forEachChild(node, visit);
+      };
+      visit(source);
+    }
+    expect(unquoted).toEqual([]);
+  }, 60_000);
+});
+
+describe("the leader's components", () => {
+  it("discard no error without looking at it, because it can be a failed assertion", () => {
+    const discards = /catch \{|\.catch\(\(\) =>|\.then\((\w+), (\1\)|\(\) =>)/;
+    const files = [...filesBelow("src/data-nodes"), ...filesBelow("src/api/findings")];
+    expect(files.filter((file) => discards.test(read(file)))).toEqual([]);
+  });
+});
+
 describe("property tests", () => {
   it("have a fixed seed", () => {
     const unseeded: string[] = [];

@@ -40,6 +40,8 @@ export interface MemberView {
   readonly lagEntriesCount: number;
   /** Milliseconds since its last message, or undefined if this leader has received none. */
   readonly lastContactMs: number | undefined;
+  /** True if the member has stopped reporting to this master. Not sent to other masters. */
+  readonly isSilent?: boolean;
   /**
    * True if the disk of its data directory is nearly full. Undefined until the member reports it.
    */

@@ -13,6 +13,7 @@ import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
+import { send } from "../support/node/node-cluster.js";
 import { ProcessCluster, type MasterProcessConfig } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
@@ -77,6 +78,7 @@ interface ListedMember {
   readonly node_id: string;
   readonly suffrage: string;
   readonly last_contact_ms?: number;
+  readonly lag_entries_count: number;
 }
 
 interface Listed {
@@ -341,4 +343,55 @@ describe("a cluster without a leader", () => {
     expect(stdout).toMatch(/^m[23] .* voter .* ago$/m);
     expect(stderr).toMatch(/no leader was reached/);
   }, 120_000);
+});
+
+describe("the lists of nodes in REST", () => {
+  it("omit a stopped master on the leader and on a follower, until it returns", async () => {
+    const { made, leader, followers } = await started();
+    const [stopped, follower] = followers;
+    const untilListed = async (positions: readonly number[]): Promise<void> => {
+      const expected = positions.map((at) => made.config(at).nodeId).sort();
+      for (const at of [leader, follower]) {
+        const master = { url: `http://127.0.0.1:${made.config(at).httpPort}` };
+        for (const path of ["/_nodes", "/_cluster/state/nodes"]) {
+          const ids = async (): Promise<string[]> =>
+            Object.keys((await send<{ nodes: object }>(master, `GET ${path}`)).body.nodes).sort();
+          await expect.poll(ids, { timeout: 30_000, interval: 200 }).toEqual(expected);
+        }
+      }
+    };
+    await untilListed([0, 1, 2]);
+    await made.master(stopped).kill();
+    await untilListed([leader, follower]);
+    made.master(stopped).start();
+    await untilListed([0, 1, 2]);
+  }, 120_000);
+});
+
+describe("a cluster in which two of three masters run with empty disks", () => {
+  it("advises to mount the disks or to revive it, and then counts only existing entries", async () => {
+    const { made } = await started();
+    await clientOf(made.config(0)).createIndex("logs");
+    await converged(made.configs);
+    for (const at of [1, 2]) await made.master(at).kill();
+    for (const at of [1, 2]) {
+      rmSync(made.config(at).dataDir, { recursive: true });
+      made.master(at).start();
+    }
+    const status = async (): Promise<string> =>
+      (await runAdmin("status", ...endpoint(made.config(0)))).stdout;
+    const patience = { timeout: 60_000, interval: 500 };
+    await expect.poll(status, patience).toContain("If the disks of m2 and m3 are not mounted");
+    const list = ["member", "list", "--timeout", "2s", ...endpoint(made.config(1))];
+    const reason = async (): Promise<string> => (await runAdmin(...list)).stderr;
+    await expect.poll(reason, patience).toContain("That needs a leader");
+
+    for (const master of made.masters) await master.kill();
+    await runAdmin("cluster", "revive", made.config(0).dataDir, "--accept-data-loss");
+    made.master(0).start();
+    const { members } = await eventually("m1 leads", () => listed(made.config(0)), 60_000);
+    const lags = members.filter((one) => one.node_id !== "m1").map((one) => one.lag_entries_count);
+    expect(lags).toHaveLength(2);
+    for (const lag of lags) expect(lag).toSatisfy((count: number) => count > 0 && count < 100);
+  }, 180_000);
 });

@@ -29,6 +29,8 @@ export interface MasterFacts {
    * empty if the API responds or the reason is unknown.
    */
   readonly silence: string;
+  /** True if a master runs at the address of this member, but has no data of a cluster. */
+  readonly hasEmptyDisk?: boolean;
   /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
   readonly hasSilentApi: boolean;
   /** True if the member comes from a restored backup, and has not joined since the restore. */

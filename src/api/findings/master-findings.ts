@@ -10,7 +10,7 @@ import { hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
-import { commandFor, commandLine } from "../../base/text.js";
+import { commandFor, commandLine, citedCommand } from "../../base/text.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
 import { counted, listed, timeText } from "../words.js";
@@ -68,7 +68,6 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
   const isOnKubernetes = facts.backend === "kubernetes";
   const reason =
     silent.length === 0 || isOnKubernetes ? (facts.waitsBecause ?? "") : votesText(votes);
-  const names = listed(silent.map((master) => master.nodeId));
   return [
     newFinding("no_leader", {
       text: reason === "" ? "There is no leader" : `There is no leader: ${reason}`,
@@ -76,16 +75,27 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
         ...silent.map(silenceText),
         "Changes wait, and lost copies are not replaced. Searches continue",
       ],
-      advice:
-        silent.length === 0
-          ? ""
-          : `Start ${names}. Only if their data is lost for good, follow 'When most masters lost ` +
-            "their data' in docs/members.md (`quidditch-admin cluster revive`)",
+      advice: silent.length === 0 ? "" : majorityAdvice(silent),
       commands: ["member list"],
       ...certificateRemedy(facts),
       ...(facts.leaderLostMs !== undefined && { startedMs: facts.leaderLostMs }),
     }),
   ];
+}
+
+function majorityAdvice(silent: readonly MasterFacts[]): string {
+  const stopped = sortedIds(silent.filter((master) => master.hasEmptyDisk !== true));
+  const empty = sortedIds(silent.filter((master) => master.hasEmptyDisk === true));
+  const mount =
+    empty.length === 1
+      ? `If the disk of ${listed(empty)} is not mounted, mount it and restart that master`
+      : `If the disks of ${listed(empty)} are not mounted, mount them and restart these masters`;
+  return [
+    ...(stopped.length === 0 ? [] : [`Start ${listed(stopped)}`]),
+    ...(empty.length === 0 ? [] : [mount]),
+    "Only if their data is lost for good, follow 'When most masters lost their data' in " +
+      "docs/members.md (`quidditch-admin cluster revive`)",
+  ].join(". ");
 }
 
 /**
@@ -109,7 +119,8 @@ function certificateRemedy({
   };
 }
 
-function silenceText({ nodeId, silence }: MasterFacts): string {
+function silenceText({ nodeId, silence, hasEmptyDisk }: MasterFacts): string {
+  if (hasEmptyDisk === true) return `Master ${nodeId} runs with an empty disk, and has no vote`;
   return `Master ${nodeId} does not answer${silence === "" ? "" : `: ${silence}`}`;
 }
 
@@ -222,7 +233,7 @@ function isCertificateProblem(silenceReason: string): boolean {
 
 function lostMasterAdvice(facts: ClusterFacts, master: MasterFacts): string {
   if (isCertificateProblem(master.silence)) {
-    return `Renew its certificate with 'quidditch-admin tls issue master ${master.nodeId}'`;
+    return `Renew its certificate with ${citedCommand(commandFor("quidditch-admin tls issue master", master.nodeId))}`;
   }
   if (!isReplaceable(facts, master)) return "";
   const reason = "'journalctl -u quidditch-master -n 20' on its machine shows the reason";

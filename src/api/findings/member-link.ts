@@ -8,7 +8,13 @@ export type MemberReport =
       readonly capacityBytes?: number | undefined;
       readonly lastingCapacityBytes?: number | undefined;
     }
-  | { readonly silence: string };
+  | MemberSilence;
+
+export interface MemberSilence {
+  readonly silence: string;
+  /** True if a master responds at this address, but has no data of a cluster. */
+  readonly hasEmptyDisk?: boolean;
+}
 
 export interface MemberLink {
   /**

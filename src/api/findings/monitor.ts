@@ -6,6 +6,7 @@
  */
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import type { Finding } from "../../base/finding.js";
 import { isPlaceholderId, type MembersView, type MemberView } from "../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
@@ -27,7 +28,7 @@ import {
 import { findDanglingShards } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts, DrainObstacle, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";
-import type { MemberLink } from "./member-link.js";
+import type { MemberLink, MemberSilence } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "../pending-operations.js";
@@ -51,7 +52,7 @@ type Deps = Pick<
   readonly advisor: Pick<ShardAdvisor, "of" | "isSlow">;
 };
 
-type OwnReport = { readonly findings: readonly Finding[] } | { readonly silence: string };
+type OwnReport = { readonly findings: readonly Finding[] } | MemberSilence;
 
 const firstCheckMs = 1_000;
 const checkIntervalMs = 5_000;
@@ -195,7 +196,8 @@ export class FindingsMonitor {
     const deadlineMs = clock.monotonicMs() + memberTimeoutMs;
     try {
       return await controlPlane.confirmLeadership(epoch, { deadlineMs });
-    } catch {
+    } catch (thrown) {
+      crashLaterIfAssertion(thrown, clock);
       return false;
     }
   }
@@ -227,7 +229,8 @@ export class FindingsMonitor {
     if (!hasLeader) return memberAdmin?.known();
     try {
       return await memberAdmin?.members({ deadlineMs: clock.monotonicMs() + memberTimeoutMs });
-    } catch {
+    } catch (thrown) {
+      crashLaterIfAssertion(thrown, clock);
       return memberAdmin?.known();
     }
   }
@@ -268,6 +271,7 @@ export class FindingsMonitor {
       isVoter: suffrage === "voter",
       isSpare: spare && !promotes,
       silence: isReporting ? "" : report.silence,
+      hasEmptyDisk: !isReporting && report.hasEmptyDisk === true,
       isPlaceholder: isPlaceholderId(memberId),
       hasSilentApi: this.#hasSilentApi(nodeId, isResponding && !isReporting),
       disk: diskOf(member),

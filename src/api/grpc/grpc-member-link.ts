@@ -4,6 +4,7 @@ import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-j
 import type { Clock } from "../../base/clock.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { unreachableReason } from "../../base/status-text.js";
+import { noClusterYetPrefix } from "../../cluster/member.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
 import type { ListEventsRequest__Output } from "../../generated/quidditch/master/ListEventsRequest.js";
 import type { ListEventsResponse__Output } from "../../generated/quidditch/master/ListEventsResponse.js";
@@ -38,7 +39,9 @@ export class GrpcMemberLink implements MemberLink, JournalLink {
         lastingCapacityBytes: response.lasting_capacity_bytes,
       };
     } catch (thrown) {
-      return { silence: unreachableReason(thrown as ServiceError) };
+      const error = thrown as ServiceError;
+      const hasEmptyDisk = error.message.includes(noClusterYetPrefix);
+      return { silence: unreachableReason(error), ...(hasEmptyDisk && { hasEmptyDisk }) };
     }
   }
 

@@ -11,6 +11,7 @@ import type {
   MemberView,
   MoveView,
 } from "../../cluster/member.js";
+import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { Member } from "../../generated/quidditch/master/Member.js";
 import type { Members } from "../../generated/quidditch/master/Members.js";
@@ -95,7 +96,7 @@ export async function listMembers(
 ): Promise<HandlerResponse<"ListMembers">> {
   const admin = implemented(deps.memberAdmin, noMemberAdmin);
   const view = await withCertificateProblems(deps, () =>
-    local ? localMembers(admin) : admin.members({ deadlineMs, signal }),
+    local ? localMembers(admin, deps) : admin.members({ deadlineMs, signal }),
   );
   const upgrade = deps.upgradeAdmin?.upgrade();
   const { movedTo } = deps.controlPlane.leader();
@@ -188,9 +189,12 @@ async function withCertificateProblems(
   }
 }
 
-function localMembers(admin: MemberAdmin): MembersView {
+function localMembers(admin: MemberAdmin, { memberStatus }: ServerDeps): MembersView {
   const view = admin.known();
   if (view !== undefined) return view;
+  // The other masters recognize an empty disk by this prefix.
+  const { waitsBecause = "" } = memberStatus();
+  if (waitsBecause.startsWith(noClusterYetPrefix)) throw new MasterError("no_leader", waitsBecause);
   throw new MasterError(
     "no_leader",
     "this member is not in a cluster, or its data may be damaged or outdated",

@@ -283,6 +283,8 @@ function entriesBehind(
   if (itself === undefined) {
     return member.lag_entries_count > catchUpEntriesCountMax ? member.lag_entries_count : 0;
   }
+  // After a revival or a restore, the distance from position 0 is no number of entries.
+  if (itself.applied_log_index === 0) return Math.max(1, member.lag_entries_count);
   const leader = view.members.find((one) => one.is_leader);
   return Math.max(0, (leader?.commit_log_index ?? 0) - itself.applied_log_index);
 }

@@ -100,6 +100,19 @@ const rows: readonly Row[] = [
     ],
   },
   {
+    name: "masters that run with empty disks, if there is no leader",
+    facts: () => ({
+      leaderId: "",
+      masters: [
+        master("m1"),
+        master("m2", { isResponding: false, hasEmptyDisk: true }),
+        master("m3", { isResponding: false }),
+      ],
+    }),
+    finds: ["critical no_leader"],
+    says: ["Master m2 runs with an empty disk", "Start m3. If the disk of m2 is not mounted"],
+  },
+  {
     name: "that an index is unavailable if there are no data nodes",
     arrange: () => {
       for (const nodeId of ["n1", "n2", "n3"]) {

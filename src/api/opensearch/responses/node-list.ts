@@ -3,6 +3,7 @@
  * nodes, and selects them by node filters.
  */
 import type { ReadView } from "../../../cluster/control-plane.js";
+import type { MemberView } from "../../../cluster/member.js";
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";
 import { splitAddress } from "../../../base/host-port.js";
@@ -10,6 +11,7 @@ import { sortedBy } from "../../../base/sorted.js";
 import type { ClusterState, NodeRecord, NodeType } from "../../../state/model/model.js";
 import { addressOf } from "../../../state/nodes/node-attributes.js";
 import type { ServerDeps } from "../../deps.js";
+import { memberSilentMs } from "../../limits.js";
 import { globOf } from "../../../base/glob.js";
 import type { Steps } from "../../../base/steps.js";
 import { illegalArgument } from "../../rest/errors.js";
@@ -58,14 +60,27 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
 const listCache = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];
 
-/** Omits registered nodes that are offline, as OpenSearch does. Sorted by ID. */
+/** Omits silent masters and offline nodes, as OpenSearch does. Sorted by ID. */
 export function listedNodes(view: ReadView, deps: Deps): ListedNodes {
+  const silentIds = silentMasterIds(deps);
   return knownNodes(view, deps).filter(
-    ({ record, isSelf, isLeader }) => record?.status !== "offline" || isSelf || isLeader,
+    ({ id, record, isSelf, isLeader }) =>
+      (record?.status !== "offline" && !silentIds.has(id)) || isSelf || isLeader,
   );
 }
 
-/** Includes registered nodes that are offline. Sorted by ID. */
+function silentMasterIds({ memberAdmin }: Deps): ReadonlySet<string> {
+  const { members = [], backend } = memberAdmin?.known() ?? {};
+  const isSilent = (member: MemberView): boolean =>
+    backend === "kubernetes"
+      ? (member.lastContactMs ?? 0) >= memberSilentMs.kubernetes
+      : member.isSilent === true;
+  // During a replacement, two members can have the same node ID.
+  const runningIds = new Set(members.flatMap((one) => (isSilent(one) ? [] : one.nodeId)));
+  return new Set(members.map(({ nodeId }) => nodeId).filter((id) => !runningIds.has(id)));
+}
+
+/** Includes silent masters and offline nodes. Sorted by ID. */
 export function knownNodes(view: ReadView, deps: Deps): ListedNodes {
   const masters = masterAddresses(deps);
   const mastersKey = JSON.stringify([view.leader.nodeId, deps.self.nodeId, ...masters]);

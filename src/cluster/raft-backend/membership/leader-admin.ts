@@ -27,6 +27,7 @@ import {
   successorWaitMs,
   staleContactMs,
 } from "../../limits.js";
+import { entriesBehind } from "../replica/entries-behind.js";
 import { EmptyDisks, emptyDiskText } from "./empty-disks.js";
 import type { Replica } from "../replica/replica.js";
 import { MemberWatch } from "./member-watch.js";
@@ -126,6 +127,8 @@ export class LeaderAdmin {
     const members = directory.members.map((record): MemberView => {
       const { memberId, nodeId, address, promotes, replaces, spare, zone } = record;
       const isLearner = directory.membership.learners.includes(memberId);
+      const isOther = memberId !== replica.identity.memberId;
+      const isSilent = isOther && replica.roster.silentMs(memberId) > staleContactMs;
       return {
         memberId,
         nodeId,
@@ -140,6 +143,7 @@ export class LeaderAdmin {
         ...this.#positionsOf(memberId),
         lagEntriesCount: this.#lagOf(progress.get(memberId), this.#positionsOf(memberId)),
         lastContactMs: this.#lastContactMs(memberId),
+        ...(isSilent && { isSilent }),
         ...this.#deps.disks.diskOf(memberId),
       };
     });
@@ -500,18 +504,23 @@ export class LeaderAdmin {
 
   #progressOf(memberId: MemberId): LearnerProgress {
     const progress = this.#deps.replica.view().progress.find((one) => one.member === memberId);
-    return { isReachable: this.#isReachable(memberId), lagEntriesCount: this.#lagOf(progress) };
+    const { lastLogIndex } = this.#deps.replica.view();
+    const lagEntriesCount = Math.max(0, lastLogIndex - (progress?.match ?? lastLogIndex));
+    return {
+      isReachable: this.#isReachable(memberId),
+      lagEntriesCount,
+      hasLog: progress?.match !== 0,
+    };
   }
 
   /**
    * Returns the number of entries that a member lacks. Until the leader knows the member's match
    * index, it uses the last log position that the member has `reported`.
    */
-  #lagOf(progress: ProgressView | undefined, reported = { lastLogIndex: 0 }): number {
-    const { lastLogIndex } = this.#deps.replica.view();
+  #lagOf(progress: ProgressView | undefined, reported: { readonly lastLogIndex: number }): number {
     if (progress === undefined) return 0;
     const match = progress.match === 0 ? reported.lastLogIndex : progress.match;
-    return Math.max(0, lastLogIndex - match);
+    return entriesBehind(this.#deps.replica.view(), match);
   }
 
   #isReachable(memberId: MemberId): boolean {

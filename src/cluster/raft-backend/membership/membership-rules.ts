@@ -10,6 +10,7 @@
 import { counted } from "../../../base/counted.js";
 import type { ErrorCode } from "../../../base/errors.js";
 import { comparableAddress, isLoopback } from "../../../base/host-port.js";
+import { shellWord } from "../../../base/text.js";
 import type { MemberRequest, PeerProbeResponse } from "../../../net/peers/types.js";
 import { changeMembership } from "../../../raft/membership.js";
 import { majorityCount, voteResult } from "../../../raft/quorum.js";
@@ -67,6 +68,8 @@ export interface PlanView {
 export interface LearnerProgress {
   readonly isReachable: boolean;
   readonly lagEntriesCount: number;
+  /** False until the learner has confirmed an entry or a snapshot. */
+  readonly hasLog?: boolean;
 }
 
 /** Name of a member in messages, with its ID if two members have the same name. */
@@ -218,6 +221,9 @@ export function planPromote(
     return refuse("wrong_state", message);
   }
   if (progress.lagEntriesCount > lagEntriesMax) {
+    if (progress.hasLog === false) {
+      return refuse("wrong_state", `${label} cannot be promoted yet: it has not copied the state`);
+    }
     const behind = `${counted(progress.lagEntriesCount, "entry", "entries")} behind`;
     const message = `${label} cannot be promoted yet: it is ${behind}, at most ${String(lagEntriesMax)} are allowed`;
     return refuse("wrong_state", message);
@@ -391,7 +397,7 @@ function refuseNewcomer(
   const local = others.find((member) => isLoopback(member.address) && !isLoopback(address));
   if (local !== undefined) {
     const where = `${local.nodeId} is recorded at ${local.address}, which ${nodeId} cannot reach`;
-    const remedy = `\`quidditch-admin member update ${local.nodeId} HOST:PORT\``;
+    const remedy = `\`quidditch-admin member update ${shellWord(local.nodeId)} HOST:PORT\``;
     return refuse("wrong_state", `${where}: update its address first (${remedy})`);
   }
   if (others.length >= clusterMembersMax) {
@@ -508,6 +514,6 @@ function addressTakenText(
   const remedy =
     old === undefined
       ? "replace that member"
-      : `remove that member first (\`quidditch-admin member remove ${nodeId}\`)`;
+      : `remove that member first (\`quidditch-admin member remove ${shellWord(nodeId)}\`)`;
   return `${nodeId} already has the address ${address}: ${remedy}`;
 }

@@ -12,6 +12,7 @@
  * cluster reports `leavesIfInvited`, counts as having no cluster, and is invited to found the new
  * one (single-member-cluster.ts).
  */
+import { shellWord, commandLine } from "../../../base/text.js";
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
 import type { Clock } from "../../../base/clock.js";
@@ -92,7 +93,11 @@ export interface FormingMember extends PeerAddress {
 }
 
 /** Response of a peer that belongs to a cluster. */
-type MemberResponse = PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord };
+type MemberResponse = PeerProbeResponse & {
+  readonly bootstrapRecord: BootstrapRecord;
+  /** True if one of the probed masters is the leader. */
+  readonly hasLeader: boolean;
+};
 
 /** The step that follows from the response of one peer that belongs to a cluster. */
 interface PeerVerdict {
@@ -137,11 +142,12 @@ interface MemberWithAddresses extends FormingMember {
 }
 
 function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses): PeerVerdict[] {
+  const hasLeader = probed.some(({ response }) => (response?.leaderEpoch ?? 0) > 0);
   return probed.flatMap(({ address, response }): PeerVerdict[] => {
     if (response?.bootstrapRecord === undefined || (response.leavesIfInvited && !self.joining))
       return [];
     const { bootstrapRecord } = response;
-    const step = decideForCluster(address, { ...response, bootstrapRecord }, self);
+    const step = decideForCluster(address, { ...response, bootstrapRecord, hasLeader }, self);
     return [{ address, bootstrapRecord, step }];
   });
 }
@@ -280,7 +286,7 @@ function decideForForeignCluster(
   if (isClusterOfOne(response)) {
     const why =
       `${response.nodeId} at ${address} has its own cluster, which is not empty. ` +
-      `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
+      `On that host, add this member: \`quidditch-admin member add ${shellWord(self.address)}\``;
     return { kind: "wait", why, joins: true };
   }
   const text =
@@ -324,9 +330,12 @@ function findPreviousIdentity(
   const { clusterUuid } = bootstrapRecord;
   const addresses = members.map((member) => member.address);
   const memberToReplace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
-  const why =
-    `waiting to take the place of ${nodeId}, whose data is missing here. To skip the wait, ` +
-    `run \`quidditch-admin member replace ${nodeId} ${address}\``;
+  const command = commandLine`quidditch-admin member replace ${nodeId} ${address}`;
+  const remedy = response.hasLeader
+    ? `To skip the wait, run \`${command}\``
+    : "That needs a leader, and no peer is the leader. If the disk is not mounted, mount it and " +
+      "restart this master. If most masters have lost their data, revive the cluster (docs/members.md)";
+  const why = `waiting to take the place of ${nodeId}, whose data is missing here. ${remedy}`;
   return { kind: "wait", why, memberToReplace };
 }
 
@@ -358,10 +367,10 @@ function notAddedText(
   const former = members.find(
     (one) => one.nodeId === nodeId || comparableAddress(one.address) === own,
   );
-  const command = former === undefined ? "add" : `replace ${former.nodeId}`;
+  const command = former === undefined ? "add" : commandLine`replace ${former.nodeId}`;
   return (
     `cluster ${clusterUuid} has not added this member; ` +
-    `add it with \`quidditch-admin member ${command} ${address}\``
+    `add it with \`quidditch-admin member ${command} ${shellWord(address)}\``
   );
 }
 

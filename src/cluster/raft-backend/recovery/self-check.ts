@@ -27,6 +27,7 @@ import type { ComparablePosition } from "../../machine/machine-codec.js";
 import type { SelfCheckStats, MemberLag } from "../../member.js";
 import { assert } from "../../../base/assert.js";
 import { voteResult } from "../../../raft/quorum.js";
+import { entriesBehind } from "../replica/entries-behind.js";
 
 export interface SelfCheckDeps {
   readonly disk: DiskWatch;
@@ -117,13 +118,14 @@ export class SelfCheck {
   }
 
   #lags(): readonly MemberLag[] {
-    const { role, lastLogIndex, memberId, progress } = this.#deps.view();
+    const view = this.#deps.view();
+    const { role, memberId, progress } = view;
     if (role !== "leader") return [];
     const nowMs = this.#deps.clock.monotonicMs();
     return progress
       .filter(({ member }) => member !== memberId)
       .map(({ member, match }) => {
-        const entriesCount = Math.max(0, lastLogIndex - match);
+        const entriesCount = entriesBehind(view, match);
         // Each check samples the end of the leader's log, and the lag in seconds is the age of the
         // newest sample that the member has reached.
         const caughtUp = this.#lagSamples.findLast((sample) => sample.lastLogIndex <= match);

@@ -467,6 +467,8 @@ class Roster {
   readonly #deps: RosterDeps;
   readonly #lastMessageMs = new Map<MemberId, number>();
   readonly #reports = new Map<MemberId, StateReport>();
+  /** Time of the last report of each member, or else the time at which it became known. */
+  readonly #lastReportMs = new Map<MemberId, number>();
   /** Members whose connection was lost, and that have sent no message since. */
   readonly #lost = new Set<MemberId>();
 
@@ -475,6 +477,7 @@ class Roster {
   constructor(directory: Directory, deps: RosterDeps) {
     this.#directory = directory;
     this.#deps = deps;
+    this.#noteNewMembers();
   }
 
   peers(): PeerSet {
@@ -491,9 +494,23 @@ class Roster {
     this.#directory = directory;
     this.#deps.transport.setPeers(this.peers());
     const known = new Set(directory.members.map((member) => member.memberId));
-    for (const perMember of [this.#lastMessageMs, this.#reports, this.#lost]) {
+    for (const perMember of [this.#lastMessageMs, this.#reports, this.#lastReportMs, this.#lost]) {
       for (const member of [...perMember.keys()]) if (!known.has(member)) perMember.delete(member);
     }
+    this.#noteNewMembers();
+  }
+
+  #noteNewMembers(): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    for (const { memberId } of this.#directory.members) {
+      if (!this.#lastReportMs.has(memberId)) this.#lastReportMs.set(memberId, nowMs);
+    }
+  }
+
+  /** Followers exchange only reports, so this works on each member, unlike {@link heardMs}. */
+  silentMs(member: MemberId): number {
+    const lastMs = Math.max(this.#lastReportMs.get(member) ?? 0, this.heardMs(member) ?? 0);
+    return this.#deps.clock.monotonicMs() - lastMs;
   }
 
   onMessage(member: MemberId): void {
@@ -518,6 +535,7 @@ class Roster {
 
   onReport(member: MemberId, report: StateReport): void {
     this.#reports.set(member, report);
+    this.#lastReportMs.set(member, this.#deps.clock.monotonicMs());
   }
 
   reportOf(member: MemberId): StateReport | undefined {
