@@ -199,13 +199,16 @@ it(
 );
 
 it(
-  "the commands in docs/rollout.md restart every node once, zone by zone",
+  "the commands in docs/rollout.md and docs/upgrade.md restart every node once, zone by zone",
   async () => {
     const all = [0, 1, 2].map((at) => cluster.grpcAddress(at)).join(",");
     const how = { variables: { QUIDDITCH_ADMIN_ENDPOINT: all }, timeoutMs: patienceMs / 2 };
-    const replaced = { "ssh {host} sudo systemctl restart quidditch-data": `${restart} {node}` };
+    const replaced = { "ssh {host} sudo systemctl restart quidditch-node": `${restart} {node}` };
     const { stdout } = await runBlock("docs/rollout.md", "--dry-run", { ...how, replaced });
     expect(stdout).toMatch(/^NODE +HOST +ZONE\nn1 .* a\nn4 .* a\nrestarted 5 of 5 data nodes\n$/);
+    expect(restarted.splice(0).sort()).toEqual(nodeIds);
+    const install = { "ssh {host} sudo dpkg --install quidditch-master.deb": `${restart} {node}` };
+    await runBlock("docs/upgrade.md", "node rollout", { ...how, replaced: install });
     expect(restarted.splice(0).sort()).toEqual(nodeIds);
     const before = `ansible-playbook() { ${restart} \${3//,/ }; }`;
     await runBlock("docs/rollout.md", "ansible-playbook", { ...how, before });

@@ -1,6 +1,7 @@
 /** Implements the `member` commands, which list and change the masters of the cluster. */
 import { counted } from "../../base/counted.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { comparableAddress } from "../../base/host-port.js";
 import { pause } from "../../host/pause.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import type { Member__Output } from "../../generated/quidditch/master/Member.js";
@@ -15,6 +16,7 @@ import {
   type CommandContext,
   type Timed,
   showValue,
+  warn,
 } from "../context.js";
 import { noVotesError } from "../cluster/kubernetes.js";
 import {
@@ -109,10 +111,23 @@ export async function changeMembers(command: MemberChange, given: CommandContext
   const changed = await (newcomer ? whenMemberRuns(send, { ...newcomer, endMs }, context) : send());
   context.terminal.interruptNote = "the change is complete or continues automatically";
   say(resultText(command, changed, before), context);
+  warn(addressWarnings(change, before), context);
   const members = shouldWait
     ? await waitUntilVoter(changed, command, { ...context, endMs })
     : changed.members;
   showValue({ member_id: changed.memberId, members }, () => renderMembers(members), context);
+}
+
+function addressWarnings(change: ResolvedChange, before: Members__Output): string[] {
+  if (change.name !== "replace") return [];
+  const old = memberIn(before, change.memberId);
+  if (old === undefined) return [];
+  if (comparableAddress(old.peer_address) === comparableAddress(change.address)) return [];
+  return [
+    `data nodes do not learn the address of the new master. In node.yml of each data node, put it ` +
+      `into \`masters\` in place of ${old.node_id}. Then restart the nodes:\n` +
+      "  quidditch-admin node rollout -- COMMAND",
+  ];
 }
 
 function newcomerOf(

@@ -159,7 +159,7 @@ export const nodeCommands: readonly Command[] = [
     },
     summary: "Restart all data nodes, in sets that are safe to stop",
     details: [
-      "COMMAND restarts one node, for example: ssh {host} sudo systemctl restart quidditch-data",
+      "COMMAND restarts one node, for example: ssh {host} sudo systemctl restart quidditch-node",
       "",
       "It runs in parallel for each node of a set, without a shell. {node} and {host} name the",
       "node.",

@@ -540,6 +540,17 @@ describe("the CLI's wait for a new member to become a voter", () => {
     ]);
   });
 
+  it.each([
+    ["m4", true],
+    ["m3", false],
+  ])(
+    "'member replace m3 %s' warns about the data nodes only for a new address",
+    async (to, warns) => {
+      await run(`member replace m3 ${to} --no-wait`);
+      expect(terminal.stderr.join("\n").includes("In node.yml of each data node")).toBe(warns);
+    },
+  );
+
   it("is skipped if the member is already a voter", async () => {
     admin.administer = (operation) => {
       admin.operations.push(operation);
