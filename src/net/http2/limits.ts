@@ -73,6 +73,8 @@ export const controlUnsentBytesMax: number = 1024 * 1024;
  * deadlines of calls have this precision.
  */
 export const sweepMs = 1000;
+/** Interval at which a server with `serverBytesMax` adds up the buffers of its connections. */
+export const buffersCheckMs = 50;
 /** Maximum time for a client to send the preface and its first SETTINGS frame. */
 export const greetingMsMax = 10_000;
 export const headerBlockMsMax = 10_000;

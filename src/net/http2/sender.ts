@@ -233,6 +233,10 @@ export class Sender {
     }
   }
 
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
   #enqueue(stream: SendingStream, waiting: PendingWrite): void {
     this.#waitingBytes += waiting.bytes.length;
     if (this.#waitingBytes > this.#limits.unsentBytesMax) {

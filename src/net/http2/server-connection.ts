@@ -39,6 +39,8 @@ export interface ConnectionLimits extends AgeLimits {
   readonly heldBytesMax: number;
   /** Maximum size of all responses that wait for the client to open its flow-control window. */
   readonly unsentBytesMax: number;
+  /** Maximum of both sizes for all connections of a server together. Default: no limit. */
+  readonly serverBytesMax?: number;
   /** Time for requests to end after the connection has reached its maximum age. */
   readonly ageGraceMs: number;
 }
@@ -109,6 +111,11 @@ export class Connection implements EndpointOwner<Http2Stream> {
 
   get sender(): Sender {
     return this.#endpoint.sender;
+  }
+
+  /** Size of the unfinished requests and the unread responses. */
+  get bufferedBytes(): number {
+    return this.#heldBytes + this.sender.waitingBytes + this.#output.unsentBytes;
   }
 
   get #output(): Output {

@@ -5,7 +5,8 @@
 import type { Duplex } from "node:stream";
 
 import type { Clock, TimerHandle } from "../../base/clock.js";
-import { ageSpreadPercent, sweepMs } from "./limits.js";
+import { ConnectionError, errorCode } from "./frames.js";
+import { ageSpreadPercent, buffersCheckMs, sweepMs } from "./limits.js";
 import { Connection, type ConnectionLimits, type ConnectionOwner } from "./server-connection.js";
 
 export type Http2Handler = Pick<ConnectionOwner, "onRequest" | "onFailure">;
@@ -18,6 +19,7 @@ export class Http2Server {
   readonly #connections = new Map<Connection, number>();
   #timeoutChecksTimer: TimerHandle | undefined;
   #graceTimer: TimerHandle | undefined;
+  #buffersTimer: TimerHandle | undefined;
   #acceptedCount = 0;
   /** Grace period from {@link drain}, which also applies to connections accepted later. */
   #graceMs: number | undefined;
@@ -35,6 +37,7 @@ export class Http2Server {
     const connection = new Connection(socket, { ...this.#limits, ageMsMax }, this.#owner);
     this.#connections.set(connection, this.#clock.monotonicMs());
     this.#scheduleTimeoutChecks();
+    if (this.#limits.serverBytesMax !== undefined) socket.on("data", this.#scheduleBuffersCheck);
     if (this.#graceMs !== undefined) connection.drain(this.#graceMs);
   }
 
@@ -73,6 +76,22 @@ export class Http2Server {
     this.#waitingForClose = [];
     for (const callback of waiting) callback();
   }
+
+  /** Closes the connections with the largest buffers until the others fit into the limit. */
+  readonly #scheduleBuffersCheck = (): void => {
+    this.#buffersTimer ??= this.#clock.after(buffersCheckMs, () => {
+      this.#buffersTimer = undefined;
+      const busy = [...this.#connections.keys()].filter(({ streams }) => streams.size > 0);
+      let bytes = 0;
+      for (const connection of busy.sort((a, b) => a.bufferedBytes - b.bufferedBytes)) {
+        bytes += connection.bufferedBytes;
+        if (bytes <= (this.#limits.serverBytesMax ?? Infinity)) continue;
+        const text = "all connections together hold too much data, and this one holds the most";
+        connection.onUnread(new ConnectionError(errorCode.enhanceYourCalm, text));
+      }
+      if (busy.length > 0) this.#scheduleBuffersCheck();
+    });
+  };
 
   #scheduleTimeoutChecks(): void {
     this.#timeoutChecksTimer ??= this.#clock.after(sweepMs, () => {
