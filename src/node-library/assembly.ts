@@ -7,7 +7,9 @@ import { exitCode, FatalError } from "../base/errors.js";
 import { nodeClock } from "./async.js";
 import { checkDataDirectory, markDataDirectory } from "./data-directory.js";
 import type { DataNodeOptions } from "./data-node-options.js";
+import { HangingDiskError } from "./disk/disk-watch.js";
 import { diskFiles } from "./files.js";
+import { diskCheckMs } from "./limits.js";
 import { admissionOf } from "./network/call-access.js";
 import type { DataCalls } from "./network/calls.js";
 import type { GrpcMasterLink } from "./network/connections.js";
@@ -25,6 +27,7 @@ import { defaultTuning, type Tuning } from "./replication/limits.js";
 import { ReplicatingNode } from "./replication/replicating-node.js";
 import type { StoredCopies } from "./replication/stored-copies.js";
 import type { ClusterView } from "./routing/cluster-view.js";
+import { withCurrentIndex } from "./routing/current-index.js";
 import { Router } from "./routing/router.js";
 import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
@@ -82,11 +85,18 @@ export async function assembleNode(
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
-      return ReplicatingNode.open({ ...parts, ...around });
+      return ReplicatingNode.open({ ...parts, ...around }).catch((error: unknown) => {
+        if (!(error instanceof HangingDiskError)) throw error;
+        throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);
+      });
     },
     addServices: (grpc, node) => {
-      addDataService(grpc, { gate: noGate, logger }, dataCalls(node.data));
-      addReplicationService(grpc, noGate, node.replication);
+      addDataService(
+        grpc,
+        { gate: noGate, logger },
+        dataCalls(withLeaderVersion(node.data, watch)),
+      );
+      addReplicationService(grpc, noGate, withCurrentIndex(node.replication, watch, node.copies));
       addStateService(grpc, noGate, (version) => watch.awaitVersion(version));
     },
   });
@@ -101,18 +111,32 @@ export async function assembleNode(
     return watching;
   };
   const { view } = watch;
-  const links = withLocalCalls(peers, nodeId, behaviour.replication);
-  const routerDeps = { ...parts, routing: view, links, stopping };
+  const localCalls = withCurrentIndex(behaviour.replication, watch, behaviour.copies);
+  const links = withLocalCalls(peers, { nodeId, clock: nodeClock }, localCalls);
+  const barrier = new StateBarrier({ nodeId, watch, masters, peers, stopping });
+  const untilCurrent = (): Promise<boolean> => barrier.untilCurrent();
+  const routerDeps = { ...parts, routing: view, untilCurrent, links, stopping };
   return {
     handle: withEnd(handle, endRouting),
     router: new Router(routerDeps, processUuid, tuning.batchBytesTarget),
-    barrier: new StateBarrier({ nodeId, watch, masters, peers, stopping }),
+    barrier,
     view,
     masters,
     security,
     server,
     stopping,
     copies: behaviour.copies,
+  };
+}
+
+/** A node that cannot call the masters learns from their calls that its cluster state is old. */
+function withLeaderVersion(calls: DataCalls, watch: StateWatch): DataCalls {
+  return {
+    ...calls,
+    GetNodeStats: (request) => {
+      if (request.cluster_version !== undefined) watch.noteLeaderVersion(request.cluster_version);
+      return calls.GetNodeStats(request);
+    },
   };
 }
 
@@ -136,7 +160,9 @@ function tuningOf(given: Partial<Tuning> = {}): Tuning {
   for (const [name, value] of Object.entries(tuning)) {
     // These two determine the size of a message.
     const isBounded = name === "batchBytesTarget" || name === "repairBytesMax";
-    const [min, max] = isBounded ? [1, defaultTuning[name]] : [0, Infinity];
+    const [min, max] = isBounded
+      ? [1, defaultTuning[name]]
+      : [name === "stallMsMax" ? diskCheckMs : 0, Infinity];
     if (value >= min && value <= max) continue;
     const text = `tuning.${name} is ${value}; use a number from ${min} to ${max}`;
     throw new FatalError(exitCode.config, text);

@@ -37,6 +37,23 @@ export function ended(step: Promise<unknown>): Promise<void> {
   );
 }
 
+/** Returns undefined if the work has not ended in time. The work itself continues. */
+export function within<Result>(
+  clock: Pick<Clock, "after">,
+  waitMsMax: number,
+  work: Promise<Result>,
+): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(waitMsMax, () => {
+      resolve(undefined);
+    });
+    const cancel = (): void => {
+      timer.cancel();
+    };
+    work.then(resolve, reject).then(cancel, cancel);
+  });
+}
+
 export async function forEachLimited<Item>(
   items: Iterable<Item>,
   countMax: number,

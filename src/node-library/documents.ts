@@ -4,7 +4,7 @@ export interface Operation {
   /** `update` merges the source into an existing document. `upsert` also creates a missing one. */
   readonly action: "index" | "create" | "update" | "upsert" | "delete";
   readonly id: string;
-  /** Saves a read. Set it only if the ID was generated for this call, and no client has it yet. */
+  /** True if the ID was generated for this call. An existing document is then a conflict. */
   readonly hasNewId?: boolean;
   /** Omitted for `delete`. */
   readonly source?: Uint8Array;
@@ -32,6 +32,8 @@ export interface Failure {
   /** Only after `unknown`, a write may have been applied, or may still be applied once. */
   readonly result: "no_index" | "closed" | "blocked" | "rejected" | "unavailable" | "unknown";
   readonly reason: string;
+  /** Only with `unavailable`: true if the node of the primary has too many requests. */
+  readonly isOverloaded?: boolean;
 }
 
 export type ReadResult =

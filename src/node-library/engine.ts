@@ -124,6 +124,12 @@ export interface Engine {
   open(folder: string, onDamage?: OnDamage): Promise<ShardStore>;
   /** Called for each batch of writes. If omitted, a body is the source, and updates replace it. */
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
+  /**
+   * Called each second while a call for the store in this folder runs. Returns false if that call
+   * waits for a disk that makes no progress. The copy fails if this lasts for `tuning.stallMsMax`.
+   * If omitted, only the end of an earlier call of any store counts as progress.
+   */
+  isWorking?(folder: string): boolean;
 }
 
 /**

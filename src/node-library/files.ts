@@ -103,7 +103,7 @@ async function openFile(path: string): Promise<OpenFile> {
   };
 }
 
-async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation;
   } catch (error) {

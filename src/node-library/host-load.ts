@@ -1,8 +1,12 @@
 /** Measures the use of the processors, the memory and the disk of a data node. */
+import type { StatsFs } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, totalmem } from "node:os";
 
 import { countedBlockBytes } from "../base/files.js";
+import { pause } from "../host/pause.js";
+import { nodeClock } from "./async.js";
+import { diskSizeWaitMs } from "./limits.js";
 
 export interface HostLoad {
   /** Processor time of this process, as a share of all processors. */
@@ -16,6 +20,7 @@ export function hostLoadOf(directory: string): () => Promise<HostLoad> {
   let beforeMs = performance.now();
   let before = process.cpuUsage();
   let cpuPercent = 0;
+  const diskSize = diskSizeOf(directory);
   return async () => {
     const nowMs = performance.now();
     // A shorter interval gives only values near 0 and 100.
@@ -26,7 +31,7 @@ export function hostLoadOf(directory: string): () => Promise<HostLoad> {
       beforeMs = nowMs;
       before = process.cpuUsage();
     }
-    const disk = await statfs(directory);
+    const disk = await diskSize();
     const blockBytes = countedBlockBytes(disk);
     const usedBlocks = disk.blocks - disk.bfree;
     return {
@@ -36,5 +41,29 @@ export function hostLoadOf(directory: string): () => Promise<HostLoad> {
       diskTotalBytes: (usedBlocks + disk.bavail) * blockBytes,
       diskUsedBytes: usedBlocks * blockBytes,
     };
+  };
+}
+
+/** Slow syncs can occupy all threads of Node.js, and the masters must not lose the node for that. */
+function diskSizeOf(directory: string): () => Promise<StatsFs> {
+  let last: StatsFs | undefined;
+  let running: { readonly first: Promise<StatsFs>; readonly inTime: Promise<unknown> } | undefined;
+  const start = (): NonNullable<typeof running> => {
+    const waiting = new AbortController();
+    const first = statfs(directory)
+      .then((disk) => (last = disk))
+      .finally(() => {
+        running = undefined;
+        waiting.abort();
+      });
+    return {
+      first,
+      inTime: Promise.race([first, pause(nodeClock, diskSizeWaitMs, waiting.signal)]),
+    };
+  };
+  return async () => {
+    const { first, inTime } = (running ??= start());
+    await inTime;
+    return last ?? first;
   };
 }

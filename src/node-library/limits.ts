@@ -57,6 +57,8 @@ export const callsPerConnectionMax = 10_000;
  * the client has not read.
  */
 export const connectionHeldBytesMax: number = 64 * 1024 * 1024;
+/** The same for all connections together. */
+export const serverHeldBytesMax: number = 128 * 1024 * 1024;
 /**
  * A node sends a PING on a connection that is silent for this time. Without a response, it closes
  * the connection.
@@ -81,3 +83,14 @@ export const problemKeptMs = 120_000;
 export const otherMasterIntervalMs = 10_000;
 /** Number of deleted copies for which a node rejects a late request to create them. */
 export const deletedIdsCountMax = 4096;
+
+/** Interval at which a node checks the progress of its running calls to the disk. */
+export const diskCheckMs = 1000;
+/** Pause between two writes that test if the disk responds. */
+export const diskProbeIntervalMs = 5000;
+/** The statistics of a node wait this long for the size of its disk, and then use the last one. */
+export const diskSizeWaitMs = 200;
+
+/** File descriptors for the runtime, its threads, and files that are open only for a moment. */
+export const reservedFilesCount = 128;
+export const openFilesCheckMs = 1000;

@@ -182,7 +182,7 @@ export class Prober {
     // With the epoch (the number of this leadership), the node can reject earlier leaders.
     const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
     const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
-    const request = { includeShards, includeWorkloads, leader };
+    const request = { includeShards, includeWorkloads, leader, clusterVersion: requestedAtVersion };
     const response = await tracker.client.getNodeStats(request, { deadlineMs, signal });
     if (signal.aborted || !this.#isCurrent(tracker)) return;
     const nowMs = clock.monotonicMs();

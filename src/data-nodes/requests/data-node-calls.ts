@@ -42,6 +42,7 @@ export interface DataNodeClient {
     options: {
       readonly includeShards: boolean;
       readonly includeWorkloads?: boolean;
+      readonly clusterVersion?: number;
       readonly leader?: Leadership | undefined;
     },
     limits: CallLimits,

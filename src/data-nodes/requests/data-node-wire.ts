@@ -67,11 +67,12 @@ export interface DataNodeLink {
 
 export function clientOver(link: DataNodeLink): DataNodeClient {
   return {
-    getNodeStats: ({ includeShards, includeWorkloads, leader }, limits) => {
+    getNodeStats: ({ includeShards, includeWorkloads, leader, clusterVersion }, limits) => {
       const leaderFields =
         leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };
       const request: GetNodeStatsRequest = { include_shards: includeShards, ...leaderFields };
       if (includeWorkloads === true) request.include_load = true;
+      if (clusterVersion !== undefined) request.cluster_version = clusterVersion;
       return link.call("GetNodeStats", request, limits);
     },
     getShardPhase: async ({ indexName, shard }, limits) => {

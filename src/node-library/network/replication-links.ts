@@ -1,6 +1,8 @@
 /** proto/replication.proto over gRPC: connections to other nodes, and the handlers of this one. */
 import { type Client, type MethodDefinition, type Server, status } from "@grpc/grpc-js";
 
+import type { Clock } from "../../base/clock.js";
+import { within } from "../async.js";
 import { CallError } from "../call-error.js";
 import {
   type Method,
@@ -38,36 +40,44 @@ export class GrpcReplicationLinks extends PeerConnections<Client> implements Rep
 
 /** Calls the handlers of this node directly, and other nodes through `links`. */
 export function withLocalCalls(
-  links: ReplicationLinks,
-  nodeId: string,
+  links: Pick<ReplicationLinks, "call">,
+  { nodeId, clock }: { readonly nodeId: string; readonly clock: Clock },
   calls: ReplicationCalls,
 ): Pick<ReplicationLinks, "call"> {
   return {
     call: (address, method, request, limits) =>
       (request as { readonly target: Target | null }).target?.node_id === nodeId
-        ? untilAborted(calls[method](request), limits.signal)
+        ? limited(calls[method](request), limits, clock)
         : links.call(address, method, request, limits),
   };
 }
 
-/** Needs no deadline, because each handler limits its own waits. */
-function untilAborted<Result>(call: Promise<Result>, signal: AbortSignal): Promise<Result> {
-  return new Promise((resolve, reject) => {
+async function limited<Result>(
+  call: Promise<Result>,
+  { deadlineMs, signal }: CallLimits,
+  clock: Clock,
+): Promise<Result> {
+  const cancellable = new Promise<Result>((resolve, reject) => {
     signal.addEventListener("abort", () => {
       reject(new CallError(status.CANCELLED, "the call was cancelled"));
     });
     call.then(resolve, reject);
   });
+  const result = await within(clock, deadlineMs, cancellable);
+  if (result !== undefined) return result;
+  const text = "its primary on this node has not responded in time; check the disk and the load";
+  throw new CallError(status.DEADLINE_EXCEEDED, text);
 }
 
+/** @param awaitVersion Returns false if the version has not arrived in time. */
 export function addStateService(
   server: Server,
   gate: Gate,
   awaitVersion: (version: number) => Promise<unknown>,
 ): void {
   const handler = async ({ version }: { readonly version: number }): Promise<object> => {
-    await awaitVersion(version);
-    return {};
+    if ((await awaitVersion(version)) !== false) return {};
+    throw new CallError(status.UNAVAILABLE, `no master has sent version ${version} to this node`);
   };
   server.addService(stateService.service, { AwaitVersion: unaryHandler(gate, handler) });
 }

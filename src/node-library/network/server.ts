@@ -25,8 +25,10 @@ import {
   keepaliveIntervalMs,
   keepaliveTimeoutMs,
   requestBytesMax,
+  serverHeldBytesMax,
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
+import { openFilesMax } from "../open-files.js";
 import type { DataCalls, UnaryCall, WireShardName } from "./calls.js";
 
 export type Admit = GrpcServerOptions["admit"];
@@ -41,6 +43,7 @@ export function createNodeServer(logger: Logger, admit: Admit = () => undefined)
       streamsCountMax: callsPerConnectionMax,
       heldBytesMax: connectionHeldBytesMax,
       unsentBytesMax: connectionHeldBytesMax,
+      serverBytesMax: serverHeldBytesMax,
       keepaliveIntervalMs,
       keepaliveTimeoutMs,
       idleMsMax: connectionIdleMaxMs,
@@ -79,7 +82,13 @@ export async function openPort(
   { security, log }: { readonly security: IncomingSecurity | undefined; readonly log: Logger },
 ): Promise<NodePort> {
   try {
-    const bounds = { countMax: connectionsMax, perHostCountMax: connectionsMax };
+    const countMax = (): number => Math.min(connectionsMax, openFilesMax("grpc"));
+    const bounds = {
+      countMax: countMax(),
+      get perHostCountMax() {
+        return countMax();
+      },
+    };
     const listener = new BoundedListener(server, bounds, { clock: nodeClock, log, security });
     const boundPort = await listener.listen(host, port);
     return {

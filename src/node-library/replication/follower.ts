@@ -1,6 +1,7 @@
 /**
  * Sends the log of a primary to one other copy, with one call at a time. If that copy does not
- * respond, it asks the masters to remove the copy from the in-sync set.
+ * respond, it asks the masters to remove the copy from the in-sync set. A copy whose disk is slow
+ * responds that it is busy, and stays. Its own node notices if that disk hangs.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -8,8 +9,14 @@ import { pause } from "../../host/pause.js";
 import { CallError, isRejection, statusOf, textOf } from "../call-error.js";
 import type { Peer } from "../copies/controlled-copy.js";
 import { replicateBudgetMs, replicateRetryMs } from "../limits.js";
-import { appendBytesPerSecMin } from "./limits.js";
 import {
+  appendBytesPerSecMin,
+  busyAfterMsMax,
+  busyAfterMsMin,
+  silentCallsCountMax,
+} from "./limits.js";
+import {
+  appendedBytes,
   bufferOf,
   type EncodedEntry,
   type Request,
@@ -42,6 +49,8 @@ export class Follower {
   position = -1;
   /** The last round for which the copy has confirmed that it knows no newer primary. */
   confirmedRound = -1;
+  /** Start of the last call with such a confirmation. */
+  confirmedAtMs: number = -Infinity;
   peer: Peer;
   readonly #sender: Sender;
   readonly #ended = new AbortController();
@@ -50,6 +59,10 @@ export class Follower {
   /** The newest entries of the log, until the next call. */
   #fresh: readonly EncodedEntry[] = [];
   #isSending = false;
+  /** Number of the last responses that were STATE_BUSY. */
+  #busyCount = 0;
+  /** Number of the calls since the last response that have reached their deadline. */
+  #silentCount = 0;
 
   constructor(sender: Sender, peer: Peer) {
     this.#sender = sender;
@@ -72,7 +85,8 @@ export class Follower {
 
   get #hasWork(): boolean {
     const { end, floor } = this.#sender.log.progress;
-    const isBehind = this.position < end.position || this.#floorPosition < floor.position;
+    const isBehind =
+      this.#busyCount > 0 || this.position < end.position || this.#floorPosition < floor.position;
     return !this.#isEnded() && (isBehind || this.confirmedRound < this.#sender.round());
   }
 
@@ -88,6 +102,8 @@ export class Follower {
       try {
         await this.#send();
         failingSinceMs = undefined;
+        this.#silentCount = 0;
+        if (this.#busyCount > 0) await pause(clock, replicateRetryMs, this.#ended.signal);
       } catch (error) {
         if (this.#isEnded()) return;
         failingSinceMs ??= startMs;
@@ -107,17 +123,22 @@ export class Follower {
       : this.#repair(this.#diverged));
     const { nodeId, address, allocationId } = this.peer;
     const target = targetOf(deps, copy.record, nodeId);
-    const request = { ...payload, target, allocation_id: allocationId, term };
-    const limits = { deadlineMs: deadlineFor(payload), signal: this.#ended.signal };
+    const busyAfterMs = Math.min(busyAfterMsMin * 2 ** this.#busyCount, busyAfterMsMax);
+    const names = { target, allocation_id: allocationId, term };
+    const request = { ...payload, ...names, respond_within_ms: busyAfterMs };
+    const deadlineMs = deadlineFor(payload) + busyAfterMs - busyAfterMsMin;
+    const limits = { deadlineMs, signal: this.#ended.signal };
+    const startMs = deps.clock.monotonicMs();
     const response = await deps.links.call(address, "Append", request, limits);
     if (this.#isEnded()) return;
     this.#diverged = response.state === "STATE_DIVERGED" ? response : undefined;
-    if (response.state === "STATE_FOLLOWS") {
+    this.#busyCount = response.state === "STATE_BUSY" ? this.#busyCount + 1 : 0;
+    if (response.state === "STATE_BUSY") this.#confirm(round, startMs);
+    else if (response.state === "STATE_FOLLOWS") {
       this.position = response.position;
-      this.confirmedRound = round;
       const floorPosition = payload.history?.floor?.position ?? 0;
       if (floorPosition <= response.position) this.#floorPosition = floorPosition;
-      this.#sender.onProgress();
+      this.#confirm(round, startMs);
     } else if (response.state === "STATE_AHEAD") {
       copy.fail(new Error(`${nodeId} has writes of this primary that its own files have lost`));
     } else if (response.state !== "STATE_DIVERGED") {
@@ -126,9 +147,16 @@ export class Follower {
     }
   }
 
+  #confirm(round: number, startMs: number): void {
+    this.confirmedRound = round;
+    this.confirmedAtMs = startMs;
+    this.#sender.onProgress();
+  }
+
   #nextEntries(): Promise<Payload> | Payload {
     const { log, deps } = this.#sender;
     const withoutEntries = { history: wireHistory(log.progress), entries: [], repair: null };
+    if (this.#busyCount > 0) return withoutEntries;
     const fresh = this.#fresh;
     this.#fresh = [];
     if (this.position < 0 || this.position === log.progress.end.position) return withoutEntries;
@@ -165,6 +193,8 @@ export class Follower {
   async #handleFailure(error: unknown, failingMs: number): Promise<void> {
     const code = statusOf(error);
     const isTransient = code === status.UNAVAILABLE || code === status.CANCELLED;
+    // After a long task on either node, a deadline can pass while the response is under way.
+    if (code === status.DEADLINE_EXCEEDED && (this.#silentCount += 1) < silentCallsCountMax) return;
     if (code === status.FAILED_PRECONDITION) this.#sender.onReplaced(textOf(error));
     else if (!isTransient || failingMs >= replicateBudgetMs) await this.#remove(textOf(error));
   }
@@ -188,8 +218,6 @@ export class Follower {
   }
 }
 
-function deadlineFor({ entries, repair }: Payload): number {
-  const parts = [...entries, ...(repair?.documents.map(({ body }) => body) ?? [])];
-  const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-  return replicateBudgetMs + Math.ceil((1000 * bytes) / appendBytesPerSecMin);
+function deadlineFor(payload: Payload): number {
+  return replicateBudgetMs + Math.ceil((1000 * appendedBytes(payload)) / appendBytesPerSecMin);
 }

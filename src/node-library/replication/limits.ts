@@ -13,6 +13,8 @@ export interface Tuning {
   readonly logAgeMsMax: number;
   /** Speed of all recoveries that this node receives. 0 means no limit. */
   readonly recoveryBytesPerSecMax: number;
+  /** Time without progress after which a call to the engine or the disk fails its copy. */
+  readonly stallMsMax: number;
 }
 
 export const defaultTuning: Tuning = {
@@ -21,6 +23,7 @@ export const defaultTuning: Tuning = {
   logBytesMax: 128 * mebibyte,
   logAgeMsMax: 12 * 3_600_000,
   recoveryBytesPerSecMax: 40 * mebibyte,
+  stallMsMax: 10_000,
 };
 
 export const sourceBytesMax: number = 4 * mebibyte;
@@ -30,11 +33,27 @@ export const idBytesMax = 512;
 export const readIdsCountMax = 1000;
 /** Estimate for the numbers of a document or an operation. */
 export const overheadBytes = 64;
-/** Per primary: size of the writes that wait for their batch. */
-export const queuedBytesMax: number = 64 * mebibyte;
+/** Estimate for the objects of an operation or a call in memory, relative to its bytes. */
+export const objectBytes = 256;
+/** Per node: size of the running writes of its primaries. Each needs about three times its size. */
+export const primaryBytesMax: number = 32 * mebibyte;
+/** Per primary: its share of these writes, so that a hanging copy does not block the others. */
+export const queuedBytesMax: number = 12 * mebibyte;
+/** Per node: size of the entries that its replicas are storing. */
+export const replicaBytesMax: number = 24 * mebibyte;
+/** Per node: size of the running queries, and of the results that wait for the replicas. */
+export const readBytesMax: number = 48 * mebibyte;
+export const smallWorkBytesMax = 16_384;
+/** Per request: size of the writes that are under way to primaries. */
+export const sentBytesMax: number = 8 * mebibyte;
+/** Time for which primaries check documents before other work runs, and the pause relative to it. */
+export const workSliceMs = 20;
+export const workPausePercent = 5;
 
 /** Time for which a request is repeated. */
 export const requestMsMax = 30_000;
+/** A call that has reached a primary gets this time beyond the time limit of its request. */
+export const callGraceMs = 3000;
 /** Time for which a node uses a committed position of a shard in its writes. */
 export const positionAgeMsMax = 30_000;
 /** The log keeps younger entries regardless of its size, so that it recognizes each repetition. */
@@ -45,6 +64,14 @@ export const trimIntervalMs = 10_000;
 export const commitWaitMsMax = 15_000;
 /** Slowest speed at which a replica may store entries, before it counts as unreachable. */
 export const appendBytesPerSecMin: number = mebibyte / 2;
+/** Bounds of the time after which a replica reports that it is busy. It doubles with each report. */
+export const busyAfterMsMin = 1000;
+export const busyAfterMsMax = 32_000;
+/** A replica is removed if this many calls in a row reach their deadline. */
+export const silentCallsCountMax = 2;
+/** A search needs a confirmation of the primary's term that is at most this old. */
+export const termAgeMsMax = 2000;
+/** Includes the time for which the primary waits for its disk. */
 export const fetchDeadlineMs = 10_000;
 /** Writes wait this long for the next call of a recovering copy that falls behind. */
 export const catchUpWaitMsMax = 5000;
@@ -58,6 +85,8 @@ export const unknownIndexWaitMs = 1000;
 export const unblockWaitMs = 1000;
 /** Deadline of the calls that bring the cluster state of nodes up to date. */
 export const catchUpMsMax = 3000;
+/** A node counts its cluster state as old if a leader's version has not arrived after this time. */
+export const leaderLagMsMax = 2000;
 
 /** Pause before a copy is opened again after an error such as a full disk. */
 export const reopenPauseMs = 10_000;

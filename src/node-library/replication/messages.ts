@@ -81,6 +81,11 @@ export function bytesOf(documents: readonly Pick<StoredDocument, "id" | "body">[
   );
 }
 
+export function appendedBytes(request: Pick<Request<"Append">, "entries" | "repair">): number {
+  const parts = [...request.entries, ...(request.repair?.documents.map(({ body }) => body) ?? [])];
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}
+
 export function bytesOfErrors(outcomes: readonly WireOutcome[]): number {
   return outcomes.reduce((sum, one) => sum + Buffer.byteLength(one.error_type + one.reason), 0);
 }

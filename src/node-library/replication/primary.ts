@@ -7,8 +7,15 @@ import { status } from "@grpc/grpc-js";
 import type { TimerHandle } from "../../base/clock.js";
 import { CallError, textOf } from "../call-error.js";
 import type { Authority } from "../copies/controlled-copy.js";
-import { commitWaitMsMax, trimIntervalMs } from "./limits.js";
-import { bufferOf, type Request, type Response, wireDocument, wireHistory } from "./messages.js";
+import { commitWaitMsMax, objectBytes, termAgeMsMax, trimIntervalMs } from "./limits.js";
+import {
+  bufferOf,
+  bytesOf,
+  type Request,
+  type Response,
+  wireDocument,
+  wireHistory,
+} from "./messages.js";
 import { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, ReplicaGroup } from "./replica-group.js";
 import type { ReplicationDeps } from "./replication-deps.js";
@@ -62,25 +69,31 @@ export class Primary {
 
   async read({ ids }: Request<"Read">): Promise<Response<"Read">> {
     await this.#requireActive();
-    const [results] = await Promise.all([
+    // A newer primary's write need only be seen if it was acknowledged before this call began.
+    const confirmation = this.#group.confirmed(0, commitWaitMsMax);
+    confirmation.catch(() => undefined);
+    const results = await this.#reading(ids.length * objectBytes, () =>
       this.#deps.stats.timeSearch(this.#copy, () =>
         this.#log.use((store) => store.read(ids, this.#deps.tuning.batchBytesTarget)),
       ),
-      // A newer primary's write need only be seen if it was acknowledged before this call began.
-      this.#group.confirmed(0, commitWaitMsMax),
-    ]);
-    // The documents can be from writes that a promotion would still drop.
-    await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);
+    );
     const documents = results.flatMap((one) => (one?.body === undefined ? [] : wireDocument(one)));
+    await this.#reading(bytesOf(documents), async () => {
+      await confirmation;
+      // The documents can be from writes that a promotion would still drop.
+      await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);
+    });
     return { ids_count: results.length, documents };
   }
 
   async search({ query }: Request<"Search">): Promise<Response<"Search">> {
     await this.#requireActive();
     const { indexName: name, indexUuid: uuid } = this.#copy.record;
-    const result = await this.#deps.stats.timeSearch(this.#copy, () =>
-      this.#log.search(query, { name, uuid }),
-    );
+    const result = await this.#reading(objectBytes + query.length, async () => {
+      // A primary that cannot reach the masters learns of its successor only from its replicas.
+      if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
+      return this.#deps.stats.timeSearch(this.#copy, () => this.#log.search(query, { name, uuid }));
+    });
     return { result: bufferOf(result) };
   }
 
@@ -100,6 +113,13 @@ export class Primary {
     await this.#requirePeer(request);
     await this.#group.join(request.allocation_id, commitWaitMsMax);
     return {};
+  }
+
+  #reading<Result>(bytes: number, work: () => Promise<Result>): Promise<Result> {
+    const { reads } = this.#deps.budgets;
+    if (reads.hasSpaceFor(bytes)) return reads.holding(bytes, work);
+    const text = "its node has too many reads and searches; wait, and repeat the request";
+    throw new CallError(status.RESOURCE_EXHAUSTED, text);
   }
 
   async #partFor(request: Request<"Fetch">): Promise<Partial<Response<"Fetch">>> {

@@ -1,6 +1,6 @@
 /**
- * The IDs of the requests and documents in the newest entries of a log. With them, a primary can
- * tell without its engine that a request is not a repetition, and that a generated ID is unused.
+ * The IDs of the requests in the newest entries of a log. With them, a primary can tell without its
+ * engine that a request is not a repetition.
  *
  * Invariant: it has each ID of the entries after `#startPosition`, up to `#endPosition`.
  */
@@ -27,12 +27,7 @@ export class RecentIds {
   add(entries: readonly EncodedEntry[]): void {
     for (const { entry } of entries) {
       this.#endPosition = entry.start.position + 1;
-      if (entry.documents.length >= idsCountMax) {
-        this.#restartAt(this.#endPosition);
-        continue;
-      }
       this.#note(entry.request_id);
-      for (const { id } of entry.documents) this.#note(id);
     }
     for (const [id, position] of this.#positions) {
       if (this.#positions.size <= idsCountMax) break;

@@ -47,6 +47,13 @@ export class ReplicaGroup implements Sender {
     return Math.min(this.log.progress.end.position, ...positions);
   }
 
+  /** No newer primary had acknowledged a write this long ago. */
+  get termAgeMs(): number {
+    const nowMs = this.deps.clock.monotonicMs();
+    const times = [...this.#followers.values()].map(({ confirmedAtMs }) => confirmedAtMs);
+    return nowMs - Math.min(nowMs, ...times);
+  }
+
   /** Adapts the group to the peers in the authority. */
   update(): void {
     const { peers, recovering } = this.#authority;
@@ -155,7 +162,7 @@ export class ReplicaGroup implements Sender {
         },
       };
       const timer = this.deps.clock.after(waitMsMax, () => {
-        const text = `${this.copy.key}: a replica does not respond, and no master has removed it`;
+        const text = `${this.copy.key}: a replica is slow, or it does not respond and no master has removed it`;
         waiter.reject(new CallError(status.UNAVAILABLE, text));
       });
       this.#waiters.add(waiter);

@@ -4,9 +4,11 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { within } from "../async.js";
 import { CallError } from "../call-error.js";
 import { commonPosition, type History } from "./history.js";
 import {
+  appendedBytes,
   decodeEntry,
   type EncodedEntry,
   historyOf,
@@ -17,7 +19,7 @@ import type { ReplicationDeps } from "./replication-deps.js";
 import type { Divergence, LogChange, ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
 
-type Deps = Pick<ReplicationDeps, "stats" | "tuning">;
+type Deps = Pick<ReplicationDeps, "stats" | "tuning" | "clock" | "budgets">;
 
 export async function append(
   deps: Deps,
@@ -29,6 +31,25 @@ export async function append(
     copy.standDown();
     copy.changeWithNextDocument({ primaryTerm: request.term, role: "replica" });
   }
+  const { respond_within_ms: busyAfterMs } = request;
+  const bytes = appendedBytes(request);
+  const { replicas: budget } = deps.budgets;
+  if (busyAfterMs === undefined) return budget.holding(bytes, () => store(deps, copy, request));
+  const isAdmitted = bytes === 0 || budget.hasSpaceFor(bytes);
+  if (!isAdmitted) return responseOf("STATE_BUSY", 0);
+  const stored = budget.holding(bytes, () => store(deps, copy, request));
+  const response = await within(deps.clock, busyAfterMs, stored);
+  if (response !== undefined) return response;
+  // This response confirms the term, too.
+  requireFollower(copy, request);
+  return responseOf("STATE_BUSY", 0);
+}
+
+async function store(
+  deps: Deps,
+  copy: StoredCopy,
+  request: Request<"Append">,
+): Promise<Response<"Append">> {
   // After a restart, the copy must still reject the primaries before this one.
   await copy.storeRecord();
   const { log } = copy;

@@ -21,6 +21,9 @@ import { StatsCollector } from "../copies/node-stats.js";
 import { Recoveries } from "../copies/recoveries.js";
 import { Reports } from "../copies/reports.js";
 import { ShardRequests } from "../copies/shard-requests.js";
+import { probeDisk } from "../disk/disk-probe.js";
+import { DiskWatch } from "../disk/disk-watch.js";
+import { watchedEngine, watchedFiles } from "../disk/watched-disk.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
 import type { HostLoad } from "../host-load.js";
@@ -28,7 +31,14 @@ import type { DataCalls, NodeBehaviour } from "../network/calls.js";
 import type { ConnectionProblems } from "../network/connection-problems.js";
 import type { Masters } from "../network/masters.js";
 import type { NodeOptions } from "../node-options.js";
-import { reopenPauseMs, type Tuning } from "./limits.js";
+import { ByteBudget } from "./byte-budget.js";
+import {
+  primaryBytesMax,
+  readBytesMax,
+  reopenPauseMs,
+  replicaBytesMax,
+  type Tuning,
+} from "./limits.js";
 import {
   protocolVersion,
   type ReplicationCalls,
@@ -44,6 +54,7 @@ import type { ReplicationDeps } from "./replication-deps.js";
 import { SpeedLimit } from "./speed-limit.js";
 import { StoredCopies } from "./stored-copies.js";
 import type { StoredCopy } from "./stored-copy.js";
+import { WorkSlices } from "./work-slices.js";
 import { refusalOf } from "./write-queue.js";
 
 export interface ReplicatingNodeDeps {
@@ -81,10 +92,18 @@ export class ReplicatingNode implements NodeBehaviour {
   /**
    * Loads the data directory and resumes recoveries. The node neither listens nor registers yet.
    */
-  static async open(deps: ReplicatingNodeDeps): Promise<ReplicatingNode> {
+  static async open(given: ReplicatingNodeDeps): Promise<ReplicatingNode> {
+    const { dataDir } = given.options;
+    const watch = new DiskWatch(given.clock, given.tuning.stallMsMax);
+    const files = watchedFiles(given.files, watch, dataDir);
+    const deps = { ...given, files, engine: watchedEngine(given.engine, watch, dataDir) };
     const node = new ReplicatingNode(deps, await Fence.open(deps.files, deps.options.dataDir));
     await node.copies.load(deps.logger);
     node.#recoveries.resume(node.copies.all());
+    const onHang = node.#giveUpPrimaries.bind(node);
+    probeDisk({ ...deps, dataDir, onHang }, node.#stopping.signal).catch((error: unknown) => {
+      deps.logger.error({ event: "disk-probe-failed", error }, "The disk is no longer checked");
+    });
     return node;
   }
 
@@ -106,7 +125,13 @@ export class ReplicatingNode implements NodeBehaviour {
       bytesOf: (copy) => copy.diskBytes,
     });
     this.#stats = stats;
-    this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger };
+    const budgets = {
+      writes: new ByteBudget(primaryBytesMax),
+      replicas: new ByteBudget(replicaBytesMax),
+      reads: new ByteBudget(readBytesMax),
+    };
+    const shared = { budgets, slices: new WorkSlices(clock) };
+    this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger, ...shared };
     const limit = new SpeedLimit(clock, tuning.recoveryBytesPerSecMax);
     const recoveries = new Recoveries<StoredCopy>({
       ...this.#deps,
@@ -174,6 +199,13 @@ export class ReplicatingNode implements NodeBehaviour {
     this.#runsCount += 1;
     const runId = `${this.processUuid}/${this.#runsCount}`;
     this.#primaries.set(copy, new Primary(this.#deps, copy, authority, runId));
+  }
+
+  /** A primary without an in-sync replica has no successor, so it serves as long as it can. */
+  #giveUpPrimaries(error: Error): void {
+    for (const copy of this.copies.all()) {
+      if (copy.authority?.peers.some(({ inSync }) => inSync) === true) copy.fail(error);
+    }
   }
 
   #onFailed(copy: StoredCopy): void {

@@ -5,15 +5,19 @@ import type { StatsCollector } from "../copies/node-stats.js";
 import type { ShardRecord } from "../copies/controlled-copy.js";
 import type { Reports } from "../copies/reports.js";
 import type { Engine } from "../engine.js";
+import type { ByteBudget } from "./byte-budget.js";
 import type { Tuning } from "./limits.js";
 import { protocolVersion, type ReplicationLinks, type Target } from "./messages.js";
 import type { StoredCopy } from "./stored-copy.js";
+import type { WorkSlices } from "./work-slices.js";
 
 export interface ReplicationDeps {
   readonly engine: Engine;
   readonly links: ReplicationLinks;
   readonly reports: Reports;
   readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch">;
+  readonly budgets: Readonly<Record<"writes" | "replicas" | "reads", ByteBudget>>;
+  readonly slices: WorkSlices;
   readonly tuning: Tuning;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -9,6 +9,7 @@ import { status } from "@grpc/grpc-js";
 import { assert, assertDefined } from "../../base/assert.js";
 import { Mutex } from "../async.js";
 import { CallError, textOf } from "../call-error.js";
+import { HangingDiskError } from "../disk/disk-watch.js";
 import {
   DamagedStoreError,
   type IndexIdentity,
@@ -169,7 +170,7 @@ export class ShardLog {
     }
   }
 
-  /** Like {@link use}, but only damage fails the copy, because the query can be invalid. */
+  /** Like {@link use}, but other errors than damage and a hang can come from the query. */
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     this.#requireOpen();
     try {
@@ -177,9 +178,9 @@ export class ShardLog {
     } catch (error) {
       // A copy that has just moved is no reason to reject the query: its new node can run it.
       this.#requireOpen();
-      const isDamage = error instanceof DamagedStoreError;
-      if (isDamage) this.#hooks.onError(error);
-      throw new CallError(isDamage ? status.INTERNAL : status.INVALID_ARGUMENT, textOf(error));
+      const isFault = error instanceof DamagedStoreError || error instanceof HangingDiskError;
+      if (isFault) this.#hooks.onError(error);
+      throw new CallError(isFault ? status.INTERNAL : status.INVALID_ARGUMENT, textOf(error));
     }
   }
 

@@ -14,6 +14,7 @@ import {
   trashPrefix,
 } from "../copies/copy-registry.js";
 import type { ShardRecord } from "../copies/controlled-copy.js";
+import { unlessMissing } from "../files.js";
 import { openingCopiesCountMax } from "./limits.js";
 import { type CopyDeps, StoredCopy } from "./stored-copy.js";
 
@@ -67,7 +68,8 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     // If a step fails, the copy stays listed, and the masters repeat their request.
     copy.failure = "its deletion has not finished";
     await files.remove(trash);
-    await files.rename(copy.folder, trash);
+    // A rename that has hung in an earlier attempt can have succeeded since.
+    await unlessMissing(files.rename(copy.folder, trash));
     this.copies.delete(name);
     await files.syncDirectory(this.#directory);
     await files.remove(trash);

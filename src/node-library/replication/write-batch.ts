@@ -5,7 +5,7 @@
 import { assertDefined } from "../../base/assert.js";
 import type { Prepare, Prepared, StoredDocument } from "../engine.js";
 import type { LogPoint } from "./history.js";
-import { bodyBytesMax, idBytesMax, overheadBytes, sourceBytesMax } from "./limits.js";
+import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
   bytesOf,
   bytesOfErrors,
@@ -19,12 +19,15 @@ import {
   type WireOutcome,
 } from "./messages.js";
 import type { ShardLog } from "./shard-log.js";
+import type { WorkSlices } from "./work-slices.js";
 
 const actions = ["index", "create", "update", "upsert", "delete"] as const;
 
 export interface BatchContext {
   readonly log: ShardLog;
   readonly prepare: Prepare;
+  /** If omitted, the batch never pauses. */
+  readonly slices?: WorkSlices;
   readonly runId: string;
   readonly term: number;
   readonly timeMs: number;
@@ -75,7 +78,7 @@ export class WriteBatch {
    * effect gets no entry, unless an earlier attempt can still arrive: that one must not be applied.
    */
   async add(request: Request<"Write">): Promise<WireOutcome[]> {
-    const { runId, term, timeMs, bytesTarget } = this.#context;
+    const { runId, term, timeMs, bytesTarget, slices } = this.#context;
     const outcomes: WireOutcome[] = [];
     const documents: WireDocument[] = [];
     let bytes = 0;
@@ -84,9 +87,9 @@ export class WriteBatch {
       const known = this.#known.get(operation.id) ?? absent;
       const isMerged = known.exists && ["update", "upsert"].includes(operation.action);
       const mergeInto = isMerged ? (known.body ?? (await this.#bodyOf(operation.id))) : undefined;
-      const decision = decide(operation, known, () =>
-        prepared(this.#context.prepare, operation, mergeInto),
-      );
+      while (slices?.isSpent === true) await slices.next();
+      const prepare = (): Prepared => prepared(this.#context.prepare, operation, mergeInto);
+      const decision = decide(operation, known, () => slices?.run(prepare) ?? prepare());
       if (!("body" in decision)) {
         const outcome = { ...outcomeOf("", known), ...decision };
         outcomes.push(outcome);
@@ -121,6 +124,11 @@ export function requestBytes(operations: readonly WireOperation[]): number {
     (sum, { id, source }) => sum + overheadBytes + id.length + source.length,
     0,
   );
+}
+
+/** Many small operations need much more memory than their size in a message. */
+export function memoryBytes(operations: readonly WireOperation[]): number {
+  return requestBytes(operations) + operations.length * objectBytes;
 }
 
 /** Returns the outcome of an operation that no primary would accept. */
@@ -160,7 +168,7 @@ function decide(operation: WireOperation, known: Known, prepare: () => Prepared)
 
 function isConflict(operation: WireOperation, known: Known): boolean {
   const { action, if_sequence: sequence, if_term: term } = operation;
-  if (action === "create" && known.exists) return true;
+  if ((action === "create" || operation.has_new_id === true) && known.exists) return true;
   if (sequence === undefined && term === undefined) return false;
   return !known.exists || known.sequence !== sequence || known.term !== term;
 }

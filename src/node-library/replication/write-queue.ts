@@ -9,7 +9,7 @@ import { decodeEntry, type Request, type Response, type WireOutcome } from "./me
 import { RecentIds } from "./recent-ids.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, type ReplicaGroup } from "./replica-group.js";
-import { requestBytes, WriteBatch } from "./write-batch.js";
+import { memoryBytes, requestBytes, WriteBatch } from "./write-batch.js";
 
 type Refusal = Response<"Write">["refusal"];
 
@@ -37,7 +37,7 @@ export class WriteQueue {
   readonly #isActive: () => boolean;
   readonly #queue: Queued[] = [];
   readonly #recent = new RecentIds();
-  #queuedBytes = 0;
+  #heldBytes = 0;
   #isRunning = false;
   /** The end of the log before the last batch. */
   #previousPosition: number;
@@ -56,8 +56,23 @@ export class WriteQueue {
   }
 
   async write(request: Request<"Write">): Promise<Response<"Write">> {
+    const { deps, globalCheckpoint } = this.#group;
+    const bytes = requestBytes(request.operations);
+    const heldBytes = memoryBytes(request.operations);
+    if (this.#heldBytes >= queuedBytesMax || !deps.budgets.writes.hasSpaceFor(heldBytes)) {
+      return refusalOf("REFUSAL_BUSY", globalCheckpoint);
+    }
+    this.#heldBytes += heldBytes;
+    try {
+      return await deps.budgets.writes.holding(heldBytes, () => this.#write(request, bytes));
+    } finally {
+      this.#heldBytes -= heldBytes;
+    }
+  }
+
+  async #write(request: Request<"Write">, bytes: number): Promise<Response<"Write">> {
     const group = this.#group;
-    const verdict = await this.#enqueue(request);
+    const verdict = await this.#enqueue(request, bytes);
     if (typeof verdict === "string") return refusalOf(verdict, group.globalCheckpoint);
     const { outcomes, position, isLogged } = verdict;
     await (isLogged
@@ -67,12 +82,9 @@ export class WriteQueue {
     return { refusal: "REFUSAL_NONE", outcomes, committed_position: committed };
   }
 
-  #enqueue(request: Request<"Write">): Promise<Decided | Refusal> {
-    if (this.#queuedBytes >= queuedBytesMax) return Promise.resolve("REFUSAL_BUSY");
+  #enqueue(request: Request<"Write">, bytes: number): Promise<Decided | Refusal> {
     return new Promise((resolve, reject) => {
-      const bytes = requestBytes(request.operations);
       this.#queue.push({ request, bytes, resolve, reject });
-      this.#queuedBytes += bytes;
       if (this.#isRunning) return;
       this.#isRunning = true;
       this.#run().catch(reject);
@@ -108,7 +120,6 @@ export class WriteQueue {
     for (; count < this.#queue.length && bytes < bytesTarget; count += 1) {
       bytes += this.#queue[count]?.bytes ?? 0;
     }
-    this.#queuedBytes -= bytes;
     return this.#queue.splice(0, count);
   }
 
@@ -119,7 +130,8 @@ export class WriteQueue {
     const { verdicts, entries } = await log.exclusively(async () => {
       const timeMs = Math.floor(deps.clock.wallMs());
       const bytesTarget = deps.tuning.batchBytesTarget;
-      const batch = new WriteBatch({ log, prepare, runId: this.#runId, term, timeMs, bytesTarget });
+      const context = { log, prepare, term, timeMs, bytesTarget, slices: deps.slices };
+      const batch = new WriteBatch({ ...context, runId: this.#runId });
       const decided = await this.#decide(
         batch,
         queued.map(({ request }) => request),
@@ -148,9 +160,8 @@ export class WriteQueue {
     const documentIds: string[] = [];
     for (const { request_id: requestId, after_position: position, operations } of requests) {
       if (!recent.isUnusedAfter(position, requestId)) requestIds.push(requestId);
-      for (const { id, has_new_id: isNew = false } of operations) {
-        if (!isNew || !recent.isUnusedAfter(position, id)) documentIds.push(id);
-      }
+      // Even a generated ID can exist, because another client can have guessed it.
+      for (const { id } of operations) documentIds.push(id);
     }
     const [records] = await Promise.all([
       requestIds.length === 0 ? [] : log.use((store) => store.findRequests(requestIds)),

@@ -101,6 +101,7 @@ export class ClusterView implements Routing {
       clusterBlocks.some((key) => this.#settings[key] === "true");
     return {
       uuid: index.uuid,
+      version: index.version,
       shardsCount: index.shardsCount,
       isClosed: index.state === "closed",
       isWritable: !isBlocked,

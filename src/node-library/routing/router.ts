@@ -12,17 +12,24 @@ import type {
   ReadResult,
   SearchResult,
 } from "../documents.js";
-import { attemptPauseMsMin, readIdsCountMax, unknownIndexWaitMs } from "../replication/limits.js";
+import {
+  attemptPauseMsMin,
+  readIdsCountMax,
+  requestMsMax,
+  unknownIndexWaitMs,
+} from "../replication/limits.js";
 import {
   bufferOf,
+  bytesOf,
   noBytes,
   type Request,
   type Response,
   type WireOperation,
 } from "../replication/messages.js";
 import { idProblem, rejectionOf } from "../replication/write-batch.js";
-import { type IndexRoute, shardOf } from "./routing.js";
-import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
+import { RequestScope } from "./request-scope.js";
+import { type IndexRoute, oldStateText, shardOf } from "./routing.js";
+import { type RequestLimits, type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
 import { outcomeOf, ShardWriter } from "./shard-writer.js";
 
 /** The work of one request on the items of a shard. */
@@ -30,6 +37,11 @@ interface Task<Item, Result> {
   /** Returns the result of an item that needs no call. */
   readonly resultOf: (item: Item) => Result | undefined;
   readonly run: (name: ShardName, items: readonly Item[]) => Promise<readonly Result[]>;
+}
+
+export interface ReadLimits extends RequestLimits {
+  /** Receives the size of each part of the documents. If it throws, the read throws, too. */
+  readonly onBytes?: (bytes: number) => void;
 }
 
 export class Router implements Documents {
@@ -42,23 +54,28 @@ export class Router implements Documents {
   }
 
   /** @param waitMs Time for which the operations wait for a primary. Default: 30 s. */
-  write(index: string, operations: readonly Operation[], waitMs?: number): Promise<Outcome[]> {
+  write(
+    index: string,
+    operations: readonly Operation[],
+    waitMs?: number,
+    scope: RequestScope = new RequestScope(),
+  ): Promise<Outcome[]> {
     return this.#byShard(index, operations.map(wireOperation), {
       resultOf: (operation) => {
         const rejection = rejectionOf(operation);
         return rejection === undefined ? undefined : outcomeOf(rejection);
       },
-      run: (name, items) => this.#writer.write({ ...name, waitMs }, items),
+      run: (name, items) => this.#writer.write({ ...name, waitMs, scope }, items),
     });
   }
 
-  read(index: string, ids: readonly string[]): Promise<ReadResult[]> {
+  read(index: string, ids: readonly string[], limits?: ReadLimits): Promise<ReadResult[]> {
     const items = ids.map((id) => ({ id }));
     return this.#byShard<{ readonly id: string }, ReadResult>(index, items, {
       resultOf: ({ id }) => (idProblem(id) === undefined ? undefined : { result: "missing" }),
       run: (name, some) =>
         this.#read(
-          name,
+          { ...name, ...limits },
           some.map(({ id }) => id),
         ),
     });
@@ -73,16 +90,18 @@ export class Router implements Documents {
   }
 
   async searchShard(name: ShardName, query: Uint8Array): Promise<SearchResult> {
-    const response = await this.#ask(name, "Search", { query: bufferOf(query) });
+    const limited = { ...name, runMs: name.runMs ?? requestMsMax };
+    const response = await this.#ask(limited, "Search", { query: bufferOf(query) });
     return "reason" in response ? response : { result: "found", bytes: response.result };
   }
 
-  async #read(name: ShardName, ids: readonly string[]): Promise<ReadResult[]> {
+  async #read(name: ShardName & ReadLimits, ids: readonly string[]): Promise<ReadResult[]> {
     const results: ReadResult[] = [];
     while (results.length < ids.length) {
       const part = ids.slice(results.length, results.length + readIdsCountMax);
       const response = await this.#ask(name, "Read", { ids: part });
       if ("reason" in response) return ids.map((_, at) => results[at] ?? response);
+      name.onBytes?.(bytesOf(response.documents));
       const found = new Map(response.documents.map(({ id, ...rest }) => [id, rest]));
       for (const id of part.slice(0, response.ids_count)) {
         const document = found.get(id);
@@ -105,7 +124,9 @@ export class Router implements Documents {
         calls.why = textOf(error);
         if (statusOf(error) === status.INVALID_ARGUMENT)
           return { result: "rejected", reason: calls.why };
-        if (isRejection(error) || statusOf(error) === status.RESOURCE_EXHAUSTED) break;
+        if (statusOf(error) === status.RESOURCE_EXHAUSTED)
+          return { result: "unavailable", reason: calls.failureText, isOverloaded: true };
+        if (isRejection(error)) break;
       }
     }
     return { result: "unavailable", reason: calls.failureText };
@@ -137,7 +158,10 @@ export class Router implements Documents {
   }
 
   async #routeOf(indexName: string): Promise<IndexRoute | Failure> {
-    const { routing, clock, stopping } = this.#deps;
+    const { routing, untilCurrent, clock, stopping } = this.#deps;
+    if (untilCurrent !== undefined && !(await untilCurrent())) {
+      return { result: "unavailable", reason: oldStateText("this node") };
+    }
     let route = routing.find(indexName);
     for (let pauseMs = attemptPauseMsMin; !route && pauseMs < unknownIndexWaitMs; pauseMs *= 2) {
       await pause(clock, pauseMs, stopping);

@@ -8,6 +8,8 @@ export interface PrimaryPlace {
 
 export interface IndexRoute {
   readonly uuid: string;
+  /** Cluster version of the last change of the index, apart from its shards. */
+  readonly version?: number;
   readonly shardsCount: number;
   readonly isClosed: boolean;
   /** True if neither the index nor the cluster has a block. A primary learns this a moment later. */
@@ -21,6 +23,10 @@ export interface Routing {
   /** False until a master has sent the state. */
   readonly isKnown: boolean;
   find(indexName: string): IndexRoute | undefined;
+}
+
+export function oldStateText(node: string): string {
+  return `${node} has an old cluster state, because it cannot reach a master; check its connection to the masters`;
 }
 
 /** The 32-bit FNV-1a hash of the ID selects the shard, as in Quidditch's coordination nodes. */

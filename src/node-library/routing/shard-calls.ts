@@ -1,14 +1,25 @@
 /** The attempts of one request to reach the primary of a shard, which can change meanwhile. */
+import { status } from "@grpc/grpc-js";
+
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
+import { CallError, statusOf } from "../call-error.js";
 import type { Engine } from "../engine.js";
-import { attemptPauseMsMax, attemptPauseMsMin, requestMsMax } from "../replication/limits.js";
+import {
+  attemptPauseMsMax,
+  attemptPauseMsMin,
+  callGraceMs,
+  requestMsMax,
+} from "../replication/limits.js";
 import type { Method, ReplicationLinks, Request, Response } from "../replication/messages.js";
 import { targetOf } from "../replication/replication-deps.js";
+import type { RequestScope } from "./request-scope.js";
 import type { PrimaryPlace, Routing } from "./routing.js";
 
 export interface RouterDeps {
   readonly routing: Routing;
+  /** Returns false if the routing is known to be old. If omitted, it never is. */
+  readonly untilCurrent?: () => Promise<boolean>;
   readonly links: Pick<ReplicationLinks, "call">;
   readonly engine: Pick<Engine, "kind">;
   readonly clock: Clock;
@@ -16,12 +27,18 @@ export interface RouterDeps {
   readonly stopping: AbortSignal;
 }
 
-export interface ShardName {
+export interface RequestLimits {
+  /** Time for which the request is repeated, at most `requestMsMax`. */
+  readonly waitMs?: number | undefined;
+  /** Further time for a call while its shard has a primary. Default: `callGraceMs`. */
+  readonly runMs?: number | undefined;
+  readonly scope?: RequestScope | undefined;
+}
+
+export interface ShardName extends RequestLimits {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly shard: number;
-  /** Time for which the request is repeated, at most `requestMsMax`. */
-  readonly waitMs?: number | undefined;
 }
 
 export class ShardCalls {
@@ -30,12 +47,14 @@ export class ShardCalls {
   readonly #deps: RouterDeps;
   readonly #name: ShardName;
   readonly #startMs: number;
+  readonly #waitMs: number;
   #pauseMs = 0;
 
   constructor(deps: RouterDeps, name: ShardName) {
     this.#deps = deps;
     this.#name = name;
     this.#startMs = deps.clock.monotonicMs();
+    this.#waitMs = Math.max(0, Math.min(name.waitMs ?? requestMsMax, requestMsMax));
   }
 
   get elapsedMs(): number {
@@ -47,24 +66,32 @@ export class ShardCalls {
   }
 
   /** Waits for the next attempt. Returns undefined if there is none. */
-  async nextPrimary(): Promise<PrimaryPlace | undefined> {
+  async nextPrimary(onNoPrimary?: () => void): Promise<PrimaryPlace | undefined> {
     const { clock, stopping, routing } = this.#deps;
-    const waitMs = Math.min(this.#name.waitMs ?? requestMsMax, requestMsMax);
     for (;;) {
       const isFirst = this.#pauseMs === 0;
       if (!isFirst) await pause(clock, this.#pauseMs, stopping);
       this.#pauseMs = Math.min(Math.max(attemptPauseMsMin, 2 * this.#pauseMs), attemptPauseMsMax);
-      if (stopping.aborted || (!isFirst && this.elapsedMs >= waitMs)) return undefined;
+      if (stopping.aborted || (!isFirst && this.elapsedMs >= this.#waitMs)) return undefined;
       if (routing.find(this.#name.indexName)?.uuid !== this.#name.indexUuid) {
         this.why = "the index was deleted";
         return undefined;
       }
       const primary = this.#primary();
-      if (primary !== undefined) return primary;
+      if (primary === undefined) {
+        onNoPrimary?.();
+        continue;
+      }
+      if (this.#name.scope?.silentNodeIds.has(primary.nodeId) !== true) return primary;
+      if (isFirst) this.why = `node ${primary.nodeId} has not responded for another shard in time`;
+      return undefined;
     }
   }
 
-  /** Cancels the call if another copy becomes primary, because the old one may never respond. */
+  /**
+   * The primary may never respond. So the call is cancelled if another copy becomes primary, or if
+   * the time is over and the shard has no primary.
+   */
   async call<Name extends Method>(
     primary: PrimaryPlace,
     method: Name,
@@ -74,18 +101,30 @@ export class ShardCalls {
     const cancelled = new AbortController();
     let timer: TimerHandle;
     const check = (): void => {
-      const present = this.#primary() ?? primary;
-      const isSame = present.nodeId === primary.nodeId && present.address === primary.address;
+      const present = this.#primary() ?? (this.elapsedMs < this.#waitMs ? primary : undefined);
+      const isSame = present?.nodeId === primary.nodeId && present.address === primary.address;
       if (isSame && !stopping.aborted) timer = clock.after(attemptPauseMsMax, check);
       else cancelled.abort();
     };
     timer = clock.after(attemptPauseMsMax, check);
-    const target = targetOf(this.#deps, this.#name, primary.nodeId);
-    const deadlineMs = Math.max(1, requestMsMax - this.elapsedMs);
+    const { indexName, runMs = callGraceMs, scope } = this.#name;
+    const { version } = this.#deps.routing.find(indexName) ?? {};
+    const target = {
+      ...targetOf(this.#deps, this.#name, primary.nodeId),
+      ...(version !== undefined && { index_version: version }),
+    };
+    const deadlineMs = Math.max(1, Math.min(this.#waitMs + runMs, requestMsMax) - this.elapsedMs);
     try {
       const request = { ...fields, target } as Request<Name>;
       const limits = { deadlineMs, signal: cancelled.signal };
       return await links.call(primary.address, method, request, limits);
+    } catch (error) {
+      // A call that began shortly before the end of the time says nothing about its node.
+      const isSilent =
+        statusOf(error) === status.DEADLINE_EXCEEDED && deadlineMs >= callGraceMs / 2;
+      if (isSilent) scope?.silentNodeIds.add(primary.nodeId);
+      if (!cancelled.signal.aborted || stopping.aborted) throw error;
+      throw new CallError(status.CANCELLED, `${primary.nodeId} no longer has its started primary`);
     } finally {
       timer.cancel();
     }

@@ -7,7 +7,7 @@ import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
 import { positionAgeMsMax, unblockWaitMs } from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
-import { requestBytes } from "../replication/write-batch.js";
+import { memoryBytes, requestBytes } from "../replication/write-batch.js";
 import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
 
 export class ShardWriter {
@@ -29,7 +29,8 @@ export class ShardWriter {
     const outcomes: Outcome[] = [];
     while (outcomes.length < operations.length) {
       const part = this.#partOf(operations, outcomes.length);
-      const sent = await this.#send(name, part);
+      const endTurn = await name.scope?.turn(memoryBytes(part));
+      const sent = await this.#send(name, part, () => endTurn?.()).finally(endTurn);
       if (Array.isArray(sent)) {
         for (const outcome of sent) outcomes.push(outcomeOf(outcome));
         continue;
@@ -49,15 +50,21 @@ export class ShardWriter {
     return operations.slice(from, to);
   }
 
-  async #send(name: ShardName, operations: WireOperation[]): Promise<WireOutcome[] | Failure> {
+  /** @param onDelay Called if the shard has no primary, so that other shards need not wait for it. */
+  async #send(
+    name: ShardName,
+    operations: WireOperation[],
+    onDelay: () => void,
+  ): Promise<WireOutcome[] | Failure> {
     const calls = new ShardCalls(this.#deps, name);
     const request = { request_id: this.#newId(), is_retry: false, operations };
     let position = this.#positionOf(name);
     const failure = (result: Failure["result"]): Failure => ({
       result: request.is_retry ? "unknown" : result,
       reason: calls.failureText,
+      ...(!request.is_retry && calls.why === refusalTexts.REFUSAL_BUSY && { isOverloaded: true }),
     });
-    for (let primary; (primary = await calls.nextPrimary()) !== undefined;) {
+    for (let primary; (primary = await calls.nextPrimary(onDelay)) !== undefined;) {
       try {
         const fields = { ...request, after_position: position };
         const response = await calls.call(primary, "Write", fields);
@@ -68,12 +75,14 @@ export class ShardWriter {
         if (refusal === "REFUSAL_BLOCKED" && !this.#mayBeUnblocked(name, calls)) {
           return failure("blocked");
         }
+        if (refusal === "REFUSAL_NOT_PRIMARY") onDelay();
         if (refusal !== "REFUSAL_OLD_POSITION") continue;
         // With a newer position, the primary would apply the request even if it has done so before.
         if (request.is_retry) break;
         position = committed;
       } catch (error) {
         calls.why = textOf(error);
+        onDelay();
         // The node has another engine or protocol.
         if (statusOf(error) === status.UNIMPLEMENTED) break;
         // Each primary refuses a request without a position.

@@ -1,4 +1,4 @@
-/** Follows the cluster state with WatchClusterState. */
+/** Follows the cluster state with WatchClusterState, and knows if that state is old. */
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
@@ -6,7 +6,7 @@ import type { ClusterStateChange__Output as Change } from "../../generated/quidd
 import type { ClusterStateEvent__Output as StateEvent } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
 import { textOf } from "../call-error.js";
-import { catchUpMsMax, watchRetryMs } from "../replication/limits.js";
+import { catchUpMsMax, leaderLagMsMax, watchRetryMs } from "../replication/limits.js";
 import { ClusterView } from "./cluster-view.js";
 
 /** Each call uses the master that the node has selected. The stream ends if that changes. */
@@ -20,9 +20,23 @@ export class StateWatch {
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
   #version = 0;
+  /** The newest version that is known to exist. */
+  #newestVersion = 0;
+  #oldSinceMs = 0;
+  #lacked: { readonly version: number; readonly atMs: number } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  get newestVersion(): number {
+    return Math.max(this.#version, this.#newestVersion);
+  }
+
+  /** True if the view has lacked a version for longer than a request waits for it. */
+  get isOld(): boolean {
+    const lastsMs = this.#clock.monotonicMs() - this.#oldSinceMs;
+    return this.#version < this.#newestVersion && lastsMs >= catchUpMsMax;
   }
 
   /** Runs until the signal is aborted. Without a master, the last state stays in use. */
@@ -38,14 +52,37 @@ export class StateWatch {
     }
   }
 
-  /** Resolves when the view has this version, or after `catchUpMsMax`. */
-  awaitVersion(version: number): Promise<void> {
-    if (this.#version >= version) return Promise.resolve();
+  /**
+   * Notes the version of a leader that has called this node. It counts only if a later call finds
+   * the node still without it: masters that stop at that moment must not leave the node unusable.
+   */
+  noteLeaderVersion(version: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    const lacked = this.#lacked;
+    if (lacked === undefined || this.#version >= lacked.version || version < lacked.version) {
+      this.#lacked = { version, atMs: nowMs };
+    } else if (nowMs - lacked.atMs >= leaderLagMsMax) this.#noteVersion(lacked.version);
+  }
+
+  /** Forgets a version that a leader has shown not to exist. */
+  forget(version: number): void {
+    if (this.#newestVersion === version) this.#newestVersion = 0;
+  }
+
+  /** Waits for each version that is known to exist now. Returns false if the view lacks one. */
+  untilCurrent(): Promise<boolean> {
+    return this.isOld ? Promise.resolve(false) : this.awaitVersion(this.#newestVersion);
+  }
+
+  /** Notes that this version exists. Returns false if the view lacks it after `catchUpMsMax`. */
+  awaitVersion(version: number): Promise<boolean> {
+    if (this.#version >= version) return Promise.resolve(true);
+    this.#noteVersion(version);
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel();
         this.#listeners.delete(check);
-        resolve();
+        resolve(this.#version >= version);
       };
       const check = (): void => {
         if (this.#version >= version) end();
@@ -55,13 +92,21 @@ export class StateWatch {
     });
   }
 
+  #noteVersion(version: number): void {
+    if (this.#version >= this.#newestVersion) this.#oldSinceMs = this.#clock.monotonicMs();
+    this.#newestVersion = Math.max(this.#newestVersion, version);
+  }
+
   async #read(events: AsyncIterable<StateEvent>): Promise<void> {
     let changes: Change[] = [];
     for await (const event of events) {
       changes.push(withoutMappings(messages.ClusterStateChange.deserialize(event.payload)));
       if (event.last_of_version !== true) continue;
       this.view.apply(changes, event.type === "EVENT_TYPE_SNAPSHOT");
+      // The versions of a cluster that was restored or replaced can be lower.
+      if (event.version < this.#version) this.#newestVersion = 0;
       this.#version = event.version;
+      this.#oldSinceMs = this.#clock.monotonicMs();
       changes = [];
       for (const listener of this.#listeners) listener();
     }

@@ -1,7 +1,7 @@
 /** Bugs in the replication of documents, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "alsoMode">;
+type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "alsoMode" | "foundBy">;
 
 const bugs: readonly Bug[] = [
   {
@@ -28,7 +28,7 @@ const bugs: readonly Bug[] = [
     file: "replication/primary.ts",
     find: "await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);",
     replace: "",
-    also: { find: "this.#group.confirmed(0, commitWaitMsMax),", replace: "" },
+    also: { find: "await confirmation;", replace: "" },
   },
   {
     name: "resync-keeps-dropped-documents",
@@ -79,6 +79,62 @@ const bugs: readonly Bug[] = [
     file: "routing/shard-writer.ts",
     find: 'request.is_retry ? "unknown" : result',
     replace: "result",
+  },
+  {
+    name: "node-acts-on-an-old-state",
+    file: "routing/state-watch.ts",
+    find: "this.#newestVersion = Math.max(this.#newestVersion, version);",
+    replace: "",
+    foundBy: "old state",
+  },
+  {
+    name: "version-of-the-leader-is-ignored",
+    file: "routing/state-watch.ts",
+    find: "nowMs - lacked.atMs >= leaderLagMsMax",
+    replace: "false",
+    foundBy: "old state",
+  },
+  {
+    name: "hanging-disk-keeps-its-primaries",
+    file: "disk/disk-watch.ts",
+    find: "if (call.quietChecksCount * diskCheckMs <= this.#stallMsMax) return;",
+    replace: "return;",
+    foundBy: "hanging disk",
+  },
+  {
+    name: "idle-disk-is-not-probed",
+    file: "disk/disk-probe.ts",
+    find: "deps.onHang(error);",
+    replace: "return;",
+    foundBy: "hanging disk",
+  },
+  {
+    name: "call-waits-for-a-lost-primary",
+    file: "routing/shard-calls.ts",
+    find: "(this.elapsedMs < this.#waitMs ? primary : undefined)",
+    replace: "primary",
+    foundBy: "deadline",
+  },
+  {
+    name: "write-ignores-its-time-limit",
+    file: "routing/shard-calls.ts",
+    find: "Math.min(this.#waitMs + runMs, requestMsMax)",
+    replace: "requestMsMax",
+    foundBy: "deadline",
+  },
+  {
+    name: "slow-replica-is-removed",
+    file: "replication/follower.ts",
+    find: ", respond_within_ms: busyAfterMs",
+    replace: "",
+    foundBy: "slow disk",
+  },
+  {
+    name: "search-does-not-confirm-the-term",
+    file: "replication/primary.ts",
+    find: "this.#group.termAgeMs > termAgeMsMax",
+    replace: "false",
+    foundBy: "search",
   },
 ];
 

@@ -129,7 +129,7 @@ export class Client {
     const outcomes = await this.#documents.write(this.#setup.index.name, operations);
     for (const [at, { action, id, source, expected }] of operations.entries()) {
       const input = {
-        action,
+        action: hasNewId ? "create" : action,
         id,
         text: source.toString(),
         expected: expected && stampOf(expected),

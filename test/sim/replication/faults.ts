@@ -125,6 +125,15 @@ const failures: Readonly<Record<string, FaultAction>> = {
     await scene.wait(step.lastsMs);
     node.diskMsMax = scene.config.diskMsMax;
   },
+  /** A call that hangs can still take effect after its copy has failed. */
+  hangDisk: async (scene, step, { burst }) => {
+    const node = anyNode(scene, step);
+    const lastsMs = step.lastsMs + (step.amount < 0.7 ? scene.config.tuning.stallMsMax : 0);
+    if (!node.isUp) return;
+    node.hangDisk(lastsMs);
+    burst();
+    await scene.wait(lastsMs);
+  },
   fillDisk: async (scene, step) => {
     const node = anyNode(scene, step);
     node.isDiskFull = true;

@@ -35,7 +35,8 @@ function loggerOf(scene: Observer, nodeId: string): Logger {
     scene.coverage.count(`log: ${event}`);
     scene.note(`  ${nodeId}: ${event} ${text}`);
     // The library reports the failed assertion of a copy like an error of its disk.
-    const isExpected = /no space left|checksum is wrong|copy was closed/.test(text);
+    const isExpected =
+      /no space left|checksum is wrong|copy was closed|disk has not responded/.test(text);
     if (event === "shard-failed" && !isExpected) scene.findings.add("copies", text);
     if (/assert/i.test(text)) scene.findings.add("crash", text);
   };

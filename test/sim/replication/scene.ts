@@ -16,10 +16,19 @@ export class Scene extends ControllerRun<DocumentsConfig> {
   /** No fault starts before this time. */
   quietUntilMs = 0;
   lastFaultEndMs = 0;
+  /** Receives the version in each call of the leader to a node. */
+  onLeaderVersion: ((version: number) => void) | undefined;
 
   constructor(cluster: DevNodeCluster, config: DocumentsConfig) {
     super(cluster, config);
-    const options = { ...config, ...watchNodes(this) };
+    const watching = watchNodes(this);
+    const onResponse: typeof watching.onResponse = (node, method, request, response) => {
+      if (method === "GetNodeStats" && "cluster_version" in request) {
+        this.onLeaderVersion?.(Number(request.cluster_version));
+      }
+      watching.onResponse?.(node, method, request, response);
+    };
+    const options = { ...config, ...watching, onResponse };
     this.nodes = Array.from({ length: config.nodesCount }, () => new LibraryNode(cluster, options));
   }
 

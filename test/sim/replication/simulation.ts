@@ -1,8 +1,9 @@
 /**
  * The mode `documents`: data nodes of the library with the real controller and placement. Clients
  * write, delete and read under faults. Their history must be linearizable, and all copies must end
- * with the same documents.
+ * with the same documents. A drill then checks the reaction to one slow, hanging or isolated node.
  */
+import type { Random } from "../../../src/base/random.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
@@ -17,6 +18,7 @@ import {
   readerNumber,
 } from "./clients.js";
 import { type DocumentsConfig, drawDocuments } from "./config.js";
+import { drills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
@@ -30,6 +32,9 @@ export const documentsMode: SimMode = {
   simulate,
   required: [
     ...[...faultKinds.all, "second restart"].map((kind) => `fault: ${kind}`),
+    ...Object.keys(drills).map((name) => `drill: ${name}`),
+    "shard without a primary",
+    "append: STATE_BUSY",
     "append: repaired",
     "append: STATE_RECOVERING",
     "recovery: repair",
@@ -76,8 +81,22 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
   await finish(scene, clients, history);
+  if (!config.isCalm && !findings.isFailed()) {
+    await runDrill(scene, streamOf(seed, "drill"));
+    await finish(scene, clients, history);
+  }
   checkHistory(findings, history);
   return scene.outcome(history.length);
+}
+
+async function runDrill(scene: Scene, random: Random): Promise<void> {
+  const [name, drill] = pick(random, Object.entries(drills));
+  scene.note(`drill: ${name}`);
+  scene.coverage.count(`drill: ${name}`);
+  scene.traps.clear();
+  let hasEnded = false;
+  scene.run(name, () => drill(scene, random).finally(() => (hasEnded = true)));
+  await until(scene, "the drill ends", () => hasEnded);
 }
 
 function clientOf(scene: Scene, own: Pick<ClientSetup, "number" | "random" | "history">): Client {

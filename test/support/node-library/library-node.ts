@@ -67,6 +67,8 @@ export class LibraryNode {
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
+  /** Added to the duration of each disk operation. */
+  diskMsMin = 0;
   /** Called once, when the engine has stored its next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
@@ -78,6 +80,7 @@ export class LibraryNode {
   #runningNode: ReplicatingNode | undefined;
   #stopGracefully: (() => Promise<void>) | undefined;
   #startsCount = 0;
+  #hangEndMs = 0;
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
     // Listing the node in `otherNodes` connects it to the network. The first node gets number 1.
@@ -88,7 +91,7 @@ export class LibraryNode {
     this.nodeId = options.nodeId ?? `n${nodeNumber}`;
     this.address = `10.0.2.${nodeNumber}:9303`;
     this.#random = createRandom(cluster.random.uint32());
-    const syncMs = (): number => this.#randomDiskMs();
+    const syncMs = (): number => this.#hangMs + this.#randomDiskMs();
     this.files = new MemoryFiles({ clock: cluster.clock, random: this.#random, syncMs });
   }
 
@@ -170,7 +173,13 @@ export class LibraryNode {
     await this.#stopGracefully?.();
   }
 
+  /** Each sync and each call to the engine waits until the end of this time, or a crash. */
+  hangDisk(durationMs: number): void {
+    this.#hangEndMs = this.#cluster.clock.monotonicMs() + Math.max(durationMs, this.#hangMs);
+  }
+
   crash(kind: CrashKind): void {
+    this.#hangEndMs = 0;
     this.#lifetime?.end();
     this.#lifetime = undefined;
     this.#runningNode = undefined;
@@ -208,11 +217,16 @@ export class LibraryNode {
     }
     // A read has shorter delays than a write.
     await pause(lifetime.clock, step === "read" ? this.#randomDiskMs() / 8 : this.#randomDiskMs());
+    if (this.#hangMs > 0) await pause(lifetime.clock, this.#hangMs);
     if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
 
+  get #hangMs(): number {
+    return Math.max(0, this.#hangEndMs - this.#cluster.clock.monotonicMs());
+  }
+
   #randomDiskMs(): number {
-    return (this.#random.below(1000) * this.diskMsMax) / 1000;
+    return this.diskMsMin + (this.#random.below(1000) * this.diskMsMax) / 1000;
   }
 }
 

@@ -106,3 +106,20 @@ it("error messages of rejected writes count towards the size of a shard's operat
   const storedBytes = log.reduce((sum, { bytes }) => sum + bytes.length, 0);
   expect(shard.primary.copies[0]?.log.progress.end.bytes).toBeGreaterThan(storedBytes / 2);
 });
+
+it.each(["index", "create"] as const)(
+  "the action '%s' with a generated ID does not replace the document of a client that guessed it",
+  async (action) => {
+    const shard = await ScriptedShard.open(1);
+    await shard.fill(0, 1);
+    await shard.fill(1, 2);
+    const before = await shard.contentOn(shard.primary);
+    const outcomes = await shard.write([{ action, id: "d1", source, hasNewId: true }]);
+    expect(outcomes).toMatchObject([{ result: "conflict" }]);
+    await shard.fill(2, 300);
+    expect(await shard.write([{ action, id: "d0", source, hasNewId: true }])).toMatchObject([
+      { result: "conflict" },
+    ]);
+    expect(await shard.contentOn(shard.primary)).toEqual(expect.arrayContaining(before));
+  },
+);

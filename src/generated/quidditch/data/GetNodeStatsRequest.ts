@@ -7,9 +7,11 @@ export interface GetNodeStatsRequest {
   'cluster_uuid'?: (string);
   'epoch'?: (number | string | Long);
   'include_load'?: (boolean);
+  'cluster_version'?: (number | string | Long);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_include_load'?: "include_load";
+  '_cluster_version'?: "cluster_version";
 }
 
 export interface GetNodeStatsRequest__Output {
@@ -17,7 +19,9 @@ export interface GetNodeStatsRequest__Output {
   'cluster_uuid'?: (string);
   'epoch'?: (number);
   'include_load'?: (boolean);
+  'cluster_version'?: (number);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_include_load'?: "include_load";
+  '_cluster_version'?: "cluster_version";
 }

@@ -12,6 +12,8 @@ export interface AppendRequest {
   'history'?: (_quidditch_replication_History | null);
   'entries'?: (Buffer | Uint8Array | string)[];
   'repair'?: (_quidditch_replication_Repair | null);
+  'respond_within_ms'?: (number);
+  '_respond_within_ms'?: "respond_within_ms";
 }
 
 export interface AppendRequest__Output {
@@ -21,4 +23,6 @@ export interface AppendRequest__Output {
   'history': (_quidditch_replication_History__Output | null);
   'entries': (Buffer)[];
   'repair': (_quidditch_replication_Repair__Output | null);
+  'respond_within_ms'?: (number);
+  '_respond_within_ms'?: "respond_within_ms";
 }

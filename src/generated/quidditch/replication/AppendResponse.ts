@@ -10,6 +10,7 @@ export const _quidditch_replication_AppendResponse_State = {
   STATE_DIVERGED: 'STATE_DIVERGED',
   STATE_AHEAD: 'STATE_AHEAD',
   STATE_RECOVERING: 'STATE_RECOVERING',
+  STATE_BUSY: 'STATE_BUSY',
 } as const;
 
 export type _quidditch_replication_AppendResponse_State =
@@ -23,6 +24,8 @@ export type _quidditch_replication_AppendResponse_State =
   | 3
   | 'STATE_RECOVERING'
   | 4
+  | 'STATE_BUSY'
+  | 5
 
 export type _quidditch_replication_AppendResponse_State__Output = typeof _quidditch_replication_AppendResponse_State[keyof typeof _quidditch_replication_AppendResponse_State]
 

@@ -1,5 +1,6 @@
 // Original file: proto/replication.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface Target {
   'protocol'?: (number);
@@ -7,6 +8,8 @@ export interface Target {
   'node_id'?: (string);
   'index_uuid'?: (string);
   'shard_id'?: (number);
+  'index_version'?: (number | string | Long);
+  '_index_version'?: "index_version";
 }
 
 export interface Target__Output {
@@ -15,4 +18,6 @@ export interface Target__Output {
   'node_id': (string);
   'index_uuid': (string);
   'shard_id': (number);
+  'index_version'?: (number);
+  '_index_version'?: "index_version";
 }

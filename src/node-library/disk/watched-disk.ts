@@ -1,0 +1,82 @@
+/** The files and the engine of a node, with the deadlines of a {@link DiskWatch}. */
+import { join, relative, sep } from "node:path";
+
+import { trashPrefix } from "../copies/copy-registry.js";
+import type { Engine, ShardStore } from "../engine.js";
+import type { NodeFiles, OpenFile } from "../files.js";
+import type { DiskCall, DiskWatch } from "./disk-watch.js";
+
+type Place = Pick<DiskCall<unknown>, "folder" | "isWorking">;
+
+export function watchedFiles(files: NodeFiles, watch: DiskWatch, dataDir: string): NodeFiles {
+  const watched =
+    <Rest extends unknown[], Result>(call: (path: string, ...rest: Rest) => Promise<Result>) =>
+    (path: string, ...rest: Rest): Promise<Result> =>
+      watch.run({ folder: folderOf(dataDir, path), start: () => call(path, ...rest) });
+  return {
+    makeDirectory: watched((path) => files.makeDirectory(path)),
+    makeFolder: watched((path) => files.makeFolder(path)),
+    list: watched((path) => files.list(path)),
+    read: watched((path) => files.read(path)),
+    sizeBytes: watched((path) => files.sizeBytes(path)),
+    rename: watched((from, to: string) => files.rename(from, to)),
+    remove: watched((path) => files.remove(path)),
+    syncDirectory: watched((path) => files.syncDirectory(path)),
+    open: async (path) => {
+      const folder = folderOf(dataDir, path);
+      const start = (): Promise<OpenFile> => files.open(path);
+      const file = await watch.run({ folder, start, discard: (late) => late.close() });
+      return {
+        write: (bytes, position) => watch.run({ folder, start: () => file.write(bytes, position) }),
+        truncate: (sizeBytes) => watch.run({ folder, start: () => file.truncate(sizeBytes) }),
+        sync: () => watch.run({ folder, start: () => file.sync() }),
+        close: () => watch.close({ folder, start: () => file.close() }),
+      };
+    },
+  };
+}
+
+export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string): Engine {
+  return {
+    kind: engine.kind,
+    ...(engine.preparerOf && { preparerOf: engine.preparerOf.bind(engine) }),
+    open: async (storeFolder, onDamage) => {
+      const place = {
+        folder: folderOf(dataDir, storeFolder),
+        isWorking: engine.isWorking?.bind(engine, storeFolder),
+      };
+      const start = (): Promise<ShardStore> => engine.open(storeFolder, onDamage);
+      const store = await watch.run({ ...place, start, discard: (late) => late.close() });
+      return watchedStore(store, watch, place);
+    },
+  };
+}
+
+function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardStore {
+  const run = <Result>(start: () => Promise<Result>): Promise<Result> =>
+    watch.run({ ...place, start });
+  return {
+    get sizes() {
+      return store.sizes;
+    },
+    progress: () => run(() => store.progress()),
+    apply: (batch) => run(() => store.apply(batch)),
+    read: (ids, bytesTarget) => run(() => store.read(ids, bytesTarget)),
+    scan: (afterId, bytesTarget) => run(() => store.scan(afterId, bytesTarget)),
+    readLog: (position, bytesTarget) => run(() => store.readLog(position, bytesTarget)),
+    findRequests: (requestIds) => run(() => store.findRequests(requestIds)),
+    // Only the engine can tell a slow query from a hanging disk.
+    search: (query, index) =>
+      place.isWorking === undefined
+        ? store.search(query, index)
+        : run(() => store.search(query, index)),
+    close: () => watch.close({ ...place, start: () => store.close() }),
+  };
+}
+
+/** All paths of a copy share one folder, also while the copy is being deleted. */
+function folderOf(dataDir: string, path: string): string {
+  const [top, name] = relative(dataDir, path).split(sep);
+  if (top !== "shards" || name === undefined) return path;
+  return join(dataDir, top, name.startsWith(trashPrefix) ? name.slice(trashPrefix.length) : name);
+}

@@ -1,0 +1,114 @@
+/** Disks that are slow or hang, and nodes that do not respond. */
+import { status } from "@grpc/grpc-js";
+import { describe, expect, it } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { withLocalCalls } from "../../../src/node-library/network/replication-links.js";
+import { primaryBytesMax, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
+import type { Response, Target } from "../../../src/node-library/replication/messages.js";
+import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
+import type { LibraryNode } from "../../support/node-library/library-node.js";
+import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
+import { settledProbe, VirtualClock } from "../../support/virtual-clock.js";
+
+const source = Buffer.from("x");
+const query = Buffer.from("all");
+
+function targetsOn({ copies, nodeId }: LibraryNode): Target[] {
+  return copies.map(({ record }) => targetOf({ engine: { kind: "memory-1" } }, record, nodeId));
+}
+
+describe("a primary whose disk hangs", () => {
+  it.each([
+    ["a write", (shard: ScriptedShard) => shard.fill(1, 2), "created"],
+    ["a read", (shard: ScriptedShard) => shard.client.read("books", ["d0"]), "found"],
+    ["a search", (shard: ScriptedShard) => shard.client.search("books", query), "found"],
+  ])("is replaced in time for %s, and returns as a replica", async (_, request, result) => {
+    const shard = await ScriptedShard.open(2);
+    await shard.fill(0, 1);
+    const { primary, replica } = shard;
+    primary.hangDisk(60_000);
+    expect(await shard.resultOf<unknown>(request(shard))).toMatchObject([{ result }]);
+    expect(shard.primary).toBe(replica);
+    await shard.cluster.clock.advance(60_000);
+    await shard.untilAllStarted();
+    expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
+  });
+
+  it("is reported if it is the only copy, and keeps its documents", async () => {
+    const shard = await ScriptedShard.open(1);
+    await shard.fill(0, 1);
+    shard.primary.hangDisk(60_000);
+    expect(await shard.fill(1, 2)).toMatchObject([{ result: "unknown" }]);
+    expect(shard.cluster.isComplete("books")).toBe(false);
+    await shard.untilAllStarted();
+    const results = await shard.resultOf(shard.client.read("books", ["d0"]));
+    expect(results).toMatchObject([{ result: "found" }]);
+  });
+
+  it("lets its node stop", async () => {
+    const shard = await ScriptedShard.open(1);
+    const { primary } = shard;
+    primary.hangDisk(3_600_000);
+    await shard.resultOf(Promise.all([shard.fill(0, 1), primary.stop()]));
+    expect(primary.isUp).toBe(false);
+  });
+});
+
+describe("a replica", () => {
+  it.each([1500, 4000])("stays in-sync if each step of its disk takes %d ms", async (diskMs) => {
+    const shard = await ScriptedShard.open(2);
+    const { inSync } = shard.cluster.shard("books");
+    shard.replica.diskMsMin = diskMs;
+    for (const at of [0, 1]) {
+      expect(await shard.fill(at, at + 1)).toMatchObject([{ result: "created" }]);
+    }
+    expect(shard.cluster.shard("books").inSync).toEqual(inSync);
+  });
+
+  it("is removed in time for a write if its disk hangs", async () => {
+    const shard = await ScriptedShard.open(2);
+    shard.replica.hangDisk(100_000);
+    expect(await shard.fill(0, 1)).toMatchObject([{ result: "created" }]);
+    expect(shard.cluster.shard("books").inSync).toHaveLength(1);
+  });
+});
+
+it("a primary that has missed its replacement serves no search", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary, cluster } = shard;
+  cluster.cut(primary.nodeId, "master");
+  await shard.until(() => shard.primary !== primary);
+  await cluster.clock.advance(termAgeMsMax + 1000);
+  const search = primary.handle("Search", { target: targetsOn(primary)[0], query });
+  await expect(shard.resultOf(search)).rejects.toMatchObject({ code: status.UNAVAILABLE });
+});
+
+it("a call to the own node ends at its deadline", async () => {
+  const clock = new VirtualClock();
+  const calls = { Read: () => new Promise(() => undefined) };
+  const links = withLocalCalls(undefined as never, { nodeId: "n1", clock }, calls as never);
+  const request = { target: { node_id: "n1" } as Target, ids: [] };
+  const limits = { deadlineMs: 5000, signal: new AbortController().signal };
+  const call = links.call("", "Read", request, limits);
+  const hasEnded = settledProbe(call);
+  await clock.advance(5001);
+  expect(hasEnded()).toBe(true);
+  await expect(call).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
+});
+
+it("all primaries of a node share one limit for writes, with a reserve for small ones", async () => {
+  const shard = await ScriptedShard.open(1);
+  await shard.cluster.createIndex("many", 11, 0);
+  await shard.until(() => shard.primary.copies.filter((copy) => copy.authority).length === 12);
+  const { primary } = shard;
+  const large = Buffer.alloc(primaryBytesMax / 8);
+  const writes = targetsOn(primary).map(async (target, at) => {
+    const operations = [{ action: "index", id: "a", source: at === 11 ? source : large }];
+    const request = { target, request_id: "r", after_position: 0, operations };
+    return ((await primary.handle("Write", request)) as Response<"Write">).refusal;
+  });
+  const refusals = await shard.resultOf(Promise.all(writes));
+  expect(refusals.filter((refusal) => refusal === "REFUSAL_BUSY")).toHaveLength(3);
+  expect(assertDefined(refusals[11], "each write has a response")).toBe("REFUSAL_NONE");
+});
