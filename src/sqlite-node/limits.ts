@@ -29,6 +29,8 @@ export const searchMsMax = 25_000;
 export const searchWaitMs = 8000;
 /** Number of shards that one search uses at the same time. */
 export const searchedShardsCountMax = 32;
+/** Each of these shards gets a copy of the query, so a large query uses fewer of them. */
+export const sentQueryBytesMax: number = 8 * 2 ** 20;
 /** OpenSearch reports a larger total only as a lower bound, unless `track_total_hits` is set. */
 export const trackedHitsCount = 10_000;
 /**
@@ -47,8 +49,28 @@ export const bulkBytesMax: number = 100 * 2 ** 20;
 export const bodyBytesMax: number = 8 * 2 ** 20;
 /** Maximum number of values, keys and punctuation marks in the JSON of a search or of `_mget`. */
 export const bodyTokensMax = 400_000;
-/** Maximum size of the bodies of all running requests, and of the documents that they return. */
+/** Maximum memory of all running requests, until their clients have read the responses. */
 export const heldBytesMax: number = 256 * 2 ** 20;
+/** Further memory for small requests, so that large ones cannot block them. */
+export const reservedHeldBytes: number = 16 * 2 ** 20;
+export const smallRequestBytesMax = 65_536;
+/** Estimates of the memory for a request, a write or hit, a searched shard, and a token of JSON. */
+export const requestBytes = 16_384;
+export const itemBytes = 800;
+export const shardBytes = 100;
+export const tokenBytes = 60;
+/** A decoded `Struct` has an object for each value of four bytes. */
+export const decodedBytesPerByte = 16;
+/** A string needs two bytes for each character, unless it has only Latin letters. */
+export const textBytesPerCharacter = 2;
+/** Work on a longer JSON text runs for one request at a time. */
+export const largeTextLength: number = 2 ** 18;
+/** Size of the pieces in which a large response is sent. */
+export const chunkBytes = 65_536;
+/** Time without traffic after which a connection with an unread response is closed. */
+export const unreadMsMax = 15_000;
+/** Maximum time in which a client must read a large response. */
+export const responseMsMax = 300_000;
 export const bulkItemsMax = 200_000;
 export const multiGetItemsMax = 10_000;
 /** Maximum size of the documents in the response to `_mget` or `_search`. */
@@ -75,6 +97,9 @@ export const accessCacheCountMax = 10_000;
 export const accessCheckMs = 1000;
 /** Time without data after which a forwarded request is given up. */
 export const forwardIdleMs = 600_000;
+/** A forwarded request is given up earlier if its master fails this many checks in a row. */
+export const masterChecksCountMax = 2;
+export const forwardedCountMax = 512;
 /** Maximum number of names and patterns in `_source`. */
 export const sourcePatternsMax = 1000;
 /** Time after which a request lets other work run. */
@@ -88,3 +113,30 @@ export const prettyLengthMax: number = 2 ** 20;
 /** Number of documents that `_mget` reads at the same time. */
 export const multiGetPartCount = 32;
 export const healthTimeoutMs = 3000;
+
+/** Open databases of all threads. A lower limit for open files reduces it. */
+export const connectionsCountMax = 384;
+/** The database, its write-ahead log, and the index of that log. */
+export const filesPerConnectionCount = 3;
+/** Per thread: connections that keep their page cache, and the size of each cache. */
+export const cachingConnectionsCountMax = 6;
+export const pageCacheBytes = 4_096_000;
+/** A connection frees larger parameters after their statement. */
+export const keptParameterBytesMax = 16_384;
+/** A connection with more statements is closed when it loses its page cache. */
+export const keptStatementsCountMax = 40;
+/** Length of the statements that only closing their connection frees at once. */
+export const droppedStatementsLengthMax = 200_000;
+/** Sizes above which the write-ahead log of a copy, or the largest one of the node, is reset. */
+export const copyWalBytesMax: number = 24 * 2 ** 20;
+export const nodeWalBytesMax: number = 128 * 2 ** 20;
+/** Calls that a thread has received and not answered. */
+export const sentCallsCountMax = 3;
+/** Per pool: threads that can be added while all others are stalled. */
+export const spareThreadsCountMax = 3;
+/** A thread is stalled unless it uses this much processor time or I/O between two checks. */
+export const threadCheckMs = 1000;
+export const activeTicksMin = 3;
+export const activeBytesMin = 1024;
+/** Time from a signal to the exit, even if the disk hangs. */
+export const stopMsMax = 25_000;

@@ -76,7 +76,7 @@ function addGauges(registry: Registry, deps: MetricsDeps): void {
   value("ready", "1 if /ready succeeds", () => Number(deps.isReady()));
   value("documents", "Documents in all copies", () => sum((copy) => copy.documentsCount));
   value("disk_bytes", "Size of all copies", () => sum((copy) => copy.diskBytes));
-  value("http_body_bytes", "Size of the bodies of running HTTP requests", deps.heldBytes);
+  value("http_body_bytes", "Memory that running requests hold", deps.heldBytes);
   const files = security?.own?.files;
   if (files === undefined) return;
   const help = "Time until the certificate of this node expires";

@@ -5,18 +5,20 @@ import type { Logger } from "../base/log.js";
 import { type AssembledNode, assembleNode } from "../node-library/assembly.js";
 import { nodeClock as clock } from "../node-library/async.js";
 import type { DataCalls } from "../node-library/network/calls.js";
+import { openFilesMax } from "../node-library/open-files.js";
+import { oldStateText } from "../node-library/routing/routing.js";
 import { ClientAccess } from "./cluster/client-access.js";
 import { Forwarder } from "./cluster/forwarder.js";
 import { Mappings } from "./cluster/mappings.js";
 import { ReturnedCopies } from "./cluster/returned-copies.js";
 import type { NodeConfig } from "./config/node-config.js";
 import { addDocumentService } from "./grpc/document-service.js";
-import { BodyBudget } from "./http/bodies.js";
 import type { HttpDeps } from "./http/http-deps.js";
 import { startHttpServer } from "./http/server.js";
 import { coordinationLingerMs, masterCallMs, searchMsMax } from "./limits.js";
 import { createMetrics } from "./metrics.js";
 import { IndexNames } from "./requests/index-names.js";
+import { MemoryBudget } from "./requests/memory-budget.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
 
 export interface RunningNode {
@@ -28,6 +30,8 @@ export interface RunningNode {
   reloadCertificates(): Promise<void>;
   /** Lets running requests finish, unregisters the node, and closes its files. */
   stop(): Promise<void>;
+  /** After a stop: true if a thread still waits for the disk. */
+  hasHangingCalls(): boolean;
 }
 
 export interface NodeDeps {
@@ -49,6 +53,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   const engine = createSqliteEngine({
     mappingOf: async (index) => (await mappings.promise).of(index),
     searchMsMax,
+    openFilesMax: () => openFilesMax("copies"),
   });
   const node = await assembleNode(
     { ...config.node, engine, logger: log, onFatal },
@@ -80,12 +85,17 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     httpPort: http.port,
     registered: () => registered,
     reloadCertificates: async () => node.security?.own?.files.reload(),
+    hasHangingCalls: () => engine.hasCalls() || hasFileCalls(),
     stop: async () => {
       phase.isStopping = true;
       await http.stop();
       await stopNode();
     },
   };
+}
+
+function hasFileCalls(): boolean {
+  return process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq|FileHandle)/.test(name));
 }
 
 function withCoordinationAge(calls: DataCalls, phase: Phase): DataCalls {
@@ -105,6 +115,7 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
   const notReady = (): string | undefined => {
     if (phase.isStopping) return "the node is stopping";
     if (!phase.isRegistered) return "no master has registered this node yet; see its log";
+    if (barrier.isOld) return oldStateText("this node");
     return view.isKnown ? undefined : "no master has sent the cluster state yet";
   };
   const limits = { deadlineMs: masterCallMs, signal: node.stopping };
@@ -112,7 +123,7 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
     (token) => masters.tryEach((link) => link.call("GetAccess", { token }, limits)),
     clock,
   );
-  const budget = new BodyBudget();
+  const budget = new MemoryBudget();
   const isReady = (): boolean => notReady() === undefined;
   const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
   return {

@@ -1,11 +1,15 @@
 /** Runs a node as a daemon: its log, signals, messages to systemd and exit status. */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { exitCode, FatalError } from "../base/errors.js";
 import { notifySocketPath, journalStream, watchdogMs } from "../config/environment.js";
-import { die, endCleanly } from "../host/exit.js";
+import { die, endAtOnce, endCleanly } from "../host/exit.js";
 import { journalPrefix } from "../host/line-writer.js";
 import { createLogger } from "../host/logger.js";
 import { createNotifier } from "../host/notify.js";
 import * as signals from "../host/signals.js";
 import type { LoadedConfig } from "./config/node-config.js";
+import { stopMsMax } from "./limits.js";
 import { startQuidditchNode } from "./node.js";
 
 export async function serve({ config, warnings, configFile }: LoadedConfig): Promise<never> {
@@ -18,6 +22,7 @@ export async function serve({ config, warnings, configFile }: LoadedConfig): Pro
   });
   signals.ignoreSignals(() => undefined);
   const stopSignal = new Promise<string>((resolve) => signals.listenForStop(resolve));
+  stopSignal.then(() => exitUnlessStopped(onFatal)).catch(onFatal);
   for (const { event, origin, text } of warnings) log.warn({ event, origin }, text);
   const notifier = createNotifier({
     socketPath: notifySocketPath(),
@@ -38,5 +43,15 @@ export async function serve({ config, warnings, configFile }: LoadedConfig): Pro
   await notifier.stopping();
   await node.stop().catch(onFatal);
   log.info({ event: "stopped" }, "The node has stopped");
-  return endCleanly(log);
+  // A thread can still wait for a hanging disk, and an ordinary exit would wait for that thread.
+  if (!node.hasHangingCalls()) return endCleanly(log);
+  log.flush();
+  return endAtOnce(exitCode.clean);
+}
+
+/** The start and the stop of a node both use the disk, which can hang. */
+async function exitUnlessStopped(onFatal: (thrown: unknown) => never): Promise<void> {
+  await sleep(stopMsMax);
+  const text = `the node has not stopped within ${stopMsMax / 1000} s; check if its disk hangs`;
+  onFatal(new FatalError(exitCode.temporary, text));
 }

@@ -3,17 +3,29 @@
  * itself, so the request gains no permission of this node.
  */
 import { once } from "node:events";
-import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as send } from "node:http";
+import {
+  Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  request as send,
+} from "node:http";
 import { TLSSocket } from "node:tls";
 
 import { isFromThisHost } from "../../api/http/access.js";
 import { clientAddressField, clientChainField } from "../../api/request-origin.js";
+import { RestError } from "../../api/rest/errors.js";
 import { MasterError } from "../../base/errors.js";
 import { hostPortText, peerNameOf, splitAddress } from "../../base/host-port.js";
+import { pause } from "../../host/pause.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
+import { nodeClock } from "../../node-library/async.js";
 import { textOf } from "../../node-library/call-error.js";
+import { ConnectionError } from "../../node-library/network/connection-problems.js";
+import type { GrpcMasterLink } from "../../node-library/network/connections.js";
+import { openFilesMax } from "../../node-library/open-files.js";
 import { chainOfPeer } from "../../security/tls/client-chain.js";
-import { forwardIdleMs, masterCallMs } from "../limits.js";
+import { forwardedCountMax, forwardIdleMs, masterCallMs, masterChecksCountMax } from "../limits.js";
 
 export interface Forwarded {
   /** The request from which the identity of the client is taken. */
@@ -30,6 +42,7 @@ interface HttpPort {
   readonly host: string;
   readonly port: number;
   readonly hasTls: boolean;
+  readonly link: GrpcMasterLink;
 }
 
 /** Idle connections end long before a master would close them, so no request meets that moment. */
@@ -39,6 +52,7 @@ export class Forwarder {
   readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping">;
   readonly #plainAgent = new Agent(agentOptions);
   readonly #tlsAgent: Agent | undefined;
+  #runningCount = 0;
 
   constructor(node: Pick<AssembledNode, "masters" | "security" | "stopping">) {
     this.#node = node;
@@ -52,11 +66,15 @@ export class Forwarder {
   /**
    * A request is sent only once, because it can be a change.
    *
-   * @throws MasterError if there is no response.
+   * @throws MasterError if there is no response, or RestError if too many requests are running.
    */
   async send(forwarded: Forwarded): Promise<IncomingMessage> {
     const { client, method, path, body, signal } = forwarded;
     const master = await this.#findMaster();
+    if (this.#runningCount >= Math.min(forwardedCountMax, openFilesMax("forwarding"))) {
+      const text = `this node is forwarding ${this.#runningCount} requests to the masters; wait, and repeat this one`;
+      throw new RestError(429, "rejected_execution_exception", text);
+    }
     const address = hostPortText(master);
     const headers = { ...forwarded.headers, ...identityOf(client), host: address };
     const { host, port, hasTls } = master;
@@ -64,6 +82,7 @@ export class Forwarder {
     const request = send({ host, port, agent, method, path, headers, signal });
     request.setTimeout(forwardIdleMs, () => request.destroy(new Error("it is silent")));
     request.on("error", () => undefined);
+    this.#watch(request, master.link).catch(() => undefined);
     if (body !== undefined && body.length > 0) request.setHeader("content-length", body.length);
     request.end(body);
     try {
@@ -79,6 +98,27 @@ export class Forwarder {
     }
   }
 
+  /** A request can wait for minutes, but only for a master that responds to other calls. */
+  async #watch(request: ClientRequest, link: GrpcMasterLink): Promise<void> {
+    const ended = new AbortController();
+    const limits = { deadlineMs: masterCallMs, signal: ended.signal };
+    this.#runningCount += 1;
+    request.once("close", () => {
+      this.#runningCount -= 1;
+      ended.abort();
+    });
+    for (let failedCount = 0; failedCount < masterChecksCountMax;) {
+      await pause(nodeClock, masterCallMs, ended.signal);
+      if (ended.signal.aborted) return;
+      const isSilent = await link.call("GetAccess", {}, limits).then(
+        () => false,
+        (error: unknown) => error instanceof ConnectionError,
+      );
+      failedCount = isSilent ? failedCount + 1 : 0;
+    }
+    if (!ended.signal.aborted) request.destroy(new Error("it has stopped responding"));
+  }
+
   /** The call also shows that the master runs. */
   async #findMaster(): Promise<HttpPort> {
     const { masters, stopping } = this.#node;
@@ -86,7 +126,7 @@ export class Forwarder {
     try {
       return await masters.tryEach(async (link) => {
         const { http_port: port, http_has_tls: hasTls } = await link.call("GetAccess", {}, limits);
-        return { host: splitAddress(link.address).host, port, hasTls };
+        return { host: splitAddress(link.address).host, port, hasTls, link };
       });
     } catch (error) {
       throw new MasterError("no_leader", `no master responds to this data node: ${textOf(error)}`);

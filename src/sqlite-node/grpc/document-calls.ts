@@ -15,7 +15,10 @@ import type { IndexDocumentResponse } from "../../generated/quidditch/data/Index
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
+import { largeTextLength } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
+import type { Hold } from "../requests/memory-budget.js";
+import { largeTurn } from "../requests/sliced.js";
 import { applyWrites, type Write, type WriteDeps, type Written } from "../requests/writes.js";
 import { sourceOfStruct, structOfSource } from "./struct.js";
 
@@ -39,13 +42,15 @@ export async function deleteDocument(
 export async function getDocument(
   { index_name: name, shard_id: shard, doc_id: id }: GetDocumentRequest,
   { names, router }: WriteDeps,
+  hold: Hold,
 ): Promise<GetDocumentResponse> {
   const index = await names.forRead(name);
   requireShard(index, shard, id);
-  const [first] = await router.read(index.name, [id]);
+  const [first] = await router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
   if (result.result === "missing") return { found: false, doc_id: id };
+  if (result.body.length > largeTextLength) await largeTurn();
   const document = structOfSource(textOf(sourceOf(result.body)));
   return { found: true, doc_id: id, document, version: result.version };
 }

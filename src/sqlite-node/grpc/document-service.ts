@@ -1,6 +1,7 @@
 /** Adds the calls for documents to the gRPC port: their permissions, and their errors. */
-import { type sendUnaryData, type Server, status } from "@grpc/grpc-js";
+import { type sendUnaryData, type Server, type ServiceDefinition, status } from "@grpc/grpc-js";
 
+import { illegalArgument } from "../../api/rest/errors.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
 import { wire } from "../../net/protocol/load.js";
@@ -10,21 +11,27 @@ import {
   type NodePermission,
 } from "../../node-library/network/call-access.js";
 import type { ClientAccess } from "../cluster/client-access.js";
+import { decodedBytesPerByte, largeTextLength, requestBytes } from "../limits.js";
 import type { NodeMetrics } from "../metrics.js";
 import { restErrorOf } from "../requests/errors.js";
+import type { Hold, MemoryBudget } from "../requests/memory-budget.js";
+import { largeTurn } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { bulkIndex, deleteDocument, getDocument, indexDocument } from "./document-calls.js";
 import { count, search } from "./search-calls.js";
 
 export interface ServiceDeps extends WriteDeps {
   readonly access: ClientAccess;
+  readonly budget: MemoryBudget;
   readonly metrics: NodeMetrics;
   readonly log: Logger;
   /** Called for each allowed call that a Go coordination node may have sent. */
   readonly onCoordinationCall: () => void;
 }
 
-type Handler = (request: never, deps: WriteDeps) => Promise<object>;
+type Handler = (request: never, deps: WriteDeps, hold: Hold) => Promise<object>;
+
+const service: ServiceDefinition = wire.DataService.service;
 
 const methods: Readonly<Record<string, readonly [NodePermission, Handler]>> = {
   IndexDocument: ["write_documents", indexDocument],
@@ -46,7 +53,7 @@ const codes: Readonly<Record<number, status>> = {
 };
 
 interface Call {
-  readonly request: never;
+  readonly request: Buffer;
   readonly caller: Credentials;
 }
 
@@ -55,7 +62,11 @@ export function addDocumentService(server: Server, deps: ServiceDeps): void {
     const run = async ({ request, caller }: Call): Promise<object> => {
       await deps.access.require(caller, name, permission);
       if (coordinationMethods.includes(name)) deps.onCoordinationCall();
-      return handler(request, deps);
+      return deps.budget.holding(async (hold) => {
+        hold(requestBytes + decodedBytesPerByte * request.length);
+        if (request.length > largeTextLength) await largeTurn();
+        return handler(decoded(name, request), deps, hold);
+      });
     };
     const serve = (call: unknown, reply: sendUnaryData<object>): void => {
       run(call as Call).then(
@@ -72,7 +83,22 @@ export function addDocumentService(server: Server, deps: ServiceDeps): void {
     };
     return [name, serve] as const;
   });
-  server.addService(wire.DataService.service, Object.fromEntries(handlers));
+  // A request is decoded only after its permission and its memory have been checked.
+  const definitions = Object.entries(service).map(([name, method]) => {
+    return [
+      name,
+      { ...method, requestDeserialize: (bytes: Buffer) => Buffer.from(bytes) },
+    ] as const;
+  });
+  server.addService(Object.fromEntries(definitions), Object.fromEntries(handlers));
+}
+
+function decoded(name: string, bytes: Buffer): never {
+  try {
+    return service[name]?.requestDeserialize(bytes) as never;
+  } catch {
+    throw illegalArgument(`the request is not a valid message for ${name}`);
+  }
 }
 
 function failureOf(

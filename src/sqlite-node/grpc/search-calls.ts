@@ -6,11 +6,19 @@ import type { SearchRequest__Output as SearchRequest } from "../../generated/qui
 import type { SearchResponse } from "../../generated/quidditch/data/SearchResponse.js";
 import type { SearchHit } from "../../generated/quidditch/data/SearchHit.js";
 import { wire } from "../../net/protocol/load.js";
-import { coordinationMessageBytesMax, hitsMax } from "../limits.js";
+import {
+  coordinationMessageBytesMax,
+  hitsMax,
+  itemBytes,
+  largeTextLength,
+  textBytesPerCharacter,
+} from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
 import { unsupported } from "../requests/errors.js";
+import type { Hold } from "../requests/memory-budget.js";
 import { requestOf, sortOfTexts } from "../requests/options.js";
 import { searchShard } from "../requests/searches.js";
+import { largeTurn } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { structOfSource } from "./struct.js";
 
@@ -20,7 +28,11 @@ export async function count(request: CountRequest, deps: WriteDeps): Promise<Cou
 }
 
 /** Go coordination nodes send no size. They sort, filter and page the hits of all shards. */
-export async function search(request: SearchRequest, deps: WriteDeps): Promise<SearchResponse> {
+export async function search(
+  request: SearchRequest,
+  deps: WriteDeps,
+  hold: Hold,
+): Promise<SearchResponse> {
   const startMs = performance.now();
   const { from, size } = request;
   if (from < 0 || size < 0) throw illegalArgument("from and size must not be negative");
@@ -30,6 +42,9 @@ export async function search(request: SearchRequest, deps: WriteDeps): Promise<S
       : { size: from + size };
   const options = { ...limits, sort: sortOfTexts(request.sort), includesSources: true };
   const found = await run(request, options, deps);
+  const length = found.hits.reduce((sum, { source = "" }) => sum + source.length, 0);
+  hold(textBytesPerCharacter * length + itemBytes * found.hits.length);
+  if (length > largeTextLength) await largeTurn();
   const hits = found.hits.slice(from).map(hitOf);
   return {
     took_millis: Math.round(performance.now() - startMs),

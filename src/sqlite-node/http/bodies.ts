@@ -3,39 +3,50 @@ import type { IncomingMessage } from "node:http";
 import { createUnzip } from "node:zlib";
 
 import { illegalArgument, parseError, RestError } from "../../api/rest/errors.js";
-import { heldBytesMax } from "../limits.js";
+import { largeTextLength } from "../limits.js";
 import { itemError } from "../requests/errors.js";
+import type { Hold } from "../requests/memory-budget.js";
 
 const noBytes = Buffer.alloc(0);
 const utf8Mark = Buffer.from("\ufeff");
 const jsonType = /^application\/(?:vnd\.[\w.-]+\+)?(?:json|x-ndjson)\s*(?:;|$)/i;
 
-export class BodyBudget {
-  #heldBytes = 0;
-
-  get heldBytes(): number {
-    return this.#heldBytes;
-  }
-
-  /** Runs `use`, and counts the bytes of the bodies that it reads until it has ended. */
-  async holding<Result>(use: (hold: (bytes: number) => void) => Promise<Result>): Promise<Result> {
-    let ownBytes = 0;
-    try {
-      return await use((bytes) => {
-        if (this.#heldBytes + bytes > heldBytesMax) throw overloaded();
-        this.#heldBytes += bytes;
-        ownBytes += bytes;
-      });
-    } finally {
-      this.#heldBytes -= ownBytes;
-    }
-  }
-}
-
 export interface BodyLimits {
   readonly bytesMax: number;
-  /** From {@link BodyBudget.holding}. */
-  readonly hold: (bytes: number) => void;
+  readonly hold: Hold;
+}
+
+/** Collects a body without a second copy of it. */
+class BodyBytes {
+  readonly #limits: BodyLimits;
+  readonly #lengthMax: number;
+  readonly #chunks: Buffer[] = [];
+  /** The system gives it memory only for the pages that are written. */
+  #whole: Buffer | undefined;
+  #length = 0;
+
+  constructor(limits: BodyLimits, lengthMax: number = limits.bytesMax) {
+    this.#limits = limits;
+    this.#lengthMax = lengthMax;
+  }
+
+  get bytes(): Buffer {
+    return this.#whole?.subarray(0, this.#length) ?? Buffer.concat(this.#chunks.splice(0));
+  }
+
+  /** @throws RestError */
+  add(chunk: Buffer): void {
+    const { bytesMax, hold } = this.#limits;
+    if (Math.max(this.#length + chunk.length, this.#lengthMax) > bytesMax) throw tooLarge(bytesMax);
+    hold(chunk.length);
+    if (this.#whole === undefined && this.#length > largeTextLength) {
+      this.#whole = Buffer.allocUnsafeSlow(this.#lengthMax);
+      Buffer.concat(this.#chunks.splice(0)).copy(this.#whole);
+    }
+    if (this.#whole === undefined) this.#chunks.push(chunk);
+    else chunk.copy(this.#whole, this.#length);
+    this.#length += chunk.length;
+  }
 }
 
 /** Returns the bytes as they were sent. @throws RestError */
@@ -43,24 +54,19 @@ export function readBytes(request: IncomingMessage, limits: BodyLimits): Promise
   const { "content-length": length = "0", "transfer-encoding": chunked } = request.headers;
   if (length === "0" && chunked === undefined) return Promise.resolve(noBytes);
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    const onData = (chunk: Buffer): void => {
-      bytes += chunk.length;
+    let body: BodyBytes | undefined = new BodyBytes(limits, Number(length) || undefined);
+    request.on("data", (chunk: Buffer) => {
       try {
-        if (Math.max(bytes, Number(length)) > limits.bytesMax) throw tooLarge(limits.bytesMax);
-        limits.hold(chunk.length);
-        chunks.push(chunk);
+        body?.add(chunk);
       } catch (error) {
         // The rest is discarded, so that a client that is still sending gets the response.
-        request.off("data", onData);
-        chunks.length = 0;
+        body = undefined;
         reject(itemError(error));
       }
-    };
-    request.on("data", onData);
+    });
     request.once("end", () => {
-      resolve(Buffer.concat(chunks.splice(0)));
+      resolve(body?.bytes ?? noBytes);
+      body = undefined;
     });
     request.once("close", () => {
       if (!request.complete) reject(parseError("the body is cut off"));
@@ -81,7 +87,10 @@ export async function readText(request: IncomingMessage, limits: BodyLimits): Pr
   const bytes = coding === "identity" ? sent : await uncompressed(sent, coding, limits);
   if (bytes.subarray(0, utf8Mark.length).equals(utf8Mark)) return bytes.subarray(utf8Mark.length);
   const isUtf16 = bytes.length > 1 && [0xfffe, 0xfeff].includes(bytes.readUInt16BE());
-  return isUtf16 ? fromUtf16(bytes) : bytes;
+  if (!isUtf16) return bytes;
+  // The string, and UTF-8 with up to three bytes for two.
+  limits.hold(2.5 * bytes.length);
+  return fromUtf16(bytes);
 }
 
 function fromUtf16(bytes: Buffer): Buffer {
@@ -97,22 +106,16 @@ async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): P
   if (!["gzip", "x-gzip", "deflate"].includes(coding.toLowerCase())) {
     throw illegalArgument(`Content-Encoding [${coding}] is not supported; use gzip or deflate`);
   }
-  const chunks: Buffer[] = [];
+  const body = new BodyBytes(limits);
   const unzip = createUnzip();
-  let bytes = 0;
   try {
-    for await (const chunk of unzip.end(sent) as AsyncIterable<Buffer>) {
-      bytes += chunk.length;
-      if (bytes > limits.bytesMax) throw tooLarge(limits.bytesMax);
-      limits.hold(chunk.length);
-      chunks.push(chunk);
-    }
+    for await (const chunk of unzip.end(sent) as AsyncIterable<Buffer>) body.add(chunk);
   } catch (error) {
     if (error instanceof RestError) throw error;
     throw parseError(`the body is not valid ${coding}`);
   }
   // zlib ignores the input after the end of its stream.
-  if (unzip.bytesWritten === sent.length) return Buffer.concat(chunks);
+  if (unzip.bytesWritten === sent.length) return body.bytes;
   const text = `the body has data after the end of its ${coding} stream; compress it as one stream`;
   throw parseError(text);
 }
@@ -120,9 +123,4 @@ async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): P
 function tooLarge(bytesMax: number): RestError {
   const text = `the request body has more than ${bytesMax} bytes; split it into smaller requests`;
   return new RestError(413, "parse_exception", text);
-}
-
-function overloaded(): RestError {
-  const text = `the running requests of this node exceed ${heldBytesMax} bytes; wait, and repeat this one`;
-  return new RestError(429, "rejected_execution_exception", text);
 }

@@ -5,8 +5,15 @@
 import { illegalArgument, invalidRequest, RestError } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { mapSteps, type Steps } from "../../base/steps.js";
-import { actionBytesMax, bodyBytesMax, bulkBytesMax, bulkItemsMax } from "../limits.js";
+import type { Steps } from "../../base/steps.js";
+import {
+  actionBytesMax,
+  bodyBytesMax,
+  bulkBytesMax,
+  bulkItemsMax,
+  itemBytes,
+  largeTextLength,
+} from "../limits.js";
 import { itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import type { NotWritten, Write, Written } from "../requests/writes.js";
@@ -20,6 +27,7 @@ import {
   scalarTextOf,
 } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
+import { withItems } from "./responses.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
 import { writeOptionsOf, writeParameters } from "./write-format.js";
@@ -50,15 +58,20 @@ interface Action {
 
 async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const options = writeOptionsOf(request);
-  const items = await runSliced(itemsOf(request), deps.clock);
+  const items = await runSliced(
+    itemsOf(request),
+    deps.clock,
+    request.body.length > largeTextLength,
+  );
   const results = await applyWrites(deps, items, options);
-  const textOf = (item: Item, at: number): string => {
-    const result = assertDefined(results[at], "each item has a result");
-    return `{"${item.verb}":${JSON.stringify(itemFields(item, result, request))}}`;
-  };
-  const texts = await runSliced(mapSteps(items, textOf), deps.clock);
+  function* texts(): Generator<string> {
+    for (const [at, item] of items.entries()) {
+      const result = assertDefined(results[at], "each item has a result");
+      yield `{"${item.verb}":${JSON.stringify(itemFields(item, result, request))}}`;
+    }
+  }
   const hasErrors = results.some((result) => "error" in result);
-  return { text: `{"took":${request.tookMs()},"errors":${hasErrors},"items":[${texts.join()}]}` };
+  return withItems(`{"took":${request.tookMs()},"errors":${hasErrors},"items":[]}`, texts());
 }
 
 function itemFields(
@@ -94,6 +107,8 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
     if (action.verb !== "delete" && source === undefined) {
       throw invalidRequest(`the action in line [${number}] needs a document in the next line`);
     }
+    // The item has a copy of its names, and an update has one of its source.
+    request.hold(itemBytes + bytes.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
     if (items.push(itemOf(action, source, index)) > bulkItemsMax) {
       const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
       throw new RestError(413, "parse_exception", text);

@@ -1,19 +1,21 @@
 /** Connects the routes for documents with fastify: access, parameters, bodies and responses. */
+import type { Readable } from "node:stream";
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { RestError } from "../../api/rest/errors.js";
 import { filtered } from "../../api/rest/filter-path.js";
-import { flagOf, type Query, queryOf } from "../../api/rest/parameters.js";
-import { parseJsonSteps } from "../../base/exact-number.js";
-import type { Steps } from "../../base/steps.js";
-import { bodyBytesMax, prettyLengthMax } from "../limits.js";
+import { type Query, queryOf } from "../../api/rest/parameters.js";
+import { bodyBytesMax, largeTextLength, requestBytes, responseMsMax } from "../limits.js";
 import { preview } from "../request-error.js";
 import { unsupported } from "../requests/errors.js";
 import { readText } from "./bodies.js";
 import { creatorFor } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { wordOf } from "../requests/options.js";
-import { runSliced } from "../requests/sliced.js";
+import { largeTurn } from "../requests/sliced.js";
+import { onResponseEnd } from "./response-end.js";
+import { payloadOf } from "./responses.js";
 import type { Route } from "./route.js";
 import { routes, unsupportedPaths } from "./routes.js";
 
@@ -30,7 +32,7 @@ const unsupportedParameters: ReadonlyMap<string, string> = new Map([
 export function addDocumentRoutes(app: FastifyInstance, deps: HttpDeps): void {
   for (const route of routes) {
     for (const url of route.paths) {
-      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<string> =>
+      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<string | Readable> =>
         respond(route, { request, reply }, deps);
       app.route({ method: [...route.methods], url, handler });
     }
@@ -48,22 +50,41 @@ async function respond(
   route: Route,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   deps: HttpDeps,
-): Promise<string> {
+): Promise<string | Readable> {
   const { method, routeOptions, raw, params } = request;
   const startMs = deps.clock.monotonicMs();
   const tookMs = (): number => Math.round(deps.clock.monotonicMs() - startMs);
   await deps.access.require(credentialsOf(raw), `${method} ${routeOptions.url}`, route.permission);
   const query = parametersOf(route, request);
   const { index = "", id = "" } = params as Readonly<Record<string, string>>;
-  const response = await deps.budget.holding(async (hold) => {
-    const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? bodyBytesMax, hold });
-    const create = creatorFor(raw, deps);
-    return route.respond({ index, id, query, body, create, hold, tookMs }, deps);
+  const lease = deps.budget.lease();
+  const { hold } = lease;
+  const isOver = Promise.withResolvers<undefined>();
+  onResponseEnd(raw, reply.raw, () => {
+    isOver.resolve(undefined);
   });
-  if (response.location !== undefined) reply.header("location", response.location);
-  reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
-  const isFormatted = flagOf(query, "pretty") || query["filter_path"] !== undefined;
-  return isFormatted ? runSliced(formatted(response.text, query), deps.clock) : response.text;
+  try {
+    hold(requestBytes);
+    const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? bodyBytesMax, hold });
+    if (body.length > largeTextLength) await largeTurn();
+    const create = creatorFor(raw, deps);
+    const response = await route.respond({ index, id, query, body, create, hold, tookMs }, deps);
+    const payload = await payloadOf(response, query, { clock: deps.clock, lease });
+    if (response.location !== undefined) reply.header("location", response.location);
+    reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
+    // The work of a request continues if its client disconnects, so its memory counts until here.
+    const isLarge = typeof payload !== "string" || payload.length > largeTextLength;
+    const timer = isLarge ? deps.clock.after(responseMsMax, () => raw.socket.destroy()) : undefined;
+    const release = (): void => {
+      timer?.cancel();
+      lease.release();
+    };
+    isOver.promise.then(release, release);
+    return payload;
+  } catch (error) {
+    lease.release();
+    throw error;
+  }
 }
 
 function parametersOf({ parameters }: Route, { query: given, url }: FastifyRequest): Query {
@@ -85,11 +106,4 @@ function requireAnyCopy(preference = ""): void {
   if (/^(?!_)|^_(?:local|primary|primary_first|replica_first)$|^_prefer_nodes:/.test(preference))
     return;
   throw unsupported(`the preference [${preview(preference)}]`);
-}
-
-function* formatted(text: string, query: Query): Steps<string> {
-  const isPretty = flagOf(query, "pretty") && text.length <= prettyLengthMax;
-  if (!isPretty && query["filter_path"] === undefined) return text;
-  const value = filtered(yield* parseJsonSteps(text), query);
-  return isPretty ? `${JSON.stringify(value, undefined, 2)}\n` : JSON.stringify(value);
 }

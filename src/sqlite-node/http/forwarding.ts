@@ -9,10 +9,13 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { RestError } from "../../api/rest/errors.js";
 import { httpBodyBytesMax } from "../../api/limits.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { callGraceMs, requestMsMax } from "../../node-library/replication/limits.js";
 import { denialOf } from "../../security/access/callers.js";
+import { requestBytes } from "../limits.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import { readBytes } from "./bodies.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
+import { onResponseEnd } from "./response-end.js";
 
 /** No other header of a client reaches a master, because some of them name a caller. */
 const requestHeaders = [
@@ -40,11 +43,12 @@ export async function forward(
   // Otherwise clients without a valid token could fill the budget for bodies.
   if (secret !== undefined) await deps.access.callerOf({ connected, secret });
   const aborter = new AbortController();
-  reply.raw.once("close", () => {
+  onResponseEnd(client, reply.raw, () => {
     if (!reply.raw.writableFinished) aborter.abort();
   });
   const headers = selected(client.headers, (name) => requestHeaders.includes(name));
   const response = await deps.budget.holding(async (hold) => {
+    hold(requestBytes);
     const body = await readBytes(client, { bytesMax: httpBodyBytesMax, hold });
     return deps.forwarder.send({ client, method, path, headers, body, signal: aborter.signal });
   });
@@ -66,14 +70,18 @@ function selected(
 
 /** The master applies the templates, and checks the permissions of the client. */
 export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): CreateIndex {
-  return async (name) => {
+  return async (name, waitMs = requestMsMax) => {
     // For a master, the paths of such names would have another meaning.
     if (/^_|^\.{1,2}$|\p{Surrogate}/u.test(name)) {
       const reason = `Invalid index name [${name}], must be valid Unicode, not '.' or '..', and not start with '_'`;
       throw new RestError(400, "invalid_index_name_exception", reason, { index: name });
     }
     const path = `/${encodeURIComponent(name)}`;
-    const response = await forwarder.send({ client, method: "PUT", path });
+    // The master waits up to 30 s for the new primaries.
+    const signal = AbortSignal.timeout(
+      Math.ceil(Math.min(Math.max(0, waitMs), requestMsMax)) + callGraceMs,
+    );
+    const response = await forwarder.send({ client, method: "PUT", path, signal });
     const error = errorIn(await text(response).catch(() => ""));
     const { statusCode = 502 } = response;
     if (statusCode === 200 || error["type"] === "resource_already_exists_exception") return;

@@ -10,14 +10,14 @@ import type { ClientAccess } from "../cluster/client-access.js";
 import type { Forwarder } from "../cluster/forwarder.js";
 import type { ReturnedCopies } from "../cluster/returned-copies.js";
 import type { NodeMetrics } from "../metrics.js";
-import type { BodyBudget } from "./bodies.js";
+import type { MemoryBudget } from "../requests/memory-budget.js";
 import type { RouteDeps } from "./route.js";
 
 export interface HttpDeps extends RouteDeps, Pick<AssembledNode, "barrier"> {
   readonly access: ClientAccess;
   readonly returnedCopies: Pick<ReturnedCopies, "whyNotBack">;
   readonly forwarder: Forwarder;
-  readonly budget: BodyBudget;
+  readonly budget: MemoryBudget;
   readonly metrics: NodeMetrics;
   /** Returns the reason why clients should use another node, if there is one. */
   readonly notReady: () => string | undefined;

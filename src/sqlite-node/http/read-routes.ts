@@ -5,16 +5,27 @@ import { assertDefined } from "../../base/assert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import type { Steps } from "../../base/steps.js";
 import type { Failure, ReadResult } from "../../node-library/documents.js";
+import { requestMsMax } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
+import {
+  itemBytes,
+  largeTextLength,
+  multiGetItemsMax,
+  multiGetPartCount,
+  responseBytesMax,
+  textBytesPerCharacter,
+} from "../limits.js";
 import { withoutDefaults } from "../queries/syntax.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "../requests/errors.js";
+import type { Hold } from "../requests/memory-budget.js";
 import { runSliced } from "../requests/sliced.js";
 import { errorBodyOf } from "./errors.js";
 import {
   requestOf,
+  parsedBytesOf,
   parsingError,
   requiredBody,
   requireKeys,
@@ -22,6 +33,7 @@ import {
   scalarTextOf,
   switchOf,
 } from "../requests/options.js";
+import { withItems } from "./responses.js";
 import {
   type Route,
   type RouteDeps,
@@ -73,42 +85,57 @@ interface Wanted {
 }
 
 async function get(
-  { index: name, id, query }: RouteRequest,
+  { index: name, id, query, hold }: RouteRequest,
   deps: RouteDeps,
 ): Promise<RouteResponse> {
   const filter = commonFilterOf(query);
   const index = await deps.names.forRead(name);
-  const [first] = await deps.router.read(index.name, [id]);
+  const [first] = await deps.router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
   const status = result.result === "found" ? 200 : 404;
-  return {
-    status,
-    text: await runSliced(documentText(index, { name, id, filter }, result), deps.clock),
-  };
+  const wanted = { name, id, filter };
+  if (result.result === "found") hold(result.body.length);
+  const steps = documentText(index, wanted, result);
+  return { status, text: await runSliced(steps, deps.clock, isLargeWork(wanted, result)) };
 }
 
 async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const { hold, body } = request;
+  hold(parsedBytesOf(body));
   const all = wantedOf(request);
+  hold(all.length * itemBytes);
   const texts = new Map<Wanted, string>();
+  const groups = [...Map.groupBy(all, (wanted) => wanted.name)];
+  // The unknown names share their calls to the masters.
+  const indices = await Promise.all(
+    groups.map(([name]) => deps.names.forRead(name).catch(itemError)),
+  );
+  const waits = { scope: new RequestScope(), leftMs: requestMsMax };
   let length = 0;
-  for (const [name, group] of Map.groupBy(all, (wanted) => wanted.name)) {
-    const index = await deps.names.forRead(name).catch(itemError);
+  for (const [position, [, group]] of groups.entries()) {
+    const index = assertDefined(indices[position], "each name has a result");
     const failures = new Map<number, Failure>();
     // The parts limit the memory that large documents need before the size is checked.
     for (let from = 0; from < group.length; from += multiGetPartCount) {
       const part = group.slice(from, from + multiGetPartCount);
-      const read = await readPart(deps, index, part, failures);
+      const read = await readPart(deps, index, part, { failures, waits, hold });
       for (const [at, wanted] of part.entries()) texts.set(wanted, read[at] ?? "");
-      const partLength = read.reduce((sum, text) => sum + text.length, 0);
-      length += partLength;
+      length += read.reduce((sum, text) => sum + text.length, 0);
       if (length > responseBytesMax) {
         throw illegalArgument(`the documents have more than ${responseBytesMax} bytes; get fewer`);
       }
-      request.hold(partLength);
     }
   }
-  return { text: `{"docs":[${all.map((wanted) => texts.get(wanted)).join()}]}` };
+  return withItems(
+    '{"docs":[]}',
+    all.map((wanted) => texts.get(wanted) ?? ""),
+  );
+}
+
+function isLargeWork({ filter }: Wanted, result: ReadResult | undefined): boolean {
+  const isParsed = filter !== false && filter !== wholeSource;
+  return isParsed && result?.result === "found" && result.body.length > largeTextLength;
 }
 
 /** Also validates the other parameters. */
@@ -117,17 +144,32 @@ function commonFilterOf(query: Query): SourceFilter {
   return filterOfQuery(query) ?? wholeSource;
 }
 
-/** @param failures By shard. Without them, each part would wait for an unavailable shard again. */
+interface Reading {
+  /** By shard. Without them, each part would wait for an unavailable shard again. */
+  readonly failures: Map<number, Failure>;
+  /** All unavailable shards of a request share one time limit. */
+  readonly waits: { readonly scope: RequestScope; leftMs: number };
+  readonly hold: Hold;
+}
+
 async function readPart(
   { router, clock }: RouteDeps,
   index: IndexView | RestError,
   part: readonly Wanted[],
-  failures: Map<number, Failure>,
+  { failures, waits, hold }: Reading,
 ): Promise<string[]> {
   if (index instanceof RestError) return part.map((one) => errorText(one, index));
   const { shardsCount } = index;
   const ids = part.map(({ id }) => id).filter((id) => !failures.has(shardOf(id, shardsCount)));
-  const read = ids.length === 0 ? [] : await router.read(index.name, ids);
+  let readBytes = 0;
+  const onBytes = (bytes: number): void => {
+    hold(bytes);
+    readBytes += bytes;
+  };
+  const startMs = clock.monotonicMs();
+  const limits = { waitMs: waits.leftMs, scope: waits.scope, onBytes };
+  const read = ids.length === 0 ? [] : await router.read(index.name, ids, limits);
+  if (read.some((one) => "reason" in one)) waits.leftMs -= clock.monotonicMs() - startMs;
   const results = new Map(ids.map((id, at) => [id, read[at]]));
   function* textsOf(of: IndexView): Steps<string[]> {
     const texts: string[] = [];
@@ -141,10 +183,14 @@ async function readPart(
       } else if (wanted.id === "")
         texts.push(errorText(wanted, illegalArgument("the ID is empty")));
       else texts.push(yield* documentText(of, wanted, result));
+      hold(textBytesPerCharacter * (texts.at(-1)?.length ?? 0));
     }
     return texts;
   }
-  return runSliced(textsOf(index), clock);
+  const isLarge = part.some((wanted) => isLargeWork(wanted, results.get(wanted.id)));
+  const texts = await runSliced(textsOf(index), clock, isLarge);
+  hold(-readBytes);
+  return texts;
 }
 
 function* documentText(

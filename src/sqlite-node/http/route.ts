@@ -4,6 +4,7 @@ import type { HTTPMethods } from "fastify";
 import type { Query } from "../../api/rest/parameters.js";
 import type { NodePermission } from "../../node-library/network/call-access.js";
 import type { CreateIndex } from "../requests/index-names.js";
+import type { Hold } from "../requests/memory-budget.js";
 import type { SearchDeps } from "../requests/searches.js";
 import type { WriteDeps } from "../requests/writes.js";
 
@@ -17,8 +18,8 @@ export interface RouteRequest {
   /** Uncompressed UTF-8. Empty if the request has none. */
   readonly body: Buffer;
   readonly create: CreateIndex;
-  /** Counts a part of the response as used memory. @throws RestError if the node has too little */
-  readonly hold: (bytes: number) => void;
+  /** Counts memory as used until the client has read the response. */
+  readonly hold: Hold;
   /** Time since the request has arrived, in whole milliseconds. */
   readonly tookMs: () => number;
 }
@@ -28,6 +29,8 @@ export interface RouteResponse {
   readonly status?: number;
   /** JSON. It is built as text, so that documents keep their exact form. */
   readonly text: string;
+  /** For a large response: the items of the empty array with which `text` ends. */
+  readonly items?: Iterable<string>;
   readonly location?: string;
 }
 

@@ -3,6 +3,7 @@ import { RestError } from "../../api/rest/errors.js";
 import { selectionParameters } from "../../api/opensearch/requests/index-expressions.js";
 import type { Query } from "../../api/rest/parameters.js";
 import type { Steps } from "../../base/steps.js";
+import { largeTextLength } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";
 import { syntaxErrorOf } from "../queries/search-syntax.js";
 import { itemError } from "../requests/errors.js";
@@ -10,7 +11,14 @@ import type { SearchedIndex } from "../requests/index-names.js";
 import { type Found, type FoundHit, search, type ShardFailure } from "../requests/searches.js";
 import { runSliced } from "../requests/sliced.js";
 import { causeOf } from "./errors.js";
-import { requestOf, parsingError, requireKeys, switchOf } from "../requests/options.js";
+import {
+  requestOf,
+  parsedBytesOf,
+  parsingError,
+  requireKeys,
+  switchOf,
+} from "../requests/options.js";
+import { withItems } from "./responses.js";
 import {
   type Route,
   type RouteDeps,
@@ -19,6 +27,7 @@ import {
   withRawMember,
 } from "./route.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
+import { wholeSource } from "./source-filter.js";
 
 const reading = { methods: ["GET", "POST"], permission: "read_documents" } as const;
 
@@ -52,9 +61,10 @@ export const searchRoutes: readonly Route[] = [
 ];
 
 async function respondToSearch(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  request.hold(parsedBytesOf(request.body));
   const options = searchOptionsOf(request);
   const indices = await indicesOf(request, deps, options.shardRequest);
-  const found = await search(deps, indices, options.shardRequest);
+  const found = await search(deps, indices, options.shardRequest, request.hold);
   requireResults(found, options.shardRequest, request.query);
   const bestScore = options.isSortedByScore ? found.hits[0]?.score : undefined;
   const fields = {
@@ -62,17 +72,19 @@ async function respondToSearch(request: RouteRequest, deps: RouteDeps): Promise<
     max_score: found.shardsCount === 0 ? 0 : (bestScore ?? null),
   };
   const page = found.hits.slice(options.from);
-  request.hold(page.reduce((sum, { source = "" }) => sum + source.length, 0));
-  const hits = await runSliced(hitTexts(page, options), deps.clock);
+  const isParsed = options.filter !== false && options.filter !== wholeSource;
+  const isLarge = isParsed && page.some(({ source = "" }) => source.length > largeTextLength);
+  const hits = await runSliced(hitTexts(page, options), deps.clock, isLarge);
   const isLate = found.failures.some(({ error }) => error.type === "timeout_exception");
   const head = { took: request.tookMs(), timed_out: isLate, _shards: shardsOf(found) };
-  return { text: withRawMember(head, "hits", withRawMember(fields, "hits", `[${hits.join()}]`)) };
+  return withItems(JSON.stringify({ ...head, hits: { ...fields, hits: [] } }), hits);
 }
 
 async function count(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  request.hold(parsedBytesOf(request.body));
   const shardRequest = countRequestOf(request.body);
   const indices = await indicesOf(request, deps, shardRequest);
-  const found = await search(deps, indices, shardRequest);
+  const found = await search(deps, indices, shardRequest, request.hold);
   requireResults(found, shardRequest, request.query);
   return { text: JSON.stringify({ count: found.total, _shards: shardsOf(found) }) };
 }

@@ -13,11 +13,13 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import { textOf } from "../../node-library/call-error.js";
+import { openFilesMax } from "../../node-library/open-files.js";
 import { httpConnectionsMax, httpIdleGraceMs, httpRequestMs, httpStopGraceMs } from "../limits.js";
 import { addDocumentRoutes } from "./document-handlers.js";
 import { respondToErrors } from "./errors.js";
 import { forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
+import { closeIfUnread } from "./response-end.js";
 
 export interface HttpOptions {
   readonly host: string;
@@ -38,11 +40,14 @@ export interface HttpServer {
 export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Promise<HttpServer> {
   const app = createApp();
   const gate = options.security && addTlsGate(app.server, options.security);
-  const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsMax };
-  limitConnectionsPerHost(app.server, bounds, deps);
+  limitConnections(app, deps);
   let isStopping = false;
   respondToErrors(app, deps.log);
   checkOrigins(app, { ...options, takesWrites: true });
+  app.addHook("onRequest", (request, reply, done) => {
+    closeIfUnread(request.raw, reply.raw);
+    done();
+  });
   app.addHook("onSend", (request, reply, _payload, done) => {
     const opaqueId = request.headers[opaqueIdField];
     if (opaqueId !== undefined) reply.header(opaqueIdField, opaqueId);
@@ -69,6 +74,18 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
       timer.cancel();
     },
   };
+}
+
+/** The limit for open files can change while the node runs. */
+function limitConnections({ server }: FastifyInstance, deps: HttpDeps): void {
+  const bounds = { countMax: 0, perHostCountMax: 0 };
+  const update = (): void => {
+    server.maxConnections = Math.min(httpConnectionsMax, openFilesMax("clients"));
+    bounds.countMax = bounds.perHostCountMax = server.maxConnections;
+  };
+  update();
+  limitConnectionsPerHost(server, bounds, deps);
+  server.on("connection", update).on("drop", update);
 }
 
 /**
@@ -103,7 +120,6 @@ function createApp(): FastifyInstance {
     },
     routerOptions: { ignoreTrailingSlash: true, maxParamLength: httpPathPartLengthMax },
   });
-  app.server.maxConnections = httpConnectionsMax;
   // A handler reads its body itself, after it has checked the client.
   for (const method of ["POST", "PUT", "DELETE", "PATCH", "OPTIONS"]) {
     app.addHttpMethod(method, { hasBody: false, overrideExisting: true });

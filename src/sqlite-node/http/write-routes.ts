@@ -53,6 +53,7 @@ export const writeRoutes: readonly Route[] = [
     parameters: [...parameters, "retry_on_conflict", "_source"],
     respond: (request, deps) => {
       wordOf("_source", request.query["_source"], ["false"]);
+      request.hold(request.body.length);
       return write(request, deps, updateOf(request.body));
     },
   },

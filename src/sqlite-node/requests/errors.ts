@@ -18,7 +18,11 @@ export function blockedIndexOf({ type, details: { index } }: RestError): string 
   return type === "cluster_block_exception" && typeof index === "string" ? index : undefined;
 }
 
-export function errorOfFailure({ result, reason }: Failure, index: IndexView): RestError {
+export function errorOfFailure(
+  { result, reason, isOverloaded }: Failure,
+  index: IndexView,
+): RestError {
+  if (isOverloaded === true) return new RestError(429, "rejected_execution_exception", reason);
   switch (result) {
     case "no_index":
       return noSuchIndex(index.name);

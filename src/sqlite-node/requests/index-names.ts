@@ -15,6 +15,7 @@ import { globOf } from "../../base/glob.js";
 import { runToEnd } from "../../base/steps.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { ClusterView, IndexView } from "../../node-library/routing/cluster-view.js";
+import { oldStateText } from "../../node-library/routing/routing.js";
 import { closedIndex, unsupported } from "./errors.js";
 
 export interface SearchedIndex {
@@ -24,7 +25,7 @@ export interface SearchedIndex {
 }
 
 /** Creates an index with the permissions of a client. @throws RestError or MasterError */
-export type CreateIndex = (name: string) => Promise<void>;
+export type CreateIndex = (name: string, waitMs?: number) => Promise<void>;
 
 const blocks = {
   read: [["read", 403, "FORBIDDEN/7/index read (api)"]],
@@ -41,6 +42,10 @@ export class IndexNames {
 
   constructor(node: Pick<AssembledNode, "view" | "barrier">) {
     this.#node = node;
+  }
+
+  has(name: string): boolean {
+    return exists(name, this.#node.view);
   }
 
   async forRead(given: string): Promise<IndexView> {
@@ -102,6 +107,7 @@ export class IndexNames {
   async select(expression: string, query: Query): Promise<IndexView[]> {
     const { view } = this.#node;
     const isUnknown = (part: string): boolean => !/^-|\*|^_all$/.test(part) && !exists(part, view);
+    await this.#requireCurrent();
     if (!view.isKnown || expression.split(",").some(isUnknown)) await this.#catchUp();
     const scope = { catalog: view, hasAliases: true };
     const names = runToEnd(selectNames(expression, { expand_wildcards: "open", ...query }, scope));
@@ -116,14 +122,21 @@ export class IndexNames {
 
   async #indicesOf(name: string): Promise<IndexView[]> {
     const { view } = this.#node;
+    await this.#requireCurrent();
     if (!exists(name, view)) await this.#catchUp();
     const names = view.indices.has(name) ? [name] : view.indexNamesOf(name);
     return names.flatMap((one) => view.indices.get(one) ?? []);
   }
 
+  async #requireCurrent(): Promise<void> {
+    if (await this.#node.barrier.untilCurrent()) return;
+    throw new MasterError("no_leader", oldStateText("this node"));
+  }
+
   /** The masters may just have created the name. */
   async #catchUp(): Promise<void> {
     await this.#node.barrier.onThisNode();
+    await this.#requireCurrent();
     if (this.#node.view.isKnown) return;
     throw new MasterError("no_leader", "no master has sent the cluster state to this node yet");
   }

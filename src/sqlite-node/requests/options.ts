@@ -11,7 +11,13 @@ import {
   jsonFaultSteps,
   tokensPerStepCount,
 } from "../../base/json-fault.js";
-import { bodyTokensMax, pathIndexLengthMax, sourceLevelsMax } from "../limits.js";
+import {
+  bodyTokensMax,
+  pathIndexLengthMax,
+  sourceLevelsMax,
+  textBytesPerCharacter,
+  tokenBytes,
+} from "../limits.js";
 import { preview } from "../request-error.js";
 
 export function parsingError(reason: string): RestError {
@@ -41,6 +47,11 @@ export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError):
   const value = parseJson(text);
   if (isJsonObject(value)) return value;
   throw (errorOf ?? parsingError)("the body must be a JSON object");
+}
+
+/** Returns an estimate of the memory for the result of {@link requestOf}, and for its encoded form. */
+export function parsedBytesOf({ length }: Uint8Array): number {
+  return (1 + textBytesPerCharacter) * length + tokenBytes * Math.min(length / 2, bodyTokensMax);
 }
 
 /** Like {@link objectOf}, for a body without documents. Millions of values would take seconds. */

@@ -3,13 +3,26 @@ import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../node-library/async.js";
+import { callGraceMs } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
-import { hitsMax, responseBytesMax, searchedShardsCountMax, searchWaitMs } from "../limits.js";
+import { RequestScope } from "../../node-library/routing/request-scope.js";
+import type { RequestLimits } from "../../node-library/routing/shard-calls.js";
+import {
+  hitsMax,
+  itemBytes,
+  responseBytesMax,
+  searchedShardsCountMax,
+  searchWaitMs,
+  sentQueryBytesMax,
+  shardBytes,
+  textBytesPerCharacter,
+} from "../limits.js";
 import { decodeResult, encodeRequest, withIndex } from "../queries/messages.js";
 import type { Hit, ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
 import { errorOfFailure } from "./errors.js";
 import { compareHits } from "./hit-order.js";
 import type { SearchedIndex } from "./index-names.js";
+import type { Hold } from "./memory-budget.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -40,25 +53,32 @@ export interface Found {
 
 type ShardHits = Extract<ShardResult, { kind: "hits" }>;
 
-/** @throws RestError if the hits cannot be merged. */
+/** @throws RestError if the hits cannot be merged, or the node has no memory for them. */
 export async function search(
   deps: SearchDeps,
   indices: readonly SearchedIndex[],
   request: ShardRequest,
+  hold: Hold,
 ): Promise<Found> {
   const shards = indices.flatMap(({ index, filters }) =>
     Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
   );
   const common = encodeRequest(request);
   const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
-  const best = new BestHits(request.size);
+  const best = new BestHits(request.size, hold);
+  const fittingCount = Math.ceil(sentQueryBytesMax / common.length);
+  const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
+  hold(countMax * common.length + shards.length * shardBytes);
+  const { timeoutMs } = request;
+  const runMs = timeoutMs === undefined ? undefined : timeoutMs + callGraceMs;
+  const scope = new RequestScope();
   const failures = new Array<ShardFailure | undefined>(shards.length);
   let total = 0;
-  await forEachLimited(shards.entries(), searchedShardsCountMax, async ([shardRank, shard]) => {
+  await forEachLimited(shards.entries(), countMax, async ([shardRank, shard]) => {
     const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
+    const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope };
     const result =
-      windowErrorOf(shard.index, request.size) ??
-      (await searchShard(deps, shard, query, endMs - deps.clock.monotonicMs()));
+      windowErrorOf(shard.index, request.size) ?? (await searchShard(deps, shard, query, limits));
     if (result instanceof RestError) {
       failures[shardRank] = { ...shard, error: result };
       return;
@@ -74,9 +94,9 @@ export async function searchShard(
   { router }: Pick<SearchDeps, "router">,
   { index, number }: Shard,
   query: Uint8Array,
-  waitMs?: number,
+  limits?: RequestLimits,
 ): Promise<ShardHits | RestError> {
-  const name = { indexName: index.name, indexUuid: index.uuid, shard: number, waitMs };
+  const name = { indexName: index.name, indexUuid: index.uuid, shard: number, ...limits };
   const response = await router.searchShard(name, query);
   if (response.result !== "found") return errorOfFailure(response, index);
   const result = decodeResult(response.bytes);
@@ -97,9 +117,12 @@ function windowErrorOf({ settings }: IndexView, size: number): RestError | undef
 class BestHits {
   hits: FoundHit[] = [];
   readonly #countMax: number;
+  readonly #hold: Hold;
   #order: readonly SortOrder[] | undefined;
+  #heldBytes = 0;
 
-  constructor(countMax: number) {
+  constructor(countMax: number, hold: Hold) {
+    this.#hold = hold;
     this.#countMax = countMax;
   }
 
@@ -116,8 +139,19 @@ class BestHits {
     this.hits = [...this.hits, ...hits.map((hit) => ({ ...hit, ...place }))]
       .sort((one, other) => compareHits(one, other, order) || one.shardRank - other.shardRank)
       .slice(0, this.#countMax);
-    const length = this.hits.reduce((sum, { source = "" }) => sum + source.length, 0);
-    if (length <= responseBytesMax) return;
-    throw illegalArgument(`the hits have more than ${responseBytesMax} bytes; use a lower [size]`);
+    const length = this.hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
+    if (length > responseBytesMax) {
+      throw illegalArgument(
+        `the hits have more than ${responseBytesMax} bytes; use a lower [size]`,
+      );
+    }
+    const bytes = textBytesPerCharacter * length + itemBytes * this.hits.length;
+    this.#hold(bytes - this.#heldBytes);
+    this.#heldBytes = bytes;
   }
+}
+
+function lengthOf({ source = "", sort }: Hit): number {
+  const texts = sort.filter((value) => typeof value === "string");
+  return texts.reduce((sum, { length }) => sum + length, source.length);
 }

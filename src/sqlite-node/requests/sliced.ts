@@ -3,9 +3,30 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 
 import type { Clock } from "../../base/clock.js";
 import type { Steps } from "../../base/steps.js";
+import { Mutex } from "../../node-library/async.js";
 import { sliceMs } from "../limits.js";
 
-export async function runSliced<Result>(
+const largeWork = new Mutex();
+
+/**
+ * Resolves in its own iteration of the event loop. Must precede work on a large text that cannot be
+ * sliced: otherwise, that work for many requests could add up to one long pause.
+ */
+export function largeTurn(): Promise<void> {
+  return largeWork.run(() => nextIteration());
+}
+
+/** @param isLarge If true, no other large work runs meanwhile, which limits their memory. */
+export function runSliced<Result>(
+  steps: Steps<Result>,
+  clock: Pick<Clock, "monotonicMs">,
+  isLarge = false,
+): Promise<Result> {
+  if (!isLarge) return runSlices(steps, clock);
+  return largeWork.run(() => nextIteration().then(() => runSlices(steps, clock)));
+}
+
+async function runSlices<Result>(
   steps: Steps<Result>,
   clock: Pick<Clock, "monotonicMs">,
 ): Promise<Result> {

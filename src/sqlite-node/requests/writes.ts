@@ -7,6 +7,7 @@ import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../node-library/async.js";
 import type { Operation, Outcome } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { createdIndicesCountMax } from "../limits.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
@@ -36,7 +37,7 @@ export interface NotWritten {
   readonly isUnrouted?: boolean;
 }
 
-export interface WriteDeps extends Pick<AssembledNode, "router" | "view"> {
+export interface WriteDeps extends Pick<AssembledNode, "router" | "view" | "barrier"> {
   readonly names: IndexNames;
 }
 
@@ -52,7 +53,7 @@ export async function applyWrites(
   writes: readonly Write[],
   { create, waitMs }: WriteOptions,
 ): Promise<(Written | NotWritten)[]> {
-  const targets = await targetsOf(deps.names, writes, create);
+  const targets = await targetsOf(deps.names, writes, create && ((name) => create(name, waitMs)));
   const results = new Array<Written | NotWritten>(writes.length);
   const groups = new Map<string, { index: IndexView; positions: number[]; writes: Write[] }>();
   for (const [position, write] of writes.entries()) {
@@ -70,14 +71,17 @@ export async function applyWrites(
     group.positions.push(position);
     group.writes.push(write);
   }
+  const scope = new RequestScope();
   const runs = [...groups.values()].map(async (group) => {
-    const outcomes = await deps.router.write(group.index.name, group.writes, waitMs);
+    const outcomes = await deps.router.write(group.index.name, group.writes, waitMs, scope);
     for (const [at, write] of group.writes.entries()) {
       const outcome = assertDefined(outcomes[at], "each write has an outcome");
       results[group.positions[at] ?? 0] = resultOf(deps, group.index, write, outcome);
     }
   });
-  await Promise.all(runs);
+  // A node that does not know a new index yet would omit it from a search for a pattern or alias.
+  const version = [...groups.values()].reduce((max, { index }) => Math.max(max, index.version), 0);
+  await Promise.all([...runs, version > 0 && deps.barrier.announce(version)]);
   return results;
 }
 
@@ -92,8 +96,14 @@ async function targetsOf(
     if (error === undefined) creates.set(index, creates.get(index) === true || action !== "delete");
   }
   const targets = new Map<string, IndexView | RestError>();
+  // Without a master, each missing index would wait for one again.
+  let outage: RestError | undefined;
   await forEachLimited(creates, createdIndicesCountMax, async ([name, mayCreate]) => {
-    targets.set(name, await names.forWrite(name, mayCreate ? create : undefined).catch(itemError));
+    const target =
+      (names.has(name) ? undefined : outage) ??
+      (await names.forWrite(name, mayCreate ? create : undefined).catch(itemError));
+    if (target instanceof RestError && target.statusCode >= 500) outage = target;
+    targets.set(name, target);
   });
   return targets;
 }
@@ -139,16 +149,21 @@ function conflictText(
 }
 
 const idBytes = Buffer.alloc(15);
-let idsCount = 0;
+const randomIdBytes = 9;
+/** Random bytes for many IDs, because each call for them is slow. */
+const randomBytes = Buffer.alloc(256 * randomIdBytes);
+let usedBytes = randomBytes.length;
 
 /**
- * Returns 20 characters, like OpenSearch: the time, a random part, and a counter. IDs of one moment
- * share their start, so SQLite stores them in few pages.
+ * Returns 20 characters, like OpenSearch: the time, and 72 random bits that no client can guess.
+ * IDs of one moment share their start, so SQLite stores them in few pages.
  */
 export function newDocumentId(): string {
+  if (usedBytes === randomBytes.length) {
+    randomFillSync(randomBytes);
+    usedBytes = 0;
+  }
   idBytes.writeUIntBE(Date.now(), 0, 6);
-  if (idsCount === 0) randomFillSync(idBytes, 6, 6);
-  idBytes.writeUIntBE(idsCount, 12, 3);
-  idsCount = (idsCount + 1) % 2 ** 24;
+  usedBytes += randomBytes.copy(idBytes, 6, usedBytes, usedBytes + randomIdBytes);
   return idBytes.toString("base64url");
 }

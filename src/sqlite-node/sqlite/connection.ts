@@ -3,6 +3,12 @@ import { existsSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { DamagedStoreError } from "../../node-library/engine.js";
+import {
+  droppedStatementsLengthMax,
+  keptParameterBytesMax,
+  keptStatementsCountMax,
+  pageCacheBytes,
+} from "../limits.js";
 import type { SqlValue } from "../queries/sql.js";
 import { sqliteCodeOf, sqliteCodes } from "./failures.js";
 import type { Row } from "./rows.js";
@@ -13,7 +19,7 @@ const cachedLengthMax = 4000;
 
 const settings = `
   PRAGMA synchronous = FULL;
-  PRAGMA cache_size = -4000;
+  PRAGMA cache_size = -${pageCacheBytes / 1024};
   PRAGMA cell_size_check = ON;
   PRAGMA wal_autocheckpoint = 2000;
   PRAGMA journal_size_limit = ${16 * 2 ** 20};`;
@@ -27,6 +33,10 @@ export function schemaChecksum(database: DatabaseSync): number {
 export class Connection {
   readonly database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
+  /** V8 does not know the size of a statement, so it can keep unused ones for a long time. */
+  #droppedLength = 0;
+  /** True after a large parameter, for which FTS5 can have enlarged its hash table. */
+  #hasGrown = false;
 
   constructor(path: string) {
     if (!existsSync(path)) throw new DamagedStoreError("the database file is missing");
@@ -43,6 +53,18 @@ export class Connection {
     }
   }
 
+  /** True if the connection should be closed to free its unused statements. */
+  get hasGarbage(): boolean {
+    return this.#droppedLength > droppedStatementsLengthMax;
+  }
+
+  /** Frees the page cache. Returns false if the connection still uses much memory. */
+  shrink(): boolean {
+    this.database.exec("PRAGMA shrink_memory");
+    const hasFewStatements = this.#statements.size <= keptStatementsCountMax;
+    return hasFewStatements && this.#droppedLength === 0 && !this.#hasGrown;
+  }
+
   #verify(): void {
     const isIntact =
       this.value("PRAGMA user_version") === schemaChecksum(this.database) &&
@@ -57,15 +79,34 @@ export class Connection {
     if (statement === undefined) {
       statement = this.database.prepare(text);
       statement.setReturnArrays(true);
-      if (this.#statements.size >= statementsCountMax) this.#statements.clear();
+      if (this.#statements.size >= statementsCountMax) {
+        for (const cached of this.#statements.keys()) this.#droppedLength += cached.length;
+        this.#statements.clear();
+      }
       if (text.length <= cachedLengthMax) this.#statements.set(text, statement);
+      else this.#droppedLength += text.length;
     }
     return statement;
   }
 
   /** Returns the row ID of the last insertion. */
   run(text: string, ...parameters: SqlValue[]): number {
-    return Number(this.statement(text).run(...parameters).lastInsertRowid);
+    const statement = this.statement(text);
+    const { lastInsertRowid } = statement.run(...parameters);
+    this.freeParameters(statement, parameters);
+    return Number(lastInsertRowid);
+  }
+
+  /** SQLite keeps a copy of the parameters of a statement until it gets new ones. */
+  freeParameters(statement: StatementSync, parameters: readonly SqlValue[]): void {
+    let bytes = 0;
+    for (const value of parameters) {
+      if (typeof value === "string" || value instanceof Uint8Array) bytes += value.length;
+    }
+    if (bytes <= keptParameterBytesMax) return;
+    this.#hasGrown ||= bytes > 16 * keptParameterBytesMax;
+    // This binds no parameters, and does not run the statement.
+    statement.iterate().return?.();
   }
 
   row(text: string, ...parameters: SqlValue[]): Row | undefined {

@@ -56,7 +56,8 @@ function sync(path: string): void {
   }
 }
 
-export function diskBytesOf(path: string): number {
+export function sizesOf(path: string): { readonly diskBytes: number; readonly walBytes: number } {
   const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-  return sizeOf(path) + sizeOf(`${path}-wal`);
+  const walBytes = sizeOf(`${path}-wal`);
+  return { diskBytes: sizeOf(path) + walBytes, walBytes };
 }

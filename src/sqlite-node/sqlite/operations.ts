@@ -2,8 +2,9 @@
 import { DamagedStoreError, type StoreBatch, type StoreSizes } from "../../node-library/engine.js";
 import { checkStep } from "./checking.js";
 import { Connection } from "./connection.js";
-import { createIfMissing, diskBytesOf } from "./files.js";
+import { createIfMissing, sizesOf } from "./files.js";
 import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "./notes.js";
+import { OpenConnections } from "./open-connections.js";
 import { findRequests, read, readLog, readState, scan } from "./reading.js";
 import type { State } from "./rows.js";
 import { search } from "./searching.js";
@@ -16,11 +17,14 @@ type Operation<Run> = Run extends (connection: Connection, ...rest: infer Rest) 
 export interface Stored {
   readonly sizes: StoreSizes;
   readonly hasUnindexed: boolean;
+  readonly walBytes: number;
 }
 
 export interface Operations {
   readonly open: (path: string) => Stored;
   readonly apply: (path: string, batch: StoreBatch) => Stored;
+  /** Empties the write-ahead log. No other connection may be reading. */
+  readonly resetWal: (path: string) => Stored;
   readonly indexAll: Operation<typeof indexAll>;
   readonly readState: Operation<typeof readState>;
   readonly read: Operation<typeof read>;
@@ -33,11 +37,13 @@ export interface Operations {
   readonly release: (path: string) => void;
 }
 
-const connections = new Map<string, Connection>();
+export const connections: OpenConnections = new OpenConnections();
 
 function connectionTo(path: string): Connection {
-  const known = connections.get(path);
-  if (known !== undefined) return known;
+  return connections.use(path, connect);
+}
+
+function connect(path: string): Connection {
   const connection = new Connection(path);
   try {
     // In this order, a concurrent batch cannot make the database look too old.
@@ -47,15 +53,14 @@ function connectionTo(path: string): Connection {
     connection.database.close();
     throw error;
   }
-  connections.set(path, connection);
   return connection;
 }
 
 /** The state must be durable. */
 function noted(path: string, { batchesCount, documentsCount, unindexedCount }: State): Stored {
   noteBatches(path, batchesCount);
-  const sizes = { documentsCount, diskBytes: diskBytesOf(path) };
-  return { sizes, hasUnindexed: unindexedCount > 0 };
+  const { diskBytes, walBytes } = sizesOf(path);
+  return { sizes: { documentsCount, diskBytes }, hasUnindexed: unindexedCount > 0, walBytes };
 }
 
 function connected<Rest extends unknown[], Result>(
@@ -76,6 +81,11 @@ export const operations: Operations = {
   apply(path, batch) {
     return noted(path, applyBatch(connectionTo(path), batch));
   },
+  resetWal(path) {
+    const connection = connectionTo(path);
+    connection.row("PRAGMA wal_checkpoint(TRUNCATE)");
+    return noted(path, readState(connection));
+  },
   indexAll: connected(indexAll),
   readState: connected(readState),
   read: connected(read),
@@ -85,8 +95,6 @@ export const operations: Operations = {
   search: connected(search),
   checkStep: connected(checkStep),
   release(path) {
-    const connection = connections.get(path);
-    connections.delete(path);
-    connection?.database.close();
+    connections.close(path);
   },
 };

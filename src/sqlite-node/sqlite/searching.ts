@@ -113,9 +113,7 @@ function hitsOf(
     if (body === undefined) throw new DamagedStoreError("an index contains a deleted document");
     if (includesSources) bytesCount += body.length;
     if (bytesCount > hitsBytesMax) break;
-    if (bytesCount > resultBytesMax) {
-      throw invalidValue(`the hits have more than ${resultBytesMax} bytes; use a lower [size]`);
-    }
+    if (bytesCount > resultBytesMax) throw tooLarge();
     hits.push({
       ...document,
       score: isScored ? Number(score) : null,
@@ -142,5 +140,23 @@ function rowsOf(connection: Connection, { text, parameters }: Sql): SqlValue[][]
   inTime();
   const statement = connection.statement(text);
   statement.setReadBigInts(true);
-  return statement.all(...parameters) as unknown as SqlValue[][];
+  const rows: SqlValue[][] = [];
+  let bytesCount = 0;
+  try {
+    for (const row of statement.iterate(...parameters) as Iterable<unknown> as Iterable<
+      SqlValue[]
+    >) {
+      // Keywords as sort values can be larger than the sources.
+      for (const value of row) if (value instanceof Uint8Array) bytesCount += value.length;
+      if (bytesCount > resultBytesMax) throw tooLarge();
+      rows.push(row);
+    }
+  } finally {
+    connection.freeParameters(statement, parameters);
+  }
+  return rows;
+}
+
+function tooLarge(): RequestError {
+  return invalidValue(`the hits have more than ${resultBytesMax} bytes; use a lower [size]`);
 }

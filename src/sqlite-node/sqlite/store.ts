@@ -12,10 +12,13 @@ import type {
   StoreBatch,
 } from "../../node-library/engine.js";
 import type { StoredDocument, StoreSizes } from "../../node-library/engine.js";
+import type { Name, Rest, Result } from "./calls.js";
 import type { CheckPosition } from "./checking.js";
 import { monotonicMs } from "./deadline.js";
+import { errorOf } from "./failures.js";
 import type { Stored } from "./operations.js";
-import type { Name, Rest, Result, Thread } from "./thread.js";
+import type { ThreadPool } from "./thread-pool.js";
+import type { WalBudget, WalOwner } from "./wal-budget.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */
@@ -28,11 +31,9 @@ export interface StoreTimes {
 
 export interface StoreThreads {
   /** Runs everything except searches and checks, so reads use the pages that writes have cached. */
-  readonly writer: Thread;
-  readonly checker: Thread;
-  searcher(): Thread;
-  /** Called once, when the store needs the threads no longer. */
-  leave(): void;
+  readonly writer: ThreadPool;
+  readonly checker: ThreadPool;
+  readonly searcher: ThreadPool;
 }
 
 export interface StoreDeps {
@@ -40,19 +41,26 @@ export interface StoreDeps {
   readonly times: StoreTimes;
   readonly mappingTextOf: (index: IndexIdentity) => Promise<string>;
   readonly onDamage: OnDamage | undefined;
+  readonly wals: WalBudget;
+  /** By path: the stores that are open, or being opened. */
+  readonly stores: Map<string, SqliteStore>;
 }
 
 /** After each step, a check pauses for this multiple of the step's duration. */
 const checkPauseFactor = 9;
 
-export class SqliteStore implements ShardStore {
+export class SqliteStore implements ShardStore, WalOwner {
   sizes: StoreSizes = { documentsCount: 0, diskBytes: 0 };
   readonly #path: string;
   readonly #threads: StoreThreads;
   readonly #times: StoreTimes;
   readonly #mappingTextOf: StoreDeps["mappingTextOf"];
-  /** Threads that may have the files open. */
-  readonly #users = new Set<Thread>();
+  readonly #wals: WalBudget;
+  readonly #stores: StoreDeps["stores"];
+  /** The running searches and steps of a check. Each prevents a reset of the write-ahead log. */
+  readonly #readers = new Set<Promise<unknown>>();
+  readonly #calls = new Set<Promise<unknown>>();
+  #walReset: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #idleTimer: NodeJS.Timeout;
   #isIdle = false;
@@ -74,13 +82,15 @@ export class SqliteStore implements ShardStore {
     return store;
   }
 
-  private constructor(path: string, { threads, times, mappingTextOf }: StoreDeps) {
+  private constructor(path: string, { threads, times, mappingTextOf, wals, stores }: StoreDeps) {
+    this.#wals = wals;
+    this.#stores = stores.set(path, this);
     this.#mappingTextOf = mappingTextOf;
     this.#path = path;
     this.#threads = threads;
     this.#times = times;
     this.#idleTimer = setInterval(() => {
-      if (this.#isIdle) this.#release();
+      if (this.#isIdle && this.#calls.size === 0) this.#release();
       this.#isIdle = true;
     }, times.idleMs).unref();
   }
@@ -90,6 +100,8 @@ export class SqliteStore implements ShardStore {
   }
 
   async apply(batch: StoreBatch): Promise<void> {
+    const reset = this.#wals.beforeWrite(this);
+    if (reset !== undefined) await reset;
     this.#note(await this.#call(this.#threads.writer, "apply", batch));
   }
 
@@ -122,7 +134,7 @@ export class SqliteStore implements ShardStore {
       // A search must work on a full disk. After damage or a close, this call fails, too.
       return this.#call(this.#threads.writer, "search", { ...search, includesUnindexed: true });
     }
-    return this.#call(this.#threads.searcher(), "search", search);
+    return this.#reading(() => this.#call(this.#threads.searcher, "search", search));
   }
 
   /** Checks the whole copy now, without pauses. @throws DamagedStoreError */
@@ -134,7 +146,40 @@ export class SqliteStore implements ShardStore {
     return (this.#closed ??= this.#close());
   }
 
-  #note({ sizes, hasUnindexed }: Stored): void {
+  resetWal(): Promise<void> {
+    return (this.#walReset ??= this.#resetWal());
+  }
+
+  /** Must be called when a thread has closed the database. The last one removes the log. */
+  onReleased(): void {
+    if (!this.#pools.some((pool) => pool.isOpen(this.#path))) this.#wals.note(this, 0);
+  }
+
+  /** In the order in which they close the database. */
+  get #pools(): readonly ThreadPool[] {
+    const { checker, searcher, writer } = this.#threads;
+    return [checker, searcher, writer];
+  }
+
+  async #resetWal(): Promise<void> {
+    await Promise.allSettled(this.#readers);
+    try {
+      this.#note(await this.#call(this.#threads.writer, "resetWal"));
+    } catch {
+      // The next write has the same error, and reports it.
+    }
+    this.#walReset = undefined;
+  }
+
+  async #reading<T>(read: () => Promise<T>): Promise<T> {
+    while (this.#walReset !== undefined) await this.#walReset;
+    const reader = read();
+    this.#readers.add(reader);
+    return reader.finally(() => this.#readers.delete(reader));
+  }
+
+  #note({ sizes, hasUnindexed, walBytes }: Stored): void {
+    this.#wals.note(this, walBytes);
     this.sizes = sizes;
     this.#hasUnindexed = hasUnindexed;
   }
@@ -149,31 +194,35 @@ export class SqliteStore implements ShardStore {
   async #close(): Promise<void> {
     clearInterval(this.#idleTimer);
     this.#closing.abort();
+    // A call can still move to another thread, which would then keep the files open.
+    await Promise.all(this.#calls);
     this.#release();
     await Promise.all([this.#released, this.#checks]);
-    this.#threads.leave();
+    this.#threads.writer.forget(this.#path);
+    this.#wals.note(this, 0);
+    if (this.#stores.get(this.#path) === this) this.#stores.delete(this.#path);
   }
 
-  async #call<N extends Name>(thread: Thread, name: N, ...rest: Rest<N>): Promise<Result<N>> {
+  async #call<N extends Name>(pool: ThreadPool, name: N, ...rest: Rest<N>): Promise<Result<N>> {
     if (this.#closing.signal.aborted) throw new Error(`cannot use ${this.#path}: it is closed`);
     if (this.#damage !== undefined) throw this.#damage;
     this.#isIdle = false;
-    this.#users.add(thread);
-    try {
-      return await thread.call(name, this.#path, ...rest);
-    } catch (error) {
-      if (error instanceof DamagedStoreError) this.#damage ??= error;
-      throw error;
-    }
+    const call = pool.call({ name, path: this.#path, rest });
+    this.#calls.add(call);
+    const reply = await call;
+    this.#calls.delete(call);
+    if ("result" in reply) return reply.result as Result<N>;
+    const error = errorOf(reply.failure);
+    if (error instanceof DamagedStoreError) this.#damage ??= error;
+    throw error;
   }
 
   /** Each thread finishes its earlier calls first. The last one removes the write-ahead log. */
   #release(): void {
-    for (const thread of this.#users) {
-      const release = (): Promise<unknown> => thread.call("release", this.#path).catch(() => {});
-      this.#released = this.#released.then(release);
-    }
-    this.#users.clear();
+    this.#released = this.#released.then(async () => {
+      for (const pool of this.#pools) await pool.release(this.#path);
+      this.onReleased();
+    });
   }
 
   async #checkRegularly({ onDamage }: StoreDeps): Promise<void> {
@@ -192,7 +241,8 @@ export class SqliteStore implements ShardStore {
     let position: CheckPosition | undefined = { part: "indexes", pass: 0 };
     while (position !== undefined) {
       const startMs = monotonicMs();
-      position = await this.#call<"checkStep">(this.#threads.checker, "checkStep", position);
+      const from: CheckPosition = position;
+      position = await this.#reading(() => this.#call(this.#threads.checker, "checkStep", from));
       if (pauseFactor > 0) await this.#pause((monotonicMs() - startMs) * pauseFactor);
     }
   }

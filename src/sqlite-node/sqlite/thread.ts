@@ -1,65 +1,128 @@
-/** Calls operations in a worker thread. The thread starts with the first call. */
+/** Runs calls in order in a worker thread. The thread starts with the first call. */
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../host/thread-program.js";
-import { errorOf, type Failure } from "./failures.js";
-import type { Operations } from "./operations.js";
+import { sentCallsCountMax } from "../limits.js";
+import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { type Activity, activityOf, isActive } from "./thread-activity.js";
 
-export type Name = keyof Operations;
-export type Rest<N extends Name> = Operations[N] extends (path: string, ...rest: infer R) => unknown
-  ? R
-  : never;
-export type Result<N extends Name> = ReturnType<Operations[N]>;
-
-export interface Call {
-  readonly name: Name;
-  readonly path: string;
-  readonly rest: readonly unknown[];
+export interface Job extends Call {
+  readonly resolve: (reply: Reply) => void;
 }
 
-export type Reply = { readonly result: unknown } | { readonly failure: Failure };
+export interface ThreadDeps {
+  readonly connectionsCountMax: () => number;
+  /** The listener must send the call `release` for this path to the thread. */
+  readonly onSurplus: (thread: Thread, path: string) => void;
+}
 
 /** V8's default would let each thread keep much more garbage. */
 const resourceLimits = { maxYoungGenerationSizeMb: 6 };
 
 export class Thread {
+  /** True if a call has made no progress between the last two checks. */
+  isStalled = false;
+  readonly #deps: ThreadDeps;
   #worker: Worker | undefined;
-  /** Replies arrive in the order of the calls. */
-  readonly #waiting: ((reply: Reply) => void)[] = [];
+  #shared: Int32Array = new Int32Array();
+  /** Replies arrive in this order. Few calls are sent at a time, which limits the unread replies. */
+  readonly #sent: Job[] = [];
+  readonly #waiting: Job[] = [];
+  #nextNumber = 0;
+  /** From the last check, if the same call is still running. */
+  #activity: Activity | undefined;
+
+  constructor(deps: ThreadDeps) {
+    this.#deps = deps;
+  }
 
   get callsCount(): number {
-    return this.#waiting.length;
+    return this.#sent.length + this.#waiting.length;
   }
 
-  async call<N extends Name>(name: N, path: string, ...rest: Rest<N>): Promise<Result<N>> {
-    const worker = (this.#worker ??= this.#start());
-    worker.postMessage({ name, path, rest } satisfies Call);
-    worker.ref();
-    const reply = await new Promise<Reply>((resolve) => this.#waiting.push(resolve));
-    if ("failure" in reply) throw errorOf(reply.failure);
-    return reply.result as Result<N>;
+  /** True if the thread still needs the database. A `release` that has not started does not count. */
+  hasWorkFor(path: string): boolean {
+    const isWork = (job: Job): boolean => job.path === path && job.name !== "release";
+    return this.#sent[0]?.path === path || this.#sent.some(isWork) || this.#waiting.some(isWork);
   }
 
+  /** The call `release` frees resources, so it overtakes the calls for other databases. */
+  add(job: Job): void {
+    const isUrgent = job.name === "release" && !this.#waiting.some(({ path }) => path === job.path);
+    if (isUrgent) this.#waiting.unshift(job);
+    else this.#waiting.push(job);
+    this.#sendSome();
+  }
+
+  /** Must be called regularly while the thread has calls. */
+  check(): void {
+    const threadId = this.#sent.length === 0 ? 0 : Atomics.load(this.#shared, sharedSlots.threadId);
+    const before = this.#activity;
+    // The ID is 0 while the thread starts.
+    const after = threadId === 0 ? undefined : activityOf(threadId);
+    this.isStalled = before !== undefined && after !== undefined && !isActive(before, after);
+    this.#activity = after;
+  }
+
+  /** Removes and returns the calls that have not started. */
+  takeBack(): Job[] {
+    const firstNumber = Atomics.exchange(this.#shared, sharedSlots.nextCall, this.#nextNumber);
+    const unstartedCount = (this.#nextNumber - firstNumber) | 0;
+    const unstarted = this.#sent.splice(this.#sent.length - unstartedCount);
+    if (this.#sent.length === 0) this.#worker?.unref();
+    return [...unstarted, ...this.#waiting.splice(0)];
+  }
+
+  /** Does not wait for a thread with a call, because that call can hang. */
   async stop(): Promise<void> {
-    await this.#worker?.terminate();
+    const ended = this.#worker?.terminate();
+    if (this.callsCount === 0) await ended;
+  }
+
+  #sendSome(): void {
+    while (this.#sent.length < (this.isStalled ? 1 : sentCallsCountMax)) {
+      const job = this.#waiting.shift();
+      if (job === undefined) return;
+      const worker = (this.#worker ??= this.#start());
+      const { name, path, rest } = job;
+      const connectionsCountMax = this.#deps.connectionsCountMax();
+      const call: SentCall = { name, path, rest, number: this.#nextNumber, connectionsCountMax };
+      worker.postMessage(call);
+      worker.ref();
+      this.#nextNumber = (this.#nextNumber + 1) | 0;
+      this.#sent.push(job);
+    }
+  }
+
+  #onReply(reply: Reply): void {
+    this.isStalled = false;
+    this.#activity = undefined;
+    const job = this.#sent.shift();
+    for (const path of reply.surplusPaths ?? []) this.#deps.onSurplus(this, path);
+    this.#sendSome();
+    if (this.#sent.length === 0) this.#worker?.unref();
+    job?.resolve(reply);
   }
 
   #start(): Worker {
     const { url, options } = threadProgram("worker", import.meta.url);
     // The launcher sets this flag for the main thread. It would override the limits of this one.
     setFlagsFromString("--max-semi-space-size=0");
-    const worker = new Worker(url, { ...options, resourceLimits });
+    this.#shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+    this.#nextNumber = 0;
+    const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {
-      this.#waiting.shift()?.(reply);
-      if (this.#waiting.length === 0) worker.unref();
+      this.#onReply(reply);
     });
     worker.on("error", (error) => {
       message = `the SQLite thread failed: ${String(error)}`;
     });
     worker.on("exit", () => {
       this.#worker = undefined;
-      for (const resolve of this.#waiting.splice(0)) {
+      this.isStalled = false;
+      this.#activity = undefined;
+      for (const { resolve } of [...this.#sent.splice(0), ...this.#waiting.splice(0)]) {
         resolve({ failure: { isDamage: false, message } });
       }
     });

@@ -1,9 +1,10 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
+import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "./failures.js";
 import { noteDamage } from "./notes.js";
-import { operations } from "./operations.js";
-import type { Call, Reply } from "./thread.js";
+import { connections, operations } from "./operations.js";
+import { ownThreadId } from "./thread-activity.js";
 
 function replyTo({ name, path, rest }: Call): Reply {
   try {
@@ -16,6 +17,13 @@ function replyTo({ name, path, rest }: Call): Reply {
   }
 }
 
-parentPort?.on("message", (call: Call) => {
-  parentPort?.postMessage(replyTo(call));
+const shared = workerData as Int32Array;
+Atomics.store(shared, sharedSlots.threadId, ownThreadId());
+
+parentPort?.on("message", (call: SentCall) => {
+  const { number, connectionsCountMax } = call;
+  if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
+  const reply = replyTo(call);
+  const surplusPaths = connections.trim(connectionsCountMax);
+  parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths });
 });

@@ -1,0 +1,153 @@
+/**
+ * Spreads the calls of all copies over some threads. If a call stalls, the other copies move to
+ * another thread, so that one hanging file blocks only its own copy.
+ */
+import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
+import type { Call, Reply } from "./calls.js";
+import { type Job, Thread, type ThreadDeps } from "./thread.js";
+
+export interface PoolOptions {
+  readonly threadsCount: number;
+  /** If true, the calls for one database run in their order, and normally in the same thread. */
+  readonly isOrdered: boolean;
+  /** For all threads of the pool together. */
+  readonly connectionsCountMax: () => number;
+  /** Called when a thread has closed a database to stay within its limits. */
+  readonly onClosed: (path: string) => void;
+}
+
+export class ThreadPool {
+  readonly #options: PoolOptions;
+  readonly #threads: Thread[] = [];
+  /** By path: the threads that may have the database open. */
+  readonly #users = new Map<string, Set<Thread>>();
+  /** By path, in an ordered pool. */
+  readonly #assigned = new Map<string, Thread>();
+  #timer: NodeJS.Timeout | undefined;
+  #turnsCount = 0;
+
+  constructor(options: PoolOptions) {
+    this.#options = options;
+    while (this.#threads.length < options.threadsCount) this.#addThread();
+  }
+
+  get hasCalls(): boolean {
+    return this.#threads.some(({ callsCount }) => callsCount > 0);
+  }
+
+  call(call: Call): Promise<Reply> {
+    return new Promise((resolve) => {
+      this.#dispatch({ ...call, resolve });
+    });
+  }
+
+  isOpen(path: string): boolean {
+    return this.#users.has(path);
+  }
+
+  isStalled(path: string): boolean {
+    return this.#threads.some((thread) => thread.isStalled && thread.hasWorkFor(path));
+  }
+
+  /** Closes the database in each thread, after the earlier calls. Never throws. */
+  async release(path: string): Promise<void> {
+    // One at a time, so that the last connection removes the write-ahead log.
+    for (const thread of this.#threads) {
+      if (this.#users.get(path)?.has(thread) === true) await this.#releaseIn(thread, path);
+    }
+  }
+
+  /** Must follow the last call for a database. */
+  forget(path: string): void {
+    this.#assigned.delete(path);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.stop()));
+  }
+
+  #addThread(): Thread {
+    const { connectionsCountMax, onClosed } = this.#options;
+    const deps: ThreadDeps = {
+      connectionsCountMax: () => Math.ceil(connectionsCountMax() / this.#threads.length),
+      onSurplus: (thread, path) => {
+        const report = (): void => {
+          onClosed(path);
+        };
+        this.#releaseIn(thread, path).then(report, report);
+      },
+    };
+    const thread = new Thread(deps);
+    this.#threads.push(thread);
+    return thread;
+  }
+
+  #releaseIn(thread: Thread, path: string): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        const users = this.#users.get(path);
+        if (!thread.hasWorkFor(path)) users?.delete(thread);
+        if (users?.size === 0) this.#users.delete(path);
+        resolve();
+      };
+      this.#add(thread, { name: "release", path, rest: [], resolve: end });
+    });
+  }
+
+  #dispatch(job: Job): void {
+    const { path } = job;
+    const thread = this.#threadFor(path);
+    if (this.#options.isOrdered) this.#assigned.set(path, thread);
+    this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
+    this.#add(thread, job);
+  }
+
+  #add(thread: Thread, job: Job): void {
+    thread.add(job);
+    this.#timer ??= setInterval(() => {
+      this.#check();
+    }, threadCheckMs).unref();
+  }
+
+  #threadFor(path: string): Thread {
+    const { isOrdered, threadsCount } = this.#options;
+    const threads = this.#threads;
+    const blocked = threads.find((thread) => thread.isStalled && thread.hasWorkFor(path));
+    const assigned = this.#assigned.get(path);
+    if (blocked !== undefined) return blocked;
+    if (assigned?.isStalled === false) return assigned;
+    const running = threads.filter(({ isStalled }) => !isStalled);
+    if (running.length === 0) {
+      const mayGrow = threads.length < threadsCount + spareThreadsCountMax;
+      return mayGrow ? this.#addThread() : (assigned ?? leastBusy(threads));
+    }
+    this.#turnsCount += 1;
+    return (
+      (isOrdered ? running[this.#turnsCount % running.length] : undefined) ?? leastBusy(running)
+    );
+  }
+
+  #check(): void {
+    for (const thread of this.#threads) thread.check();
+    for (const thread of this.#threads.filter(({ isStalled }) => isStalled)) this.#relieve(thread);
+    if (this.hasCalls) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #relieve(thread: Thread): void {
+    for (const job of thread.takeBack()) {
+      if (job.name !== "release") this.#dispatch(job);
+      else if (thread.hasWorkFor(job.path)) thread.add(job);
+      else {
+        // The connection is idle, and closes before the thread uses this path again.
+        thread.add({ ...job, resolve: () => undefined });
+        job.resolve({ result: undefined });
+      }
+    }
+  }
+}
+
+function leastBusy(threads: readonly Thread[]): Thread {
+  return threads.reduce((one, other) => (other.callsCount < one.callsCount ? other : one));
+}
