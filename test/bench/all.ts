@@ -10,6 +10,7 @@ import { benchHandOver } from "./hand-over.js";
 import { Lifetime } from "./lifetime.js";
 import { machineLoad } from "./machine.js";
 import { benchMemory } from "./memory.js";
+import { benchNodeMemory } from "./node-memory.js";
 import { benchOrders } from "./orders.js";
 import { benchPlan } from "./plan.js";
 import { baselineFolder } from "./programs.js";
@@ -45,6 +46,7 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
       ...clusters,
       { title: "hand-over", run: benchHandOver, roundsFactor: 4 },
       { title: "documents", run: benchDocuments, roundsFactor: 1 },
+      { title: "memory of a data node", run: benchNodeMemory, roundsFactor: 1 },
       run.isQuick ? scale : planner,
       { title: "simulator", run: benchSimulator, roundsFactor: 1 },
     ];

@@ -20,6 +20,7 @@ import { Lifetime } from "./lifetime.js";
 import { machineFacts, machineLoad } from "./machine.js";
 import { benchMemory } from "./memory.js";
 import { benchNodeCalls } from "./node-calls.js";
+import { benchNodeMemory } from "./node-memory.js";
 import { benchOrders } from "./orders.js";
 import { benchPlan } from "./plan.js";
 import { baselineFolder } from "./programs.js";
@@ -52,6 +53,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
+  ["node-memory", { run: benchNodeMemory, defaultRounds: 1 }],
   ["growth", { run: benchGrowth, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],
   ["tls", { run: benchTls, defaultRounds: 5 }],
