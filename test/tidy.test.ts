@@ -147,7 +147,7 @@ describe("commands in messages", () => {
     `quidditch-admin (${adminGroups})`,
     `(?<=^|: )(${adminVerbs.join("|")})`,
     ...["chmod", "chown", "helm upgrade", "journalctl", "kubectl (-n|apply|create|delete)"],
-    ...["openssl", "runuser", "systemctl"],
+    ...["openssl", "runuser", "systemctl", "--node(?= )", "--set(?= )"],
   ];
   /** Matches a text that ends where a command has its next argument. */
   const openCommand = new RegExp(`(${starts.join("|")})( [\\w=:/-]+)*[ =]$`);

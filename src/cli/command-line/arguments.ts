@@ -6,6 +6,7 @@ import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 import type { FatalError } from "../../base/errors.js";
 import { nearestKey } from "../../base/edit-distance.js";
+import { commandLine } from "../../base/text.js";
 import {
   callOf,
   CommandLine,
@@ -187,9 +188,9 @@ function checkDashes(command: Command, operands: readonly string[], args: readon
 
 function surplusHint(word: string, command: Command, flags: Flags): string {
   if (!command.flags.includes("set")) return "";
-  if (word.includes("=")) return `, perhaps --set ${word}`;
+  if (word.includes("=")) return commandLine`, perhaps --set ${word}`;
   const key = flags.get("set")?.find((text) => !text.includes("=") || text.endsWith("="));
-  return key === undefined ? "" : `, perhaps --set ${key.replace(/=$/, "")}=${word}`;
+  return key === undefined ? "" : commandLine`, perhaps --set ${key.replace(/=$/, "")}=${word}`;
 }
 
 /** Names that users know from other tools, with the group to suggest instead. */

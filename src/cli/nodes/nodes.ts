@@ -33,7 +33,7 @@ import {
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
-import { commandFor, commandLine, shellWord } from "../../base/text.js";
+import { commandFor, shellWord } from "../../base/text.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { LastCopy__Output } from "../../generated/quidditch/master/LastCopy.js";
 import type { DrainProgress__Output } from "../../generated/quidditch/master/DrainProgress.js";
@@ -91,7 +91,7 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
   }
   context.terminal.interruptNote =
     `the ${intent} continues. To see its progress: ${commandFor("quidditch-admin node intents", nodeId)}. ` +
-    commandLine`To cancel it: quidditch-admin node undrain ${nodeId}`;
+    commandFor("To cancel it: quidditch-admin node undrain", nodeId);
   say(sentence, context);
   await followDrain(command, context);
 }

@@ -95,7 +95,7 @@ function locateSingleCopy(
   if (node === undefined) {
     const problem =
       `${where} is on node ${nodeId}, which has left the Go master. Start the node, or add its address: ` +
-      `--node ${nodeId}=HOST:PORT`;
+      commandLine`--node ${nodeId}=HOST:PORT`;
     return { problem };
   }
   if (node.action === "refused") {
@@ -194,14 +194,14 @@ async function planNode(node: GoNode, sources: NodeSources): Promise<PlannedNode
   if (at === undefined) {
     const problem =
       `node ${nodeId} did not register a usable address on the Go master. Add it: ` +
-      `--node ${nodeId}=HOST:${String(port)}`;
+      commandLine`--node ${nodeId}=HOST:${String(port)}`;
     return { nodeId, at, shown: undefined, action: "refused", problem };
   }
   const shown = await sources.dataNodes.show(at);
   if (shown !== undefined && shown.nodeId !== nodeId) {
     const problem =
       `node ${shown.nodeId} answers at ${hostPortText(at)}, not ${nodeId}. Add the correct address: ` +
-      `--node ${nodeId}=HOST:PORT`;
+      commandLine`--node ${nodeId}=HOST:PORT`;
     return { nodeId, at, shown: undefined, action: "refused", problem };
   }
   const known = sources.ours.get(nodeId);
