@@ -52,7 +52,7 @@ export class DashboardScene {
     const ports = await freePorts(Object.keys(nodes).length);
     for (const [position, [nodeId, flags]] of Object.entries(nodes).entries()) {
       const port = ports[position] ?? 0;
-      const process = this.cluster.addNode(nodeId, port, ["--disk-bytes", "100gb", ...flags]);
+      const process = this.cluster.addDevnode(nodeId, port, ["--disk-bytes", "100gb", ...flags]);
       this.#nodes.set(nodeId, { process, port });
     }
     await eventually(

@@ -1,5 +1,5 @@
 /**
- * Placement and movement of copies, with a real master and reference data nodes: node restarts, a
+ * Placement and movement of copies, with a real master and real data nodes: node restarts, a
  * drain, and a zone that is lost and returns.
  */
 import { join } from "node:path";
@@ -13,12 +13,15 @@ import type { ClusterStateResponse__Output } from "../../src/generated/quidditch
 import type { MoveEntry__Output } from "../../src/generated/quidditch/master/MoveEntry.js";
 import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
 import type { WatchDrainResponse__Output } from "../../src/generated/quidditch/master/WatchDrainResponse.js";
+import { shardOf } from "../../src/node-library/routing/routing.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
+import { idsFrom } from "../support/node/cluster-requests.js";
+import { NodeCluster, untilReady } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
+import { eventually, type ManagedProcess } from "../support/processes.js";
+import { expectOnEachCopy, writeDocuments } from "../support/written-documents.js";
 
 const closing: (() => Promise<void>)[] = [];
 
@@ -36,7 +39,7 @@ interface Started {
   readonly asked: MasterClient;
   readonly admin: AllocationClient;
   readonly nodes: ReadonlyMap<string, ManagedProcess>;
-  readonly ports: ReadonlyMap<string, number>;
+  readonly withNodes: NodeCluster;
 }
 
 /** One master and a data node n1, n2, ... for each list of arguments, all registered. */
@@ -51,20 +54,18 @@ async function start(argsOfNodes: readonly (readonly string[])[]): Promise<Start
     await cluster.close();
   });
   await eventually("a leader", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
-  const free = await freePorts(argsOfNodes.length);
+  await cluster.ignoreDiskUsage();
+  const withNodes = new NodeCluster(cluster);
   const nodes = new Map<string, ManagedProcess>();
-  const ports = new Map<string, number>();
   for (const [at, args] of argsOfNodes.entries()) {
-    const nodeId = `n${String(at + 1)}`;
-    const port = free[at] ?? 0;
-    // Copies are placed by a disk of the node's own, not by whatever else fills the machine's.
-    nodes.set(nodeId, cluster.addNode(nodeId, port, ["--disk-bytes", "100gb", ...args]));
-    ports.set(nodeId, port);
+    const node = await withNodes.launch(`n${String(at + 1)}`, args);
+    nodes.set(node.nodeId, node.process);
   }
+  await Promise.all(withNodes.nodes.map(untilReady));
   await eventually("all nodes are healthy", async () =>
     healthyCount(await asked.state()) === nodes.size ? true : undefined,
   );
-  return { cluster, asked, admin, nodes, ports };
+  return { cluster, asked, admin, nodes, withNodes };
 }
 
 function healthyCount(state: ClusterStateResponse__Output): number {
@@ -118,34 +119,17 @@ function isMove({ event }: MoveEntry__Output): boolean {
   return event === "relocating" || event === "moved";
 }
 
-/** Writes three documents into each shard through its primary. */
-async function writeDocuments(started: Started): Promise<Map<string, string[]>> {
-  const written = new Map<string, string[]>();
-  for (const { key, shard_id: shard, allocation } of shardsOf(await started.asked.state())) {
-    const client = new DocumentClient(started.ports.get(allocation?.node_id ?? "") ?? 0);
-    const ids = [0, 1, 2].map((n) => `doc-${String(shard)}-${String(n)}`);
-    // A node rejects writes until it knows that its copy is the primary, so the client retries.
-    for (const id of ids) {
-      await eventually(`${key} takes ${id}`, () => client.put(indexOf(key), shard, id));
-    }
-    client.close();
-    written.set(key, ids);
-  }
-  return written;
-}
-
 function indexOf(key: string): string {
   return key.slice(0, key.indexOf("/"));
 }
 
-async function expectReadable(started: Started, written: Map<string, string[]>): Promise<void> {
-  for (const { key, shard_id: shard, copies } of shardsOf(await started.asked.state())) {
-    for (const copy of copies) {
-      const client = new DocumentClient(started.ports.get(copy.node_id) ?? 0);
-      expect((await client.list(indexOf(key), shard)).sort()).toEqual(written.get(key));
-      client.close();
-    }
-  }
+/** Writes the same number of documents into each shard, so that all shards have the same size. */
+async function fillEvenly(started: Started, index: string, shardsCount: number): Promise<string[]> {
+  const byShard = Map.groupBy(idsFrom(0, 50 * shardsCount), (id) => shardOf(id, shardsCount));
+  const ids = [...byShard.values()].flatMap((ofShard) => ofShard.slice(0, 10));
+  const padding = " ".repeat(100_000);
+  await writeDocuments(started.withNodes.node(), index, ids, () => ({ padding }));
+  return ids;
 }
 
 /** Waits until the leader moves nothing any more; it leaves new indices alone for 3 s. */
@@ -170,7 +154,7 @@ describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
     await asked.createIndex("docs", { shards: 10, replicas: 1 });
     // Otherwise, moves for the first balance would count as results of the restarts.
     const before = await even(started);
-    const written = await writeDocuments(started);
+    const written = { docs: await writeDocuments(started.withNodes.node(), "docs") };
     for (const [at, nodeId] of [...started.nodes.keys()].entries()) {
       const node = nodeOf(started, nodeId);
       // Alternates between a crash and a graceful stop.
@@ -192,8 +176,8 @@ describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
     for (const { event, index_name: index, shard_id: shard, to_node: to } of moves) {
       if (event === "assigned") expect(places[`${index}/${String(shard)}`]).toContain(to);
     }
-    await expectReadable(started, written);
-  }, 60_000);
+    await expectOnEachCopy(started.withNodes, written);
+  }, 180_000);
 });
 
 /** A drain measures its progress in the bytes that were reported when it started. */
@@ -203,7 +187,7 @@ function sizesKnown({ cluster }: Started): Promise<true> {
     const rows = (await (await fetch(url)).json()) as readonly { readonly store: string | null }[];
     return rows.every(({ store }) => Number(store) >= 1_000_000) || undefined;
   };
-  return eventually("the leader knows the size of each copy", areKnown, 30_000);
+  return eventually("the leader knows the size of each copy", areKnown, 90_000);
 }
 
 interface Sample {
@@ -239,14 +223,17 @@ async function sampleDrain(
 // Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
 describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
   it("moves all shards, unreplicated ones first, even if the client disconnects", async () => {
-    const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
+    const args = ["--recovery-bytes-per-sec", "400KiB"];
     const started = await start(Array.from({ length: 6 }, () => args));
     const { asked, admin } = started;
     await asked.createIndex("pairs", { shards: 18, replicas: 1 });
     await asked.createIndex("solos", { shards: 12, replicas: 0 });
     await settled(asked);
     const before = await even(started);
-    const written = await writeDocuments(started);
+    const written = {
+      pairs: await fillEvenly(started, "pairs", 18),
+      solos: await fillEvenly(started, "solos", 12),
+    };
     await sizesKnown(started);
     const atStart = countOn(before, "n3");
     expect(atStart).toBeGreaterThanOrEqual(6);
@@ -292,9 +279,9 @@ describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
     const versionsOf = (index: string): number[] =>
       left.filter((move) => move.index_name === index).map((move) => move.cluster_version);
     expect(Math.max(...versionsOf("solos"))).toBeLessThanOrEqual(Math.min(...versionsOf("pairs")));
-    expect(moves.filter(({ event }) => event === "relocating")).toHaveLength(atStart);
-    await expectReadable(started, written);
-  }, 90_000);
+    expect(moves.filter(({ event }) => event === "relocating")).toEqual(left);
+    await expectOnEachCopy(started.withNodes, written);
+  }, 240_000);
 });
 
 describe("forced allocation awareness with three zones", () => {
@@ -309,7 +296,7 @@ describe("forced allocation awareness with three zones", () => {
     });
     await asked.createIndex("docs", { shards: 6, replicas: 2, delayedTimeoutMs: 500 });
     const before = await even(started);
-    const written = await writeDocuments(started);
+    const written = { docs: await writeDocuments(started.withNodes.node(), "docs") };
 
     await Promise.all(["n3", "n6"].map((nodeId) => nodeOf(started, nodeId).kill()));
     const lost = await eventually("the zone is gone and its copies are given up", async () => {
@@ -335,8 +322,8 @@ describe("forced allocation awareness with three zones", () => {
       expect({ key, zonesOf }).toEqual({ key, zonesOf: ["a", "b", "c"] });
     }
     expect(before.version).toBeLessThan(baseline);
-    await expectReadable(started, written);
-  }, 90_000);
+    await expectOnEachCopy(started.withNodes, written);
+  }, 240_000);
 });
 
 describe("a fleet of 200 data nodes", () => {

@@ -1,10 +1,11 @@
 /**
- * The commands of docs/backup.md on three real masters and two reference data nodes under
+ * The commands of docs/backup.md on three real masters and two data nodes under
  * continuous writes: a backup, the loss of all masters, and the restore.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { crc32 } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { openBackup } from "../../src/cluster/backup/backup-reader.js";
@@ -15,16 +16,16 @@ import type { NodeRecord } from "../../src/state/model/model.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { DocumentClient } from "../support/document-client.js";
+import { NodeCluster, send, type StartedNode } from "../support/node/node-cluster.js";
 import { runBlock, type BlockOutput, type BlockOptions } from "../support/page-commands.js";
-import { ProcessCluster } from "../support/process-cluster.js";
+import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
+import { expectOnEachCopy, searchIds, writeDocuments } from "../support/written-documents.js";
 
 const page = "docs/backup.md";
-const shards = [0, 1];
 
 let cluster: ProcessCluster;
-let clients: readonly DocumentClient[] = [];
+let nodes: NodeCluster;
 let load: MixedLoad | undefined;
 let backups = "";
 let name = "";
@@ -37,15 +38,15 @@ runuser() { [ "$1 $2 $3" = "-u quidditch --" ]; shift 3; "$@"; }
 
 /** Writes documents and changes the state without a pause. */
 class MixedLoad {
-  /** Acknowledged documents, by shard. */
-  readonly written: readonly (readonly string[])[] = shards.map(() => []);
+  /** IDs of the acknowledged documents. */
+  readonly written: string[] = [];
   readonly #over: Promise<unknown>;
   #templates = true;
   #isOver = false;
 
   constructor(urlOfMaster: string) {
     this.#over = Promise.all([
-      ...shards.map((shard) => this.#write(shard)),
+      ...nodes.nodes.map((node) => this.#write(node)),
       this.#changeState(urlOfMaster),
     ]);
   }
@@ -60,16 +61,11 @@ class MixedLoad {
     await this.#over;
   }
 
-  async #write(shard: number): Promise<void> {
-    const written = this.written[shard] as string[];
+  async #write(node: StartedNode): Promise<void> {
     for (let n = 0; !this.#isOver; n += 1) {
-      const id = `d${String(n)}`;
-      // Only the primary accepts it.
-      const tries = clients.map((one) => one.put("books", shard, id));
-      await Promise.any(tries).then(
-        () => written.push(id),
-        () => undefined,
-      );
+      const id = `${node.nodeId}-${String(n)}`;
+      const { status } = await send(node, `PUT /books/_doc/${id}`, { title: id });
+      if (status === 201) this.written.push(id);
       await pause(20);
     }
   }
@@ -137,11 +133,8 @@ async function hashOf(file: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.create();
-  cluster.startAll();
-  const ports = await freePorts(2);
-  for (const [at, port] of ports.entries()) cluster.addNode(`n${String(at + 1)}`, port);
-  clients = ports.map((port) => new DocumentClient(port));
+  nodes = await NodeCluster.start(3, 2);
+  cluster = nodes.masters;
   const make = ["index", "create", "books", "--shards", "2", "--replicas", "1"] as const;
   await eventually(
     "an index is there",
@@ -153,6 +146,8 @@ beforeAll(async () => {
     60_000,
   );
   await untilGreen();
+  // The mapping must not change after the backup, because a test compares both states.
+  await writeDocuments(nodes.node(), "books");
   load = new MixedLoad(`http://localhost:${String(cluster.config(0).httpPort)}`);
   backups = join(cluster.directory, "backups");
   mkdirSync(backups);
@@ -160,7 +155,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await load?.stop();
-  for (const one of clients) one.close();
   await cluster.close();
 });
 
@@ -206,12 +200,10 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     const third = await runAdmin("backup", "create", again, "--endpoint", cluster.grpcAddress(2));
     expect(third).toMatchObject({ code: 0 });
     expect(await hashOf(again)).toBe(await hashOf(join(backups, name)));
-    for (const shard of shards) {
-      const written = load?.written[shard] ?? [];
-      expect(written.length).toBeGreaterThan(20);
-      for (const one of clients) {
-        expect(await one.list("books", shard)).toEqual(expect.arrayContaining([...written]));
-      }
+    const written = load?.written ?? [];
+    expect(written.length).toBeGreaterThan(40);
+    for (const node of nodes.nodes) {
+      expect(await searchIds(node, "books")).toEqual(expect.arrayContaining(written));
     }
   });
 
@@ -220,11 +212,12 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
     for (const folder of readdirSync(join(late, "shards"))) {
       const file = join(late, "shards", folder, "shard.json");
-      const record = JSON.parse(readFileSync(file, "utf8")) as object;
-      writeFileSync(file, JSON.stringify({ ...record, allocationId: `late-${folder.slice(-1)}` }));
+      const stored = JSON.parse(readFileSync(file, "utf8")) as { readonly record: object };
+      const record = { ...stored.record, allocationId: `late-${folder.slice(-1)}` };
+      writeFileSync(file, JSON.stringify({ record, checksum: crc32(JSON.stringify(record)) }));
     }
-    const [port = 0] = await freePorts(1);
-    cluster.addNode("data-3", port);
+    const ids = await searchIds(nodes.node(), "books");
+    await nodes.launch("data-3");
     const endpoint = cluster.grpcAddress(0);
     await eventually(
       "somebody tells of it",
@@ -244,6 +237,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     await untilGreen();
     const { stdout: shown } = await runAdmin("index", "show", "books", "--endpoint", endpoint);
     expect(shown).toMatch(/^ +0 +primary +started +data-3/m);
+    await expectOnEachCopy(nodes, { books: ids });
   });
 });
 

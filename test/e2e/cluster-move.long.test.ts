@@ -12,8 +12,8 @@ import { afterEach, expect, it } from "vitest";
 import { assertDefined } from "../../src/base/assert.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
-import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
+import { NodeCluster, type StartedNode } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import {
   adminProgram,
@@ -22,6 +22,7 @@ import {
   ManagedProcess,
   masterProgram,
 } from "../support/processes.js";
+import { searchIds, writeDocuments } from "../support/written-documents.js";
 
 /** Time limit for a busy machine. A step normally takes a few seconds. */
 const patienceMs = 60_000;
@@ -130,16 +131,16 @@ async function gapOf(
 
 /** Data nodes that a test moves from one master to the next, and what they hold. */
 class MovedDataNodes {
-  readonly #ports: ReadonlyMap<string, number>;
+  readonly #node: StartedNode;
 
-  constructor(ports: ReadonlyMap<string, number>) {
-    this.#ports = ports;
+  constructor(node: StartedNode) {
+    this.#node = node;
   }
 
   /** Creates an index there, waits until all its copies have started, and writes into it. */
   async write(master: MasterClient, index: string): Promise<void> {
     await master.createIndex(index, { shards: 2, replicas: 1 });
-    const shards = await eventually(
+    await eventually(
       `the data nodes hold ${index}`,
       async () => {
         const { routing_table: table, nodes } = await master.state();
@@ -150,32 +151,11 @@ class MovedDataNodes {
       },
       patienceMs,
     );
-    for (const { shard_id: shard, allocation } of shards) {
-      const node = this.#client(allocation?.node_id);
-      // The node learns that its copy is the primary a moment after the master's clients.
-      await eventually("the primary accepts a document", () =>
-        node.put(index, shard, `${index}-${String(shard)}`),
-      );
-      node.close();
-    }
+    await writeDocuments(this.#node, index, [`${index}-0`, `${index}-1`]);
   }
 
-  /** Reads the written data from the location that a master reports. */
-  async read(master: MasterClient, index: string): Promise<string[]> {
-    const { routing_table: table } = await master.state();
-    const found: string[] = [];
-    for (const { shard_id: shard, allocation } of Object.values(
-      table?.indices[index]?.shards ?? {},
-    )) {
-      const node = this.#client(allocation?.node_id);
-      found.push(...(await node.list(index, shard)));
-      node.close();
-    }
-    return found.sort();
-  }
-
-  #client(nodeId = ""): DocumentClient {
-    return new DocumentClient(assertDefined(this.#ports.get(nodeId), "a node holds the shard"));
+  read(index: string): Promise<string[]> {
+    return searchIds(this.#node, index);
   }
 }
 
@@ -237,17 +217,15 @@ it.skipIf(apiServerSkipReason !== undefined)(
       client.close();
     });
     await eventually("a leader", () => client.state("CONSISTENCY_LINEARIZABLE", 2000), patienceMs);
-    const nodePorts = await freePorts(2);
+    const nodes = new NodeCluster(cluster);
     const masters = ["--master", [old, ...addresses].join(",")];
-    for (const [n, port] of nodePorts.entries()) cluster.addNode(`n${String(n)}`, port, masters);
+    for (const nodeId of ["n0", "n1"]) await nodes.launch(nodeId, masters);
     await eventually(
       "both nodes are there",
       async () => ((await client.state()).nodes.length === 2 ? true : undefined),
       patienceMs,
     );
-    const documents = new MovedDataNodes(
-      new Map(nodePorts.map((port, n) => [`n${String(n)}`, port] as const)),
-    );
+    const documents = new MovedDataNodes(nodes.node());
     await documents.write(client, "books");
     const load = new MoveLoad([old, ...addresses]);
     closing.push(() => load.stop());
@@ -283,7 +261,7 @@ it.skipIf(apiServerSkipReason !== undefined)(
     }
 
     await documents.write(kubernetes, "films");
-    expect(await documents.read(kubernetes, "books")).toEqual(["books-0", "books-1"]);
+    expect(await documents.read("books")).toEqual(["books-0", "books-1"]);
 
     const returning = adminWith(onText, there, ["cluster", "move", "--to", "raft"]);
     await eventually("it waits", () => copied.includes("waiting until") || undefined, patienceMs);
@@ -298,7 +276,7 @@ it.skipIf(apiServerSkipReason !== undefined)(
     const gapBack = await gapOf(load, partsOf([newcomer], "taken-over")[0]);
     await documents.write(raft, "songs");
     for (const index of ["books", "films"]) {
-      expect(await documents.read(raft, index)).toEqual([`${index}-0`, `${index}-1`]);
+      expect(await documents.read(index)).toEqual([`${index}-0`, `${index}-1`]);
     }
     await load.stop();
     await expect(kubernetes.state()).rejects.toThrow("UNAVAILABLE: the cluster has moved");

@@ -1,6 +1,6 @@
 /**
- * Real masters and real reference data nodes: placement, promotion, recovery, return. Go mode is
- * the reference node behaving exactly like the existing Go data node.
+ * Real masters and `quidditch-devnode`: placement, promotion, recovery, return. In Go mode, the
+ * devnode behaves exactly like the existing Go data node.
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ async function start(count: number, extraArgs: readonly string[] = []): Promise<
   client = asked;
   await eventually("a leader", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
   const ports = await freePorts(count);
-  const nodes = ports.map((port, i) => made.addNode(`n${String(i + 1)}`, port, extraArgs));
+  const nodes = ports.map((port, i) => made.addDevnode(`n${String(i + 1)}`, port, extraArgs));
   await eventually("all nodes are healthy", async () => {
     const state = await asked.state();
     const healthy = state.nodes.filter((node) => node.status === "NODE_STATUS_HEALTHY");

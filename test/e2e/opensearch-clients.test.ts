@@ -33,9 +33,10 @@ beforeAll(async () => {
     () => master.state("CONSISTENCY_LINEARIZABLE", 2_000).then(() => true),
     40_000,
   );
+  await cluster.ignoreDiskUsage();
   const [one = 0, two = 0] = await freePorts(2);
-  cluster.addNode("n1", one, ["--disk-bytes", "100gb", "--zone", "a"]);
-  cluster.addNode("n2", two, ["--disk-bytes", "100gb", "--zone", "b"]);
+  cluster.addNode("n1", one, ["--zone", "a"]);
+  cluster.addNode("n2", two, ["--zone", "b"]);
   await eventually("two healthy nodes", async () => {
     const { nodes } = await master.state();
     const healthy = nodes.filter(({ status }) => status === "NODE_STATUS_HEALTHY");

@@ -35,8 +35,9 @@ beforeAll(async () => {
   urls = realUrls ?? cluster.configs.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   if (realUrls !== undefined) return;
   cluster.startAll();
+  await cluster.ignoreDiskUsage();
   for (const [at, port] of (await freePorts(2)).entries()) {
-    cluster.addNode(`n${String(at + 1)}`, port, ["--disk-bytes", "100gb"]);
+    cluster.addNode(`n${String(at + 1)}`, port);
   }
   const health = "/_cluster/health?wait_for_nodes=2&timeout=5s";
   await eventually("two data nodes", () => call("GET", health), 40_000);

@@ -1,4 +1,4 @@
-/** `node rollout` with real masters, reference data nodes and the real program. */
+/** `node rollout` with real masters, data nodes with documents, and the real program. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -12,15 +12,20 @@ import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
+import { idsFrom } from "../support/node/cluster-requests.js";
+import { NodeCluster } from "../support/node/node-cluster.js";
 import { runBlock } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { adminProgram, eventually, freePorts, type ManagedProcess } from "../support/processes.js";
+import { adminProgram, eventually, type ManagedProcess } from "../support/processes.js";
+import { expectOnEachCopy, writeDocuments } from "../support/written-documents.js";
 
 const patienceMs = 180_000;
 const zones = { n1: "a", n2: "b", n3: "c", n4: "a", n5: "b" };
 const nodeIds = Object.keys(zones);
 const nodes = new Map<string, ManagedProcess>();
 let cluster: ProcessCluster;
+let withNodes: NodeCluster;
+const written: string[] = [];
 let endpoints: string[];
 /** Restarts the node in the path of a request, like a service manager. */
 let manager: Server;
@@ -36,10 +41,6 @@ function admin(...args: readonly string[]): Promise<AdminRun> {
 /** Runs a command that is not under test in this process, which is much faster. */
 function read(...args: readonly string[]): Promise<AdminRun> {
   return runAdminInProcess(...endpoints, ...args);
-}
-
-function argsOf(nodeId: string): string[] {
-  return ["--disk-bytes", "100gb", "--zone", zones[nodeId as keyof typeof zones]];
 }
 
 async function restartNode(nodeId: string): Promise<void> {
@@ -66,9 +67,10 @@ beforeAll(async () => {
   cluster = await ProcessCluster.create();
   cluster.startAll();
   endpoints = [0, 1, 2].flatMap((at) => ["--endpoint", cluster.grpcAddress(at)]);
-  const ports = await freePorts(nodeIds.length);
-  for (const [at, nodeId] of nodeIds.entries()) {
-    nodes.set(nodeId, cluster.addNode(nodeId, ports[at] ?? 0, argsOf(nodeId)));
+  await cluster.ignoreDiskUsage();
+  withNodes = new NodeCluster(cluster);
+  for (const [nodeId, zone] of Object.entries(zones)) {
+    nodes.set(nodeId, (await withNodes.launch(nodeId, ["--zone", zone])).process);
   }
   manager = createServer((request, response) => {
     restartNode(request.url?.slice(1) ?? "").then(
@@ -87,6 +89,7 @@ beforeAll(async () => {
   await admin("settings", "set", "cluster.routing.allocation.awareness.attributes=zone");
   await admin("index", "create", "logs", "--shards", "5", "--replicas", "1");
   await says("green");
+  written.push(...(await writeDocuments(withNodes.node(), "logs")));
   // Without an announcement, copies would be rebuilt at once.
   const delay = "index.unassigned.node_left.delayed_timeout=0s";
   expect(await admin("index", "settings", "logs", delay)).toMatchObject({ code: 0 });
@@ -201,6 +204,12 @@ it(
 it(
   "the commands in docs/rollout.md and docs/upgrade.md restart every node once, zone by zone",
   async () => {
+    // Each restarted node must catch up with documents that were written in its absence.
+    beforeStart = async (nodeId) => {
+      const other = withNodes.node(zones[nodeId as keyof typeof zones] === "c" ? 0 : 2);
+      const ids = idsFrom(0, 10).map((id) => `${written.length}-${nodeId}-${id}`);
+      written.push(...(await writeDocuments(other, "logs", ids)));
+    };
     const all = [0, 1, 2].map((at) => cluster.grpcAddress(at)).join(",");
     const how = { variables: { QUIDDITCH_ADMIN_ENDPOINT: all }, timeoutMs: patienceMs / 2 };
     const replaced = { "ssh {host} sudo systemctl restart quidditch-node": `${restart} {node}` };
@@ -213,6 +222,7 @@ it(
     const before = `ansible-playbook() { ${restart} \${3//,/ }; }`;
     await runBlock("docs/rollout.md", "ansible-playbook", { ...how, before });
     expect(restarted).toEqual(["n1", "n4", "n2", "n5", "n3"]);
+    await expectOnEachCopy(withNodes, { logs: written });
   },
   patienceMs,
 );

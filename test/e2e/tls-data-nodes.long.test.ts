@@ -65,7 +65,7 @@ class Cluster {
     const ports = await freePorts(nodeIds.length);
     for (const [at, nodeId] of nodeIds.entries()) {
       cluster.ports.set(nodeId, ports[at] ?? 0);
-      cluster.#nodes.push(processes.addNode(nodeId, ports[at] ?? 0));
+      cluster.#nodes.push(processes.addDevnode(nodeId, ports[at] ?? 0));
     }
     return cluster;
   }

@@ -197,7 +197,7 @@ it(
     ends.push(() => {
       client.close();
     });
-    if (goNodes === undefined) cluster.addNode("data-1", dataPort, ["--mode", "go"]);
+    if (goNodes === undefined) cluster.addDevnode("data-1", dataPort, ["--mode", "go"]);
     else {
       const more = { metrics_port: ports[0], master_addr: cluster.grpcAddress(0) };
       startGo(cluster, "go-data", "data-1", { grpc_port: dataPort, ...more });

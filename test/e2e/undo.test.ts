@@ -11,8 +11,11 @@ import {
   waitForLeader,
   prepareMasters,
 } from "../support/masters.js";
+import { idsFrom } from "../support/node/cluster-requests.js";
+import { NodeCluster, untilReady } from "../support/node/node-cluster.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
+import { expectOnEachCopy, searchIds, writeDocuments } from "../support/written-documents.js";
 
 afterEach(closeMasters);
 
@@ -37,44 +40,26 @@ async function http(
   return { status: response.status, body: await response.json() };
 }
 
-/** Starts three masters and a data node for each list of arguments. */
-async function start(
-  ...argsOfNodes: readonly (readonly string[])[]
-): Promise<{ readonly cluster: ProcessCluster; readonly nodes: readonly DocumentClient[] }> {
+async function start(): Promise<ProcessCluster> {
   const cluster = await prepareMasters();
   cluster.startAll();
   await waitForLeader(cluster);
-  const ports = await freePorts(argsOfNodes.length);
-  const nodes = ports.map((port, at) => {
-    cluster.addNode(`n${String(at + 1)}`, port, argsOfNodes[at]);
-    const documents = new DocumentClient(port);
-    onTestFinished(() => {
-      documents.close();
-    });
-    return documents;
-  });
-  const isJoined = async (): Promise<true | undefined> =>
-    (await client(0).state()).nodes.length === nodes.length || undefined;
-  await eventually("all nodes have registered", isJoined);
-  return { cluster, nodes };
-}
-
-function put(nodes: readonly DocumentClient[], shard: number, id: string): Promise<unknown> {
-  return eventually(`a primary accepts ${id}`, () =>
-    Promise.any(nodes.map((node) => node.put("logs", shard, id))),
-  );
+  return cluster;
 }
 
 describe("a deleted index", () => {
   it("can be restored with its documents and settings after all masters restart", async () => {
-    const { cluster, nodes } = await start(["--disk-bytes", "100gb"], ["--disk-bytes", "100gb"]);
+    const cluster = await start();
+    await cluster.ignoreDiskUsage();
+    const nodes = new NodeCluster(cluster);
+    for (const nodeId of ["n1", "n2"]) await nodes.launch(nodeId);
+    await Promise.all(nodes.nodes.map(untilReady));
     await http(cluster, "PUT /logs?wait_for_active_shards=all", {
       settings: { number_of_shards: 2, refresh_interval: "7s", "blocks.delete": true },
       mappings: { properties: { title: { type: "text" } } },
       aliases: { errors: { filter: { term: { level: "error" } }, is_write_index: true } },
     });
-    const ids = ["a", "b", "c"];
-    for (const shard of [0, 1]) for (const id of ids) await put(nodes, shard, id);
+    const ids = await writeDocuments(nodes.node(), "logs");
     expect((await http(cluster, "DELETE /logs")).status).toBe(403);
     expect(await admin(cluster, "index delete logs")).toMatch(/^status 1: .*protected from/);
     await admin(cluster, "index settings logs blocks.delete=false");
@@ -90,16 +75,15 @@ describe("a deleted index", () => {
     });
     expect(await admin(cluster, "index undelete logs")).toMatch(/^restored index logs, deleted at/);
     expect(await http(cluster, "GET /logs")).toEqual(before);
-    for (const shard of [0, 1]) {
-      await put(nodes, shard, "d");
-      for (const node of nodes) expect(await node.list("logs", shard)).toEqual([...ids, "d"]);
-    }
+    expect(await searchIds(nodes.node(1), "logs")).toEqual(ids);
+    const laterIds = await writeDocuments(nodes.node(), "logs", idsFrom(ids.length, 10));
     await http(cluster, "DELETE /logs");
     expect((await http(cluster, "POST /logs/_undelete")).body).toMatchObject({
       acknowledged: true,
     });
     expect((await http(cluster, "POST /logs/_undelete")).status).toBe(404);
     await waitUntilConverged(cluster, all);
+    await expectOnEachCopy(nodes, { logs: [...ids, ...laterIds] });
   }, 90_000);
 
   // Faster: unit/data-nodes/deleted-indices
@@ -107,9 +91,16 @@ describe("a deleted index", () => {
     "is permanently removed before its retention ends if a node's disk is nearly full",
     async () => {
       const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
-      const { cluster, nodes } = await start(disk);
+      const cluster = await start();
+      const [port = 0] = await freePorts(1);
+      cluster.addDevnode("n1", port, disk);
+      const node = new DocumentClient(port);
+      onTestFinished(() => {
+        node.close();
+      });
+      await eventually("the node has registered", async () => (await client(0).state()).nodes[0]);
       await admin(cluster, "index create logs --replicas 0");
-      await put(nodes, 0, "a");
+      await eventually("the primary accepts a document", () => node.put("logs", 0, "a"));
       const uses = (percent: number) => async (): Promise<true | undefined> => {
         const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
         return JSON.stringify(body).includes(`"${String(percent)}"`) || undefined;
@@ -126,7 +117,7 @@ describe("a deleted index", () => {
 // Faster: unit/data-nodes/expiry
 describe.runIf(runsSlowScenarios)("a change of a cluster setting", () => {
   it("is undone when it expires or when an operator runs 'settings revert'", async () => {
-    const { cluster } = await start();
+    const cluster = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);
     const settings = (): Promise<string> => admin(cluster, "settings get");

@@ -23,7 +23,7 @@ export async function startComparedCluster(
   const cluster = await ProcessCluster.create(1);
   cluster.startAll(masterArgs);
   for (const [position, port] of (await freePorts(dataNodesCount)).entries()) {
-    cluster.addNode(`n${String(position + 1)}`, port, ["--disk-bytes", "100gb"]);
+    cluster.addDevnode(`n${String(position + 1)}`, port, ["--disk-bytes", "100gb"]);
   }
   const url = `http://127.0.0.1:${String(cluster.config(0).httpPort)}`;
   await eventually("all data nodes are registered", async () => {

@@ -6,7 +6,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assertDefined } from "../../src/base/assert.js";
-import { devnodeProgram, freePorts, ManagedProcess, masterProgram } from "./processes.js";
+import {
+  devnodeProgram,
+  freePorts,
+  ManagedProcess,
+  masterProgram,
+  eventually,
+  nodeProgram,
+} from "./processes.js";
 
 const portsPerMaster = 3;
 
@@ -24,7 +31,7 @@ export class ProcessCluster {
   readonly masters: readonly ManagedProcess[];
   readonly #addedProcesses: ManagedProcess[] = [];
   /** Path of the executable that `addNode` starts. */
-  nodeProgram: string = devnodeProgram;
+  nodeProgram: string = nodeProgram;
 
   private constructor(
     directory: string,
@@ -100,15 +107,49 @@ export class ProcessCluster {
     return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
-  /** Starts a data node. The default program is the reference data node, quidditch-devnode. */
+  /** Starts a data node. By default, that is quidditch-node, with any free HTTP port. */
   addNode(nodeId: string, grpcPort: number, extraArgs: readonly string[] = []): ManagedProcess {
+    const needsPort = this.nodeProgram === nodeProgram && !extraArgs.includes("--http-port");
+    const args = [...(needsPort ? ["--http-port", "0"] : []), ...extraArgs];
+    return this.#startNode(this.nodeProgram, nodeId, grpcPort, args);
+  }
+
+  /** Starts quidditch-devnode, which can simulate disks, slow recoveries and Go nodes. */
+  addDevnode(nodeId: string, grpcPort: number, extraArgs: readonly string[] = []): ManagedProcess {
+    return this.#startNode(devnodeProgram, nodeId, grpcPort, extraArgs);
+  }
+
+  /** Turns off the disk limits, because quidditch-node reports the disk of the test machine. */
+  async ignoreDiskUsage(): Promise<void> {
+    const url = `http://127.0.0.1:${String(this.config(0).httpPort)}/_cluster/settings`;
+    const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
+    const headers = { "content-type": "application/json" };
+    const put = async (): Promise<true> => {
+      const response = await fetch(url, {
+        method: "PUT",
+        headers,
+        body: JSON.stringify({ persistent }),
+      });
+      const text = await response.text();
+      if (!response.ok) throw new Error(text);
+      return true;
+    };
+    await eventually("the leader accepts the settings", put, 60_000);
+  }
+
+  #startNode(
+    program: string,
+    nodeId: string,
+    grpcPort: number,
+    extraArgs: readonly string[],
+  ): ManagedProcess {
     const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
       ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(grpcPort)],
       ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],
     ];
     const logFile = join(this.directory, `${nodeId}.log`);
-    const node = new ManagedProcess(nodeId, { program: this.nodeProgram, args }, logFile);
+    const node = new ManagedProcess(nodeId, { program, args }, logFile);
     this.#addedProcesses.push(node);
     node.start();
     return node;

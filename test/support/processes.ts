@@ -11,6 +11,7 @@ import { logFaults } from "./log-lines.js";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 export const masterProgram: string = join(root, "dist/quidditch-master");
 export const adminProgram: string = join(root, "dist/quidditch-admin");
+export const nodeProgram: string = join(root, "dist/quidditch-node");
 export const devnodeProgram: string = join(root, "dist/quidditch-devnode");
 /** The PATH of started programs, so that they do not depend on the environment of the test. */
 export const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
