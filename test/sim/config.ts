@@ -26,6 +26,8 @@ export interface SwarmConfig {
   readonly dataNodesCount: number;
   /** Number of data nodes that behave like the Go node. They come first. */
   readonly goNodesCount: number;
+  /** True if the other data nodes run the devnode instead of the library. Absent: by the seed. */
+  readonly usesDevnode?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
   readonly appendEntriesCountMax: number;

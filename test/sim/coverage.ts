@@ -2,6 +2,7 @@
  * Events that a large batch must contain, because a batch proves nothing about events that never
  * happened. The names are those that the simulation passes to `Coverage.count`.
  */
+import { libraryPrimary } from "./data-nodes.js";
 import { type FaultKind, lossKinds } from "./fault-kinds.js";
 import { requiredOfJournals } from "./journal/journals.js";
 
@@ -45,6 +46,7 @@ export const seenAs: Readonly<Record<FaultKind, string>> = {
 
 /** Events around new indices that a batch of either mode must contain. */
 export const requiredOfNewIndices: readonly string[] = [
+  libraryPrimary,
   "replica created late",
   "empty replica started",
   "empty replica late",

@@ -1,5 +1,5 @@
 /**
- * All simulated data nodes: reference nodes, and nodes that behave like the Go node. Checks that in
+ * All simulated data nodes: those with all capabilities, and those like the Go node. Checks that in
  * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
 import type { CallResult, DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
@@ -20,6 +20,9 @@ import type { World } from "./world.js";
 /** Place of the first data node. The places of masters start at 0. */
 export const firstNodePlace = 100;
 
+/** Name of the event that shows that nodes of the library take part. */
+export const libraryPrimary = "primary of the library acts";
+
 /** Longest mean delay of an order to create a replica. */
 const replicaDelayMs = 2000;
 
@@ -32,6 +35,15 @@ export interface DataNodesDeps {
   readonly coverage: Coverage;
   readonly masters: () => readonly MasterPlace[];
   readonly masterAddresses: readonly string[];
+  readonly usesDevnode: boolean;
+}
+
+/**
+ * One of six runs has the devnode instead of the library. These include all runs that start with an
+ * old feature version, which admits no node with a storage engine.
+ */
+export function usesDevnode(seed: number): boolean {
+  return seed % 6 === 0;
 }
 
 export class DataNodes {
@@ -157,6 +169,7 @@ export class DataNodes {
         const key = `${held.indexUuid}/${String(held.shard)}/${term}`;
         const known = this.#acting.get(key);
         if (known === undefined) coverage.count("primary acts in a new term");
+        if (known === undefined && node.engineKind !== undefined) coverage.count(libraryPrimary);
         this.#acting.set(key, held.allocationId);
         findings.expect(
           known === undefined || known === held.allocationId,

@@ -1,22 +1,17 @@
 /**
- * Simulated data nodes with all capabilities. Each runs the real reference node in a separate
+ * Simulated data nodes with all capabilities. Each runs the library or the devnode in a separate
  * simulated process, on a disk that loses unsynced data. They register, send heartbeats and accept
  * documents.
  */
 import type { Random } from "../../src/base/random.js";
-import { ShardRegistry } from "../../src/devnode/shard-registry.js";
 import type { CreateShardRequest } from "../../src/generated/quidditch/data/CreateShardRequest.js";
-import { silentLogger } from "../support/cluster/silent-logger.js";
-import { MemoryFiles } from "../support/devnode/memory-files.js";
-import {
-  createSimulatedNode,
-  dataDirectory,
-  type SimulatedNode,
-} from "../support/devnode/simulated-node.js";
+import type { SimulatedNode } from "../support/devnode/simulated-node.js";
+import { hostDevnode } from "./devnode-host.js";
 import { EventLoop, type ClockFaults } from "./event-loop.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import type { Routes } from "./routes.js";
 import type { LeftCopy } from "./left-copy.js";
+import { type HostedNode, hostLibraryNode } from "./library-host.js";
 import { exponential, streamOf } from "./seeded.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
@@ -29,6 +24,7 @@ export interface ReferenceNodeDeps {
   readonly coverage: Coverage;
   /** host:port of the masters' API. */
   readonly masterAddresses: readonly string[];
+  readonly usesDevnode: boolean;
 }
 
 /** Called when a node receives a call. Returns a listener for the response if the call succeeds. */
@@ -48,14 +44,13 @@ export class ReferenceDataNode {
   readonly #loop: EventLoop;
   readonly #findings: Findings;
   readonly #world: World;
-  readonly #files: MemoryFiles;
+  readonly #prepare: HostedNode["prepare"];
   /** True once its disk has the initial copies. */
   #isPrepared = false;
 
   constructor(number: number, place: number, deps: ReferenceNodeDeps) {
     const { world, seed, routes, findings, masterAddresses } = deps;
     this.nodeId = `n${String(number)}`;
-    this.address = `10.1.0.${String(number)}:9303`;
     this.place = place;
     this.#findings = findings;
     this.#coverage = deps.coverage;
@@ -70,18 +65,13 @@ export class ReferenceDataNode {
         findings.add("data node died", String(thrown));
       },
     });
+    const host = deps.usesDevnode ? hostDevnode : hostLibraryNode;
     const { clock } = this.#loop;
-    const files = new MemoryFiles({ clock, random, syncMs: () => syncMs(random) });
-    this.#files = files;
-    this.node = createSimulatedNode({
-      nodeId: this.nodeId,
-      address: this.address,
-      masters: masterAddresses,
-      clock,
-      random,
-      files,
-      network: routes.from(place, this.#loop),
-    });
+    const network = routes.from(place, this.#loop);
+    const { node, prepare } = host({ number, masters: masterAddresses, clock, random, network });
+    this.node = node;
+    this.address = node.address;
+    this.#prepare = prepare;
     routes.add(this.address, {
       place,
       loop: () => (this.node.isUp ? this.#loop : undefined),
@@ -130,15 +120,6 @@ export class ReferenceDataNode {
     });
   }
 
-  async #prepare(copies: readonly LeftCopy[]): Promise<void> {
-    const registry = await ShardRegistry.open(this.#files.mount(), dataDirectory, silentLogger);
-    for (const { record, documents } of copies) {
-      const copy = await registry.create(record, "empty");
-      await Promise.all(documents.map((document) => copy.documents.put(document)));
-    }
-    await registry.close();
-  }
-
   #watch(work: Promise<void>): void {
     work.catch((thrown: unknown) => {
       const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
@@ -147,10 +128,6 @@ export class ReferenceDataNode {
     });
     this.#world.trace.addText(this.nodeId);
   }
-}
-
-function syncMs(random: Random): number {
-  return exponential(random, 2);
 }
 
 function noClockFaults(): ClockFaults {

@@ -8,7 +8,7 @@ import { CalmRequests } from "./calm-requests.js";
 import { ClientChecker } from "./client-checker.js";
 import { Clients, type ClientsDeps } from "./clients.js";
 import type { SwarmConfig } from "./config.js";
-import { DataNodes } from "./data-nodes.js";
+import { DataNodes, usesDevnode } from "./data-nodes.js";
 import { Documents } from "./documents.js";
 import type { MasterDeps } from "./master.js";
 import type { Outcome } from "./mode.js";
@@ -31,7 +31,9 @@ const isolatedReadsCount = 12;
 
 type StormConfig = WorldConfig &
   ClientsDeps["config"] &
-  Pick<SwarmConfig, "stormMs" | "dataNodesCount"> & { readonly goNodesCount?: number };
+  Pick<SwarmConfig, "stormMs" | "dataNodesCount" | "usesDevnode"> & {
+    readonly goNodesCount?: number;
+  };
 
 export abstract class StormRun<
   Config extends StormConfig,
@@ -71,7 +73,12 @@ export abstract class StormRun<
     this.#watchChecker = new WatchChecker(checked);
     this.nodes = new DataNodes(
       { all: config.dataNodesCount, go: config.goNodesCount ?? 0 },
-      { ...shared, masters: () => masters, masterAddresses },
+      {
+        ...shared,
+        masters: () => masters,
+        masterAddresses,
+        usesDevnode: config.usesDevnode ?? usesDevnode(seed),
+      },
     );
     this.documents = new Documents(seed, world, { ...checked, nodes: this.nodes, routes });
     this.clients = new Clients({

@@ -3,6 +3,7 @@
  * read. Then the faults end, and the cluster must accept writes, also after all masters restart.
  */
 import { assertDefined } from "../../../src/base/assert.js";
+import { libraryPrimary } from "../data-nodes.js";
 import type { ModeName, SimMode } from "../mode.js";
 import { drawPlan, type Request } from "../plan.js";
 import { streamOf } from "../seeded.js";
@@ -23,6 +24,7 @@ const required: readonly string[] = [
     `all masters restarted: ${side}`,
   ]),
   "primary acts in a new term",
+  libraryPrimary,
 ];
 
 interface SitePlan {

@@ -49,7 +49,7 @@ export function drawSystem(
   library: Choices,
 ): Drawn & { config: SystemConfig } {
   const libraryRandom = streamOf(seed, "library");
-  const hasLibrary = chance(libraryRandom, 0.4);
+  const hasLibrary = chance(libraryRandom, 0.75);
   const kinds = [...common.kinds, ...(hasLibrary ? library.kinds : [])];
   const drills = [...common.drills, ...(hasLibrary ? library.drills : [])];
   const random = streamOf(seed, "system");
@@ -57,7 +57,7 @@ export function drawSystem(
   const stepEveryMs = isLong ? 60_000 : pick(random, [1000, 2500, 5000]);
   const nodesCount = wholeBetween(random, 2, 6);
   const goNodesCount = Math.min(nodesCount - 1, pick(random, [0, 0, 0, 0, 1, 2]));
-  const isMixed = hasLibrary && chance(libraryRandom, 0.35);
+  const isMixed = hasLibrary && chance(libraryRandom, 0.2);
   const mixedCount = wholeBetween(libraryRandom, 1, nodesCount - 1);
   const libraryNodesCount = isMixed ? mixedCount : hasLibrary ? nodesCount : 0;
   const config = {

@@ -52,6 +52,10 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     cluster.disks.set(this.nodeId, this.#node.files);
   }
 
+  get disk(): Pick<LibraryNode, "files" | "stores"> {
+    return this.#node;
+  }
+
   get isUp(): boolean {
     return this.#node.isUp;
   }

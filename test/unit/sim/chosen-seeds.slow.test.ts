@@ -1,7 +1,10 @@
 /** Seeds that cover a rare event, or that once found a bug. seeds.test.ts runs each mode. */
 import { describe, expect, it } from "vitest";
 
+import { drawConfig } from "../../sim/config.js";
 import { modes } from "../../sim/modes.js";
+import { drawRaftPlan } from "../../sim/plan.js";
+import { simulateWith } from "../../sim/simulation.js";
 
 describe("the simulator", () => {
   it.each(["move", "disaster"] as const)(
@@ -30,17 +33,24 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("passes a run in which a node creates a replica that is already marked as failed (seed 410126569)", async () => {
-    expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
-  }, 60_000);
-
-  it("passes a run in which a node creates a replica whose allocation was cancelled (seed 424)", async () => {
-    expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
+  describe.each(["the devnode", "the library"])("with %s", (kind) => {
+    it.each([
+      ["creates a replica that is already marked as failed", 410126569],
+      ["creates a replica whose allocation was cancelled", 424],
+      ["creates a shard copy after the index was deleted", 435269507],
+      ["acts on an outdated shard assignment after it has rejoined", 435269292],
+    ])(
+      "passes a run in which a node %s (seed %i)",
+      async (_, seed) => {
+        const config = { ...drawConfig(seed), usesDevnode: kind === "the devnode" };
+        const { violation } = await simulateWith(seed, config, drawRaftPlan(seed, config));
+        expect(violation).toBeUndefined();
+      },
+      60_000,
+    );
   });
 
   it.each([
-    ["a node creates a shard copy after the index was deleted", "raft", 435269507],
-    ["a rejoined node acts on an outdated shard assignment", "raft", 435269292],
     ["a leader is re-elected between two health checks of the masters", "lost-masters", 51180654],
     [
       "a lagging master rebuilds the stored cluster state after an etcd restore",
