@@ -1,5 +1,5 @@
-# Runs .ci/run for each push and each pull request, and its long form every night.
-# The long form starts each mode of the simulator at a random seed, and prints that seed.
+# Runs .ci/run for each push and each pull request, and each of its long parts every night.
+# These start each mode of the simulator at a random seed, and prints that seed.
 name: CI
 on:
   push:
@@ -9,9 +9,29 @@ on:
 permissions:
   contents: read
 jobs:
-  ci:
+  # Lists the arguments of .ci/run for each job.
+  plan:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    outputs:
+      arguments: ${{ steps.list.outputs.arguments }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          arguments='[""]'
+          if [ "$GITHUB_EVENT_NAME" = schedule ]; then
+            arguments=$(.ci/run --parts | jq --raw-input '"--long " + .' | jq --slurp --compact-output .)
+          fi
+          echo "arguments=$arguments" >> "$GITHUB_OUTPUT"
+  ci:
+    name: ci ${{ matrix.arguments }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ${{ fromJSON(needs.plan.outputs.arguments) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
     container:
       image: node:24-bookworm
       # The chaos runs need network namespaces and mounts.
@@ -33,4 +53,4 @@ jobs:
           init-shell: none
       # The checkout belongs to another user than root, who runs the container.
       - run: git config --global --add safe.directory '*'
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}
+      - run: .ci/run ${{ matrix.arguments }}

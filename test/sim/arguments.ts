@@ -16,6 +16,12 @@ export interface SimArguments {
   readonly mutant: string | undefined;
   /** Find all mutants. */
   readonly mutants: boolean;
+  /** Text that determines the order of the mutants of all modes. They run for `sampleMs`. */
+  readonly sample: string | undefined;
+  /** Processor time after which a sample starts no further mutant. */
+  readonly sampleMs: number;
+  /** One of `count` disjoint sets of the mutants of all modes, numbered from 1. */
+  readonly share: { readonly number: number; readonly count: number } | undefined;
   readonly jobsCount: number;
   /** Interval, in seeds, at which a seed runs twice to check determinism. */
   readonly twiceEvery: number;
@@ -42,6 +48,9 @@ export const usage: string = [
   "  --mutant NAME   run with a known bug in the product",
   "  --mutants       run each known bug of the mode until it is found, and print by which check",
   "                  (with --mutant: only this one)",
+  "  --sample TEXT   with --mutants: bugs of all modes, in an order that TEXT determines",
+  "  --minutes N     processor time after which a sample starts no further bug (default 5)",
+  "  --share K/N     with --mutants: the K-th of N parts of the bugs of all modes",
   "  --no-shrink     do not make a failing seed small",
 ].join("\n");
 
@@ -82,6 +91,9 @@ export function parseArguments(args: readonly string[]): SimArguments | string {
     dropped,
     mutant: values.get("--mutant"),
     mutants: flags.has("--mutants"),
+    sample: values.get("--sample"),
+    sampleMs: number("--minutes", 5) * 60_000,
+    share: parseShare(values.get("--share")),
     jobsCount: number("--jobs", 1),
     twiceEvery: number("--twice", 10),
     worker: flags.has("--worker"),
@@ -89,7 +101,7 @@ export function parseArguments(args: readonly string[]): SimArguments | string {
     untilFound: flags.has("--until-found"),
     shrink: !flags.has("--no-shrink"),
   };
-  return problemOf(parsed) ?? parsed;
+  return problemOf(parsed) ?? selectionProblem(parsed) ?? parsed;
 }
 
 /** Returns the option that selects the mode, for a command that repeats a seed. */
@@ -129,7 +141,26 @@ const valueNames: ReadonlySet<string> = new Set([
   "--twice",
   "--jobs",
   "--mutant",
+  "--sample",
+  "--minutes",
+  "--share",
 ]);
+
+function parseShare(text: string | undefined): SimArguments["share"] {
+  if (text === undefined) return undefined;
+  const [, number, count] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
+  return { number: Number(number), count: Number(count) };
+}
+
+function selectionProblem({ mutants, sample, sampleMs, share }: SimArguments): string | undefined {
+  if (!(sampleMs > 0)) return "--minutes takes a number above 0";
+  if (sample === undefined && share === undefined) return undefined;
+  if (!mutants) return "--sample and --share need --mutants";
+  if (share === undefined) return undefined;
+  if (sample !== undefined) return "--sample and --share exclude each other";
+  const isValid = share.number >= 1 && share.number <= share.count;
+  return isValid ? undefined : "--share takes a part and the number of parts, such as 2/6";
+}
 
 function problemOf(parsed: SimArguments): string | undefined {
   const isWhole = (value: number, min: number, max: number): boolean =>

@@ -3,6 +3,7 @@ import { formatNumbers, modeText, type SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
 import { formatCounts, missing } from "./coverage.js";
 import { modes } from "./modes.js";
+import { requiredIn } from "./small-batches.js";
 import { startWorker } from "./workers.js";
 
 /** Number of failures that are printed in full. */
@@ -36,7 +37,7 @@ export async function runBatch(options: SimArguments): Promise<number> {
 }
 
 async function conclude(options: SimArguments, reports: readonly SeedReport[]): Promise<number> {
-  const { required, largeSeedsCount } = modes[options.mode];
+  const { required } = modes[options.mode];
   const counts = new Map<string, number>();
   let simulatedMs = 0;
   let cpuMs = 0;
@@ -47,7 +48,7 @@ async function conclude(options: SimArguments, reports: readonly SeedReport[]): 
   }
   const failures = reports.filter(({ violation }) => violation !== undefined);
   write(["what happened:", ...formatCounts(counts, required)]);
-  const lacking = reports.length >= largeSeedsCount ? missing(counts, required) : [];
+  const lacking = missing(counts, requiredIn(modes[options.mode], reports.length));
   if (lacking.length > 0) write([`never happened, but has to: ${lacking.join(", ")}`]);
   const ratio = Math.round(simulatedMs / Math.max(1, cpuMs));
   const seconds = Math.round(simulatedMs / 1000);

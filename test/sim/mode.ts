@@ -41,7 +41,7 @@ export interface SimMode {
   draw(seed: number): Drawn;
   /** Runs a seed, without the faults and requests that have one of the `dropped` numbers. */
   simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome>;
-  /** Events that a large batch must contain. */
+  /** Events that a large batch must contain. See small-batches.ts for smaller ones. */
   readonly required: readonly string[];
   /** Minimum number of seeds in a large batch. The rarest event occurs in one seed of fifty. */
   readonly largeSeedsCount: number;

@@ -2,16 +2,14 @@
  * Runs each mutant until the simulator finds it. Prints the number of seeds and the failed check.
  */
 import { assert } from "../../src/base/assert.js";
-import type { SimArguments } from "./arguments.js";
+import { modeText, type SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
-import { allMutants } from "./mutants/all-mutants.js";
+import { type MutantTask, selectMutants } from "./mutant-selection.js";
 import { coreMutants } from "./mutants/core-mutants.js";
-import type { Mutant } from "./mutants/mutant.js";
 import { startWorker } from "./workers.js";
 
 /** The result for one mutant. */
-interface Row {
-  readonly mutant: Mutant;
+interface Row extends MutantTask {
   /** Seeds that were run. */
   readonly seedsCount: number;
   /** The check that found the mutant, or undefined if none did. */
@@ -20,17 +18,23 @@ interface Row {
   readonly cpuMs: number;
 }
 
-/** Runs the mutants of one mode. Returns the exit status. */
+/** Processor time in which a worker loads the source. Its reports do not include this time. */
+const workerStartMs = 2500;
+
+/**
+ * Runs the selected mutants. Returns the exit status. A sample lets each started mutant use its
+ * whole budget of seeds, because only then can it fail.
+ */
 export async function runMutants(options: SimArguments): Promise<number> {
-  const waiting = allMutants
-    .filter(({ mode = "raft", alsoMode }) => [mode, alsoMode].includes(options.mode))
-    .filter(({ name }) => name === (options.mutant ?? name));
+  const waiting = selectMutants(options);
   const rows: Row[] = [];
+  let leftMs = options.sample === undefined ? Infinity : options.sampleMs;
   const work = async (): Promise<void> => {
-    for (;;) {
-      const mutant = waiting.shift();
-      if (mutant === undefined) return;
-      const row = await find(mutant, options);
+    while (leftMs > 0) {
+      const task = waiting.shift();
+      if (task === undefined) return;
+      const row = await find(task, options.from);
+      leftMs -= row.cpuMs + 2 * workerStartMs;
       rows.push(row);
       write(lineOf(row));
     }
@@ -38,6 +42,9 @@ export async function runMutants(options: SimArguments): Promise<number> {
   write(header);
   await Promise.all(Array.from({ length: options.jobsCount }, work));
   const missed = rows.filter(({ checker }) => checker === undefined);
+  for (const { mutant, mode } of missed) {
+    write(`to repeat: npm run sim -- ${modeText(mode)}--mutants --mutant ${mutant.name}`);
+  }
   write(`${String(rows.length - missed.length)} passed, ${String(missed.length)} failed`);
   return missed.length === 0 && rows.length > 0 ? 0 : 1;
 }
@@ -46,7 +53,7 @@ export async function runMutants(options: SimArguments): Promise<number> {
 const outdatedCode = /ReferenceError|is not a function/;
 
 /** A seed does not count if it also fails without the bug, or by another check than the named one. */
-async function find(mutant: Mutant, { from, mode }: SimArguments): Promise<Row> {
+async function find({ mutant, mode }: MutantTask, from: number): Promise<Row> {
   let next = from;
   const end = from + mutant.seedsMax;
   let cpuMs = 0;
@@ -67,11 +74,11 @@ async function find(mutant: Mutant, { from, mode }: SimArguments): Promise<Row> 
     const seedsCount = last.seed - from + 1;
     const sound = await runSeeds(["--from", String(last.seed), "--seeds", "1", ...alone]);
     if (sound[0]?.violation === undefined) {
-      return { mutant, seedsCount, checker, seed: last.seed, cpuMs };
+      return { mutant, mode, seedsCount, checker, seed: last.seed, cpuMs };
     }
     write(`seed ${String(last.seed)} fails without a bug: ${sound[0].violation.text}`);
   }
-  return { mutant, seedsCount: mutant.seedsMax, checker: undefined, seed: 0, cpuMs };
+  return { mutant, mode, seedsCount: mutant.seedsMax, checker: undefined, seed: 0, cpuMs };
 }
 
 async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {
@@ -80,18 +87,19 @@ async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {
   return reports;
 }
 
-const header: string = row(["mutant", "seeds", "budget", "found by"]);
+const header: string = row(["mutant", "mode", "seeds", "budget", "found by"]);
 
-function lineOf({ mutant, seedsCount, checker, seed, cpuMs }: Row): string {
+function lineOf({ mutant, mode, seedsCount, checker, seed, cpuMs }: Row): string {
   const { name, seedsMax } = mutant;
   const found = checker === undefined ? "NOT FOUND" : `${checker} (seed ${String(seed)})`;
   const seconds = `${(cpuMs / 1000).toFixed(1)} s`;
-  return row([name, String(seedsCount), String(seedsMax), `${found}, ${seconds}`]);
+  return row([name, mode, String(seedsCount), String(seedsMax), `${found}, ${seconds}`]);
 }
 
-function row([name, seeds, budget, found]: readonly string[]): string {
+function row([name, mode, seeds, budget, found]: readonly string[]): string {
   return [
     (name ?? "").padEnd(36),
+    ` ${mode ?? ""}`.padEnd(13),
     (seeds ?? "").padStart(6),
     (budget ?? "").padStart(7),
     `  ${found ?? ""}`,

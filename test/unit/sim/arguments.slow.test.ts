@@ -65,6 +65,21 @@ describe("the simulator's command line", () => {
       problem:
         "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, documents",
     },
+    ...["0/6", "7/6", "half"].map((share) => ({
+      label: `the share ${share}`,
+      args: ["--mutants", "--share", share],
+      problem: "--share takes a part and the number of parts, such as 2/6",
+    })),
+    {
+      label: "a sample without --mutants",
+      args: ["--sample", "a"],
+      problem: "--sample and --share need --mutants",
+    },
+    {
+      label: "a sample of no time",
+      args: ["--mutants", "--sample", "a", "--minutes", "0"],
+      problem: "--minutes takes a number above 0",
+    },
     { label: "an unknown option", args: ["--often"], problem: "unknown option --often" },
   ])("rejects $label", ({ args, problem }) => {
     expect(parseArguments(args)).toBe(problem);
