@@ -386,3 +386,11 @@ export const retirementIdleCheckMs = 1000;
 export const retiredConnectionMs = 200;
 /** Delay of the warning, because a master that replays its log passes through earlier moves. */
 export const retirementWarningMs = 2000;
+
+/** Time for which a handler waits for a data node. */
+export const nodeCallMs = 5_000;
+/** Calls to data nodes, or proposals, that one handler runs at the same time. */
+export const parallelCallsCountMax = 16;
+export const adoptedIndicesPerPageCount = 500;
+/** Number of the copies that one request compares on their nodes. */
+export const comparedCopiesCountMax = 64;

@@ -10,6 +10,8 @@ export const forwardedMarker = "quidditch-forwarded";
 export const clientAddressField = "quidditch-client";
 /** Header with the certificates of that client (client-chain.ts). */
 export const clientChainField = "quidditch-client-certificates";
+/** Header with the cluster of a forwarding data node. Other clusters reject its changes. */
+export const nodeClusterField = "quidditch-cluster";
 
 /**
  * Describes the client for logs and histories by its name and address, or only by its address if it

@@ -160,3 +160,8 @@ assert(
 assert(followCallMsMax < followTimeoutDefaultMs, "one poll is shorter than the default timeout");
 assert(drainTimeoutDefaultMs <= timeoutMsMax, "the default drain timeout is a valid --timeout");
 assert(restartMsDefault >= intentMsMin, "the default restart time is a valid --expires");
+
+/** Default timeout of `index adopt --all`, which reads every index from the data nodes twice. */
+export const adoptionTimeoutMs = 1_800_000;
+/** Number of shards in one request of `shard promote-remaining`. */
+export const promotedPerCallCount = 50;

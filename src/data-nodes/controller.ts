@@ -16,6 +16,7 @@ import type {
 } from "../placement/view/leader-stats.js";
 import type { UpcomingMoves } from "../placement/explain/explain.js";
 import type { NodeResponse } from "./requests/data-node.js";
+import type { DataNodeClient } from "./requests/data-node-calls.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
 import { LeaderSession } from "./leader-session.js";
 import { countVersions } from "./health/node-checks.js";
@@ -24,6 +25,9 @@ import { limits } from "./limits.js";
 import type { PendingMoves } from "./allocation/pending-moves.js";
 import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
 import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
+
+export type { CopyComparison } from "./requests/data-node-calls.js";
+export type { NodeResponse };
 
 export interface NodeAddress {
   readonly host: string;
@@ -55,6 +59,8 @@ export interface LeaderQueries {
    * does not respond.
    */
   reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
+  /** The client of the leader for a registered data node. The caller must not close it. */
+  clientOf(nodeId: string): DataNodeClient | undefined;
   versionCounts(): ReadonlyMap<string, number>;
 }
 
@@ -112,6 +118,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
         const tracker = trackerOf(nodeId);
         return tracker?.liveness.reachable === true ? tracker.held?.of(key) : undefined;
       },
+      clientOf: (nodeId) => trackerOf(nodeId)?.client,
       versionCounts: () => countVersions(current()?.shared.trackers.values() ?? []),
     }),
     stats: () => {

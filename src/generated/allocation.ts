@@ -2,6 +2,8 @@ import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
+import type { AdoptAllIndicesRequest as _quidditch_master_AdoptAllIndicesRequest, AdoptAllIndicesRequest__Output as _quidditch_master_AdoptAllIndicesRequest__Output } from './quidditch/master/AdoptAllIndicesRequest.js';
+import type { AdoptAllIndicesResponse as _quidditch_master_AdoptAllIndicesResponse, AdoptAllIndicesResponse__Output as _quidditch_master_AdoptAllIndicesResponse__Output } from './quidditch/master/AdoptAllIndicesResponse.js';
 import type { AdoptIndexRequest as _quidditch_master_AdoptIndexRequest, AdoptIndexRequest__Output as _quidditch_master_AdoptIndexRequest__Output } from './quidditch/master/AdoptIndexRequest.js';
 import type { AdoptIndexResponse as _quidditch_master_AdoptIndexResponse, AdoptIndexResponse__Output as _quidditch_master_AdoptIndexResponse__Output } from './quidditch/master/AdoptIndexResponse.js';
 import type { AdoptedShard as _quidditch_master_AdoptedShard, AdoptedShard__Output as _quidditch_master_AdoptedShard__Output } from './quidditch/master/AdoptedShard.js';
@@ -44,6 +46,7 @@ import type { DrainProgress as _quidditch_master_DrainProgress, DrainProgress__O
 import type { ExplainShardRequest as _quidditch_master_ExplainShardRequest, ExplainShardRequest__Output as _quidditch_master_ExplainShardRequest__Output } from './quidditch/master/ExplainShardRequest.js';
 import type { ExplainShardResponse as _quidditch_master_ExplainShardResponse, ExplainShardResponse__Output as _quidditch_master_ExplainShardResponse__Output } from './quidditch/master/ExplainShardResponse.js';
 import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Output as _quidditch_master_FieldMapping__Output } from './quidditch/master/FieldMapping.js';
+import type { FoundIndex as _quidditch_master_FoundIndex, FoundIndex__Output as _quidditch_master_FoundIndex__Output } from './quidditch/master/FoundIndex.js';
 import type { GetAccessRequest as _quidditch_master_GetAccessRequest, GetAccessRequest__Output as _quidditch_master_GetAccessRequest__Output } from './quidditch/master/GetAccessRequest.js';
 import type { GetAccessResponse as _quidditch_master_GetAccessResponse, GetAccessResponse__Output as _quidditch_master_GetAccessResponse__Output } from './quidditch/master/GetAccessResponse.js';
 import type { GetClusterSettingsRequest as _quidditch_master_GetClusterSettingsRequest, GetClusterSettingsRequest__Output as _quidditch_master_GetClusterSettingsRequest__Output } from './quidditch/master/GetClusterSettingsRequest.js';
@@ -166,6 +169,8 @@ export interface ProtoGrpcType {
   }
   quidditch: {
     master: {
+      AdoptAllIndicesRequest: MessageTypeDefinition<_quidditch_master_AdoptAllIndicesRequest, _quidditch_master_AdoptAllIndicesRequest__Output>
+      AdoptAllIndicesResponse: MessageTypeDefinition<_quidditch_master_AdoptAllIndicesResponse, _quidditch_master_AdoptAllIndicesResponse__Output>
       AdoptIndexRequest: MessageTypeDefinition<_quidditch_master_AdoptIndexRequest, _quidditch_master_AdoptIndexRequest__Output>
       AdoptIndexResponse: MessageTypeDefinition<_quidditch_master_AdoptIndexResponse, _quidditch_master_AdoptIndexResponse__Output>
       AdoptedShard: MessageTypeDefinition<_quidditch_master_AdoptedShard, _quidditch_master_AdoptedShard__Output>
@@ -211,6 +216,7 @@ export interface ProtoGrpcType {
       ExplainShardRequest: MessageTypeDefinition<_quidditch_master_ExplainShardRequest, _quidditch_master_ExplainShardRequest__Output>
       ExplainShardResponse: MessageTypeDefinition<_quidditch_master_ExplainShardResponse, _quidditch_master_ExplainShardResponse__Output>
       FieldMapping: MessageTypeDefinition<_quidditch_master_FieldMapping, _quidditch_master_FieldMapping__Output>
+      FoundIndex: MessageTypeDefinition<_quidditch_master_FoundIndex, _quidditch_master_FoundIndex__Output>
       GetAccessRequest: MessageTypeDefinition<_quidditch_master_GetAccessRequest, _quidditch_master_GetAccessRequest__Output>
       GetAccessResponse: MessageTypeDefinition<_quidditch_master_GetAccessResponse, _quidditch_master_GetAccessResponse__Output>
       GetClusterSettingsRequest: MessageTypeDefinition<_quidditch_master_GetClusterSettingsRequest, _quidditch_master_GetClusterSettingsRequest__Output>

@@ -9,8 +9,11 @@ import type { BulkIndexItem as _quidditch_data_BulkIndexItem, BulkIndexItem__Out
 import type { BulkIndexItemResponse as _quidditch_data_BulkIndexItemResponse, BulkIndexItemResponse__Output as _quidditch_data_BulkIndexItemResponse__Output } from './quidditch/data/BulkIndexItemResponse.js';
 import type { BulkIndexRequest as _quidditch_data_BulkIndexRequest, BulkIndexRequest__Output as _quidditch_data_BulkIndexRequest__Output } from './quidditch/data/BulkIndexRequest.js';
 import type { BulkIndexResponse as _quidditch_data_BulkIndexResponse, BulkIndexResponse__Output as _quidditch_data_BulkIndexResponse__Output } from './quidditch/data/BulkIndexResponse.js';
+import type { CompareCopyRequest as _quidditch_data_CompareCopyRequest, CompareCopyRequest__Output as _quidditch_data_CompareCopyRequest__Output } from './quidditch/data/CompareCopyRequest.js';
+import type { CompareCopyResponse as _quidditch_data_CompareCopyResponse, CompareCopyResponse__Output as _quidditch_data_CompareCopyResponse__Output } from './quidditch/data/CompareCopyResponse.js';
 import type { ConnectionProblem as _quidditch_data_ConnectionProblem, ConnectionProblem__Output as _quidditch_data_ConnectionProblem__Output } from './quidditch/data/ConnectionProblem.js';
 import type { CopyLoad as _quidditch_data_CopyLoad, CopyLoad__Output as _quidditch_data_CopyLoad__Output } from './quidditch/data/CopyLoad.js';
+import type { CopyPeers as _quidditch_data_CopyPeers, CopyPeers__Output as _quidditch_data_CopyPeers__Output } from './quidditch/data/CopyPeers.js';
 import type { CountRequest as _quidditch_data_CountRequest, CountRequest__Output as _quidditch_data_CountRequest__Output } from './quidditch/data/CountRequest.js';
 import type { CountResponse as _quidditch_data_CountResponse, CountResponse__Output as _quidditch_data_CountResponse__Output } from './quidditch/data/CountResponse.js';
 import type { CreateShardRequest as _quidditch_data_CreateShardRequest, CreateShardRequest__Output as _quidditch_data_CreateShardRequest__Output } from './quidditch/data/CreateShardRequest.js';
@@ -21,6 +24,8 @@ import type { DeleteDocumentRequest as _quidditch_data_DeleteDocumentRequest, De
 import type { DeleteDocumentResponse as _quidditch_data_DeleteDocumentResponse, DeleteDocumentResponse__Output as _quidditch_data_DeleteDocumentResponse__Output } from './quidditch/data/DeleteDocumentResponse.js';
 import type { DeleteShardRequest as _quidditch_data_DeleteShardRequest, DeleteShardRequest__Output as _quidditch_data_DeleteShardRequest__Output } from './quidditch/data/DeleteShardRequest.js';
 import type { DeleteShardResponse as _quidditch_data_DeleteShardResponse, DeleteShardResponse__Output as _quidditch_data_DeleteShardResponse__Output } from './quidditch/data/DeleteShardResponse.js';
+import type { DescribeIndexRequest as _quidditch_data_DescribeIndexRequest, DescribeIndexRequest__Output as _quidditch_data_DescribeIndexRequest__Output } from './quidditch/data/DescribeIndexRequest.js';
+import type { DescribeIndexResponse as _quidditch_data_DescribeIndexResponse, DescribeIndexResponse__Output as _quidditch_data_DescribeIndexResponse__Output } from './quidditch/data/DescribeIndexResponse.js';
 import type { FlushShardRequest as _quidditch_data_FlushShardRequest, FlushShardRequest__Output as _quidditch_data_FlushShardRequest__Output } from './quidditch/data/FlushShardRequest.js';
 import type { FlushShardResponse as _quidditch_data_FlushShardResponse, FlushShardResponse__Output as _quidditch_data_FlushShardResponse__Output } from './quidditch/data/FlushShardResponse.js';
 import type { GetDocumentRequest as _quidditch_data_GetDocumentRequest, GetDocumentRequest__Output as _quidditch_data_GetDocumentRequest__Output } from './quidditch/data/GetDocumentRequest.js';
@@ -42,6 +47,9 @@ import type { ShardInfo as _quidditch_data_ShardInfo, ShardInfo__Output as _quid
 import type { ShardOrder as _quidditch_data_ShardOrder, ShardOrder__Output as _quidditch_data_ShardOrder__Output } from './quidditch/data/ShardOrder.js';
 import type { ShardSearchStats as _quidditch_data_ShardSearchStats, ShardSearchStats__Output as _quidditch_data_ShardSearchStats__Output } from './quidditch/data/ShardSearchStats.js';
 import type { ShardStats as _quidditch_data_ShardStats, ShardStats__Output as _quidditch_data_ShardStats__Output } from './quidditch/data/ShardStats.js';
+import type { StoreIndexRequest as _quidditch_data_StoreIndexRequest, StoreIndexRequest__Output as _quidditch_data_StoreIndexRequest__Output } from './quidditch/data/StoreIndexRequest.js';
+import type { StoreIndexResponse as _quidditch_data_StoreIndexResponse, StoreIndexResponse__Output as _quidditch_data_StoreIndexResponse__Output } from './quidditch/data/StoreIndexResponse.js';
+import type { StoredIndex as _quidditch_data_StoredIndex, StoredIndex__Output as _quidditch_data_StoredIndex__Output } from './quidditch/data/StoredIndex.js';
 import type { TotalHits as _quidditch_data_TotalHits, TotalHits__Output as _quidditch_data_TotalHits__Output } from './quidditch/data/TotalHits.js';
 import type { UpdateShardRequest as _quidditch_data_UpdateShardRequest, UpdateShardRequest__Output as _quidditch_data_UpdateShardRequest__Output } from './quidditch/data/UpdateShardRequest.js';
 import type { UpdateShardResponse as _quidditch_data_UpdateShardResponse, UpdateShardResponse__Output as _quidditch_data_UpdateShardResponse__Output } from './quidditch/data/UpdateShardResponse.js';
@@ -66,8 +74,11 @@ export interface ProtoGrpcType {
       BulkIndexItemResponse: MessageTypeDefinition<_quidditch_data_BulkIndexItemResponse, _quidditch_data_BulkIndexItemResponse__Output>
       BulkIndexRequest: MessageTypeDefinition<_quidditch_data_BulkIndexRequest, _quidditch_data_BulkIndexRequest__Output>
       BulkIndexResponse: MessageTypeDefinition<_quidditch_data_BulkIndexResponse, _quidditch_data_BulkIndexResponse__Output>
+      CompareCopyRequest: MessageTypeDefinition<_quidditch_data_CompareCopyRequest, _quidditch_data_CompareCopyRequest__Output>
+      CompareCopyResponse: MessageTypeDefinition<_quidditch_data_CompareCopyResponse, _quidditch_data_CompareCopyResponse__Output>
       ConnectionProblem: MessageTypeDefinition<_quidditch_data_ConnectionProblem, _quidditch_data_ConnectionProblem__Output>
       CopyLoad: MessageTypeDefinition<_quidditch_data_CopyLoad, _quidditch_data_CopyLoad__Output>
+      CopyPeers: MessageTypeDefinition<_quidditch_data_CopyPeers, _quidditch_data_CopyPeers__Output>
       CountRequest: MessageTypeDefinition<_quidditch_data_CountRequest, _quidditch_data_CountRequest__Output>
       CountResponse: MessageTypeDefinition<_quidditch_data_CountResponse, _quidditch_data_CountResponse__Output>
       CreateShardRequest: MessageTypeDefinition<_quidditch_data_CreateShardRequest, _quidditch_data_CreateShardRequest__Output>
@@ -78,6 +89,8 @@ export interface ProtoGrpcType {
       DeleteDocumentResponse: MessageTypeDefinition<_quidditch_data_DeleteDocumentResponse, _quidditch_data_DeleteDocumentResponse__Output>
       DeleteShardRequest: MessageTypeDefinition<_quidditch_data_DeleteShardRequest, _quidditch_data_DeleteShardRequest__Output>
       DeleteShardResponse: MessageTypeDefinition<_quidditch_data_DeleteShardResponse, _quidditch_data_DeleteShardResponse__Output>
+      DescribeIndexRequest: MessageTypeDefinition<_quidditch_data_DescribeIndexRequest, _quidditch_data_DescribeIndexRequest__Output>
+      DescribeIndexResponse: MessageTypeDefinition<_quidditch_data_DescribeIndexResponse, _quidditch_data_DescribeIndexResponse__Output>
       FlushShardRequest: MessageTypeDefinition<_quidditch_data_FlushShardRequest, _quidditch_data_FlushShardRequest__Output>
       FlushShardResponse: MessageTypeDefinition<_quidditch_data_FlushShardResponse, _quidditch_data_FlushShardResponse__Output>
       GetDocumentRequest: MessageTypeDefinition<_quidditch_data_GetDocumentRequest, _quidditch_data_GetDocumentRequest__Output>
@@ -100,6 +113,9 @@ export interface ProtoGrpcType {
       ShardOrder: MessageTypeDefinition<_quidditch_data_ShardOrder, _quidditch_data_ShardOrder__Output>
       ShardSearchStats: MessageTypeDefinition<_quidditch_data_ShardSearchStats, _quidditch_data_ShardSearchStats__Output>
       ShardStats: MessageTypeDefinition<_quidditch_data_ShardStats, _quidditch_data_ShardStats__Output>
+      StoreIndexRequest: MessageTypeDefinition<_quidditch_data_StoreIndexRequest, _quidditch_data_StoreIndexRequest__Output>
+      StoreIndexResponse: MessageTypeDefinition<_quidditch_data_StoreIndexResponse, _quidditch_data_StoreIndexResponse__Output>
+      StoredIndex: MessageTypeDefinition<_quidditch_data_StoredIndex, _quidditch_data_StoredIndex__Output>
       TotalHits: MessageTypeDefinition<_quidditch_data_TotalHits, _quidditch_data_TotalHits__Output>
       UpdateShardRequest: MessageTypeDefinition<_quidditch_data_UpdateShardRequest, _quidditch_data_UpdateShardRequest__Output>
       UpdateShardResponse: MessageTypeDefinition<_quidditch_data_UpdateShardResponse, _quidditch_data_UpdateShardResponse__Output>

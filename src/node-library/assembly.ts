@@ -28,6 +28,7 @@ import { ReplicatingNode } from "./replication/replicating-node.js";
 import type { StoredCopies } from "./replication/stored-copies.js";
 import type { ClusterView } from "./routing/cluster-view.js";
 import { withCurrentIndex } from "./routing/current-index.js";
+import { ofOwnCluster } from "./routing/own-cluster.js";
 import { Router } from "./routing/router.js";
 import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
@@ -48,6 +49,7 @@ export interface AssembledNode {
   readonly masters: Masters<GrpcMasterLink>;
   readonly security: NodeSecurity | undefined;
   readonly copies: StoredCopies;
+  readonly fence: ReplicatingNode["fence"];
   /** Has accepted no call yet, so the caller can add services. */
   readonly server: Server;
   readonly stopping: AbortSignal;
@@ -91,11 +93,7 @@ export async function assembleNode(
       });
     },
     addServices: (grpc, node) => {
-      addDataService(
-        grpc,
-        { gate: noGate, logger },
-        dataCalls(withLeaderVersion(node.data, watch)),
-      );
+      addDataService(grpc, { gate: noGate, logger }, dataCalls(withLeaderVersion(node, watch)));
       addReplicationService(grpc, noGate, withCurrentIndex(node.replication, watch, node.copies));
       addStateService(grpc, noGate, (version) => watch.awaitVersion(version));
     },
@@ -105,7 +103,7 @@ export async function assembleNode(
   const stopping = aborter.signal;
   // Each waiting request listens to this signal.
   setMaxListeners(0, stopping);
-  const watching = watch.follow(watchOf(masters), logger, stopping);
+  const watching = watch.follow(ofOwnCluster(watchOf(masters), behaviour.fence), logger, stopping);
   const endRouting = (): Promise<void> => {
     aborter.abort();
     return watching;
@@ -126,15 +124,18 @@ export async function assembleNode(
     server,
     stopping,
     copies: behaviour.copies,
+    fence: behaviour.fence,
   };
 }
 
 /** A node that cannot call the masters learns from their calls that its cluster state is old. */
-function withLeaderVersion(calls: DataCalls, watch: StateWatch): DataCalls {
+function withLeaderVersion({ data: calls, fence }: ReplicatingNode, watch: StateWatch): DataCalls {
   return {
     ...calls,
     GetNodeStats: (request) => {
-      if (request.cluster_version !== undefined) watch.noteLeaderVersion(request.cluster_version);
+      const { cluster_version: version, cluster_uuid: uuid } = request;
+      if (version !== undefined && uuid === fence.record.clusterUuid)
+        watch.noteLeaderVersion(version);
       return calls.GetNodeStats(request);
     },
   };

@@ -54,19 +54,6 @@ export function within<Result>(
   });
 }
 
-export async function forEachLimited<Item>(
-  items: Iterable<Item>,
-  countMax: number,
-  run: (item: Item) => Promise<void>,
-): Promise<void> {
-  const all = [...items];
-  const remaining = all.values();
-  const work = async (): Promise<void> => {
-    for (const item of remaining) await run(item);
-  };
-  await Promise.all(Array.from({ length: Math.min(countMax, all.length) }, work));
-}
-
 /** The timers of this clock do not keep the process alive: the node's listening socket does. */
 export const nodeClock: Clock = {
   wallMs: () => Date.now(),

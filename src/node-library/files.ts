@@ -2,6 +2,7 @@
 import { closeSync, constants, fsync, openSync } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { crc32 } from "node:zlib";
 
 export interface OpenFile {
   /** Writes all bytes. They are durable after {@link OpenFile.sync}. */
@@ -62,6 +63,19 @@ export function jsonBytes(value: unknown): Buffer {
 export async function readJsonFile(files: NodeFiles, path: string): Promise<unknown> {
   const bytes = await files.read(path);
   return bytes === undefined ? undefined : (JSON.parse(bytes.toString("utf8")) as unknown);
+}
+
+export function writeCheckedFile(files: NodeFiles, path: string, record: object): Promise<void> {
+  return writeJsonFile(files, path, { record, checksum: crc32(JSON.stringify(record)) });
+}
+
+/** Returns the record of {@link writeCheckedFile}, or undefined if it is missing or damaged. */
+export async function readCheckedFile(files: NodeFiles, path: string): Promise<unknown> {
+  const stored = await readJsonFile(files, path).catch((error: unknown) => {
+    if (!(error instanceof SyntaxError)) throw error;
+  });
+  const { record = null, checksum } = (stored ?? {}) as Readonly<Record<string, unknown>>;
+  return checksum === crc32(JSON.stringify(record)) ? record : undefined;
 }
 
 /** Only the owner can read new directories and files. */

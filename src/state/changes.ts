@@ -27,6 +27,7 @@ export type Change =
   | { readonly kind: "settings" }
   | { readonly kind: "backups" }
   | { readonly kind: "purges" }
+  | { readonly kind: "losses" }
   | (RecordChange<Absence> & { readonly kind: "absence"; readonly nodeId: string })
   | (RecordChange<NodeRecord> & { readonly kind: "node"; readonly nodeId: string })
   | (RecordChange<IndexRecord> & {
@@ -67,7 +68,15 @@ export type Change =
       readonly after: MoveRecord;
     };
 
-const bookkeepingKinds = ["cluster", "backups", "purges", "token", "template", "move"] as const;
+const bookkeepingKinds = [
+  "cluster",
+  "backups",
+  "purges",
+  "losses",
+  "token",
+  "template",
+  "move",
+] as const;
 export type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
 const bookkeeping: ReadonlySet<Change["kind"]> = new Set(bookkeepingKinds);
 
@@ -110,7 +119,22 @@ export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta)
 
 function headOf(state: StateHead): StateHead {
   const { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home } = state;
-  const { settings, settingsHistory, backups, purges, backendMove, coordinationCallAtMs } = state;
-  const meta = { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home };
-  return { ...meta, settings, settingsHistory, backups, purges, backendMove, coordinationCallAtMs };
+  const { settings, settingsHistory, backups, purges, losses } = state;
+  const { backendMove, coordinationCallAtMs, adopted } = state;
+  return {
+    version,
+    clusterUuid,
+    clusterName,
+    featureVersion,
+    lastMoveSeq,
+    home,
+    settings,
+    settingsHistory,
+    backups,
+    purges,
+    losses,
+    backendMove,
+    coordinationCallAtMs,
+    adopted,
+  };
 }

@@ -144,6 +144,12 @@ export class Draft {
     this.#changes.set("purges", { kind: "purges" });
   }
 
+  addLosses(records: ClusterState["losses"]): void {
+    if (records.length === 0) return;
+    this.#next.losses = [...this.#next.losses, ...records].slice(-limits.lossesCountMax);
+    this.#changes.set("losses", { kind: "losses" });
+  }
+
   /** At `limits.absencesCountMax`, a record of an unregistered node evicts the oldest such record. */
   setAbsence(nodeId: string, after: Absence | undefined): void {
     if (after !== undefined && after.cause !== "lost") this.#forgetOldestAbsence(nodeId);

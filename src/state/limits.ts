@@ -111,6 +111,11 @@ export const limits = {
   /** Records of nodes that have stopped or were removed. Records of lost nodes have no limit. */
   absencesCountMax: 2_000,
   purgesCountMax: 200,
+  lossesCountMax: 200,
+  /** Longer names and values in the record of a lost change are shortened. */
+  lostPropertyLengthMax: 300,
+  /** A larger record of an index would not fit into a request to a data node. */
+  storedIndexLengthMax: 4_000_000,
   /** Added to primary terms by a restore or adoption: a missing node may know a higher term. */
   restoredTermGapCount: 1_000_000,
 } as const;

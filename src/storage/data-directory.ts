@@ -39,6 +39,8 @@ export interface Identity {
    * else in the data directory is ignored.
    */
   readonly revives?: string | undefined;
+  /** During a revival, the data nodes that the operator has declared lost. */
+  readonly lostNodeIds?: readonly string[] | undefined;
   /**
    * Addresses of other masters, set if this member has left its empty cluster of one to form a
    * cluster with them. The member contacts these addresses while no peers are configured.
@@ -186,7 +188,8 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
 export function forgetRevival(disk: Disk, directory: string, nodeId: string): void {
   const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "identity exists");
   assert(revives !== undefined, "a revival is in progress");
-  writeSmallFile(disk, dataPaths(directory).identity, identityKind, { ...identity, nodeId });
+  const next = { ...identity, nodeId, lostNodeIds: undefined };
+  writeSmallFile(disk, dataPaths(directory).identity, identityKind, next);
   assert(readIdentity(disk, directory)?.revives === undefined, "the revival marker was cleared");
 }
 
@@ -385,9 +388,10 @@ export function isIdentity(value: unknown): value is Identity {
   if (!isRecord(value)) return false;
   if (!isMemberId(value["memberId"]) || !Number.isSafeInteger(value["createdMs"])) return false;
   if (value["replaces"] !== undefined && !isPreviousIdentity(value["replaces"])) return false;
-  const { revives, founders, arrives } = value;
+  const { revives, founders, arrives, lostNodeIds } = value;
   if (arrives !== undefined && typeof arrives !== "boolean") return false;
-  if (founders !== undefined && !isStringList(founders)) return false;
+  if (![founders, lostNodeIds].every((list) => list === undefined || isStringList(list)))
+    return false;
   if (revives !== undefined && !(typeof revives === "string" && isSetAsideName(revives)))
     return false;
   return typeof value["nodeId"] === "string" && value["nodeId"] !== "";

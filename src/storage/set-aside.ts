@@ -300,7 +300,8 @@ export function readOfflineMemberData(disk: Disk, directory: string): OfflineMem
 export function planRevival(
   disk: Disk,
   directory: string,
-  from: OfflineMemberData & { readonly newMemberId: number; readonly nowMs: number },
+  from: OfflineMemberData &
+    Pick<Identity, "lostNodeIds"> & { readonly newMemberId: number; readonly nowMs: number },
 ): string {
   const { identity, bootstrapRecord, newMemberId, nowMs } = from;
   const { clusterUuid } = bootstrapRecord;
@@ -308,6 +309,7 @@ export function planRevival(
   assert(newMemberId !== identity.memberId, "the restarted member has another ID");
   const { memberId, nodeId } = identity;
   const replaces = { memberId, reason: revivalReason, clusterUuid, addresses };
-  const newIdentity = { memberId: newMemberId, nodeId, createdMs: nowMs, replaces };
+  const { lostNodeIds } = from;
+  const newIdentity = { memberId: newMemberId, nodeId, createdMs: nowMs, replaces, lostNodeIds };
   return replaceIdentity(disk, directory, { reason: revivalReason, nowMs, identity: newIdentity });
 }

@@ -36,6 +36,7 @@ import {
 import type { Clock } from "../../base/clock.js";
 import { hasSubjectUse } from "../../base/finding-kinds/subjects.js";
 import { healthWords } from "./lists.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 type Content = Omit<Overview, "tag" | "nowMs">;
 
@@ -166,7 +167,7 @@ export class OverviewFeed {
     const masters = mastersOf(members?.value ?? known, leader.nodeId);
     return {
       clusterName: state.clusterName,
-      clusterUuid: state.clusterUuid,
+      clusterUuid: publicUuidOf(state),
       version: state.version,
       answeredBy: known?.seenBy ?? "",
       health: state.clusterUuid === "" ? "unknown" : healthWords[health.status],

@@ -11,6 +11,7 @@ import type { ClusterFacts } from "./facts.js";
 import { blockFindings, purgeFindings } from "./index-findings.js";
 import { intentFindings } from "./intent-findings.js";
 import { nodeFindings } from "./node-findings.js";
+import { recentLossFindings } from "./loss-findings.js";
 import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
@@ -31,6 +32,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...copyFindings(facts),
     ...intentFindings(facts),
     ...purgeFindings(state, facts.nowMs),
+    ...recentLossFindings(state, facts.nowMs),
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),

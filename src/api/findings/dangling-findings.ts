@@ -5,7 +5,7 @@
 import { type Finding, newFinding } from "../../base/finding.js";
 import { commandLine } from "../../base/text.js";
 import { indexNamesOfAlias } from "../../state/health.js";
-import type { ClusterState } from "../../state/model/model.js";
+import { type ClusterState, hasCapability } from "../../state/model/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
 import { counted, listed } from "../words.js";
 
@@ -32,8 +32,18 @@ export function* findDanglingShards(state: ClusterState): Generator<undefined, D
   return { indexNames, firstUuids, indicesCount: unknown.size, unusedCount, unusedExample };
 }
 
+const unfinishedAdoption = newFinding("adoption_unfinished", {
+  text: "These masters have taken over a cluster, but have not adopted all its indices yet",
+  consequences: [
+    "The data nodes do not follow these masters, and their indices can reject requests",
+  ],
+  advice: "If the command does not run any more, repeat it",
+  commands: ["index adopt --all"],
+});
+
 export function danglingFindings({ dangling, state }: ClusterFacts): Finding[] {
   const { indexNames, indicesCount, unusedCount, unusedExample } = dangling;
+  if (state.adopted?.isPending) return [unfinishedAdoption];
   const findings: Finding[] = [];
   const [firstName] = indexNames;
   if (firstName !== undefined) {
@@ -76,11 +86,24 @@ function remedyFor(
   const discards = targets.slice(0, discardsCountMax).map(discardCommand);
   const removal = isOnGoNode
     ? `stop each Go data node that has it, and move the folder ${name} out of its data directory`
-    : "discard it";
+    : "discard it, which deletes its documents";
   const deleted = known.find((uuid) => state.tombstones.has(uuid));
   if (deleted !== undefined) {
     const advice = `The index ${name} with the UUID ${deleted} was deleted, or some of its copies are being discarded, so it cannot be adopted now`;
     return { advice, commands: [discardCommand(isAmbiguous ? deleted : name)] };
+  }
+  const hasRecords = storesRecords(state, name);
+  if (hasRecords && isAmbiguous) {
+    const why = isNameInUse
+      ? `Another index or an alias is named ${name} now`
+      : `Several dangling indices are named ${name}`;
+    const adoptions = known.slice(0, discardsCountMax).map(renamingCommand);
+    const advice = `${why}. To use the documents again, adopt the index under another name. Otherwise, ${removal}`;
+    return { advice, commands: [...adoptions, ...discards] };
+  }
+  if (hasRecords) {
+    const advice = `To use its documents again, adopt the index. Otherwise, ${removal}`;
+    return { advice, commands: [commandLine`index adopt ${name}`, ...discards] };
   }
   if (isNameInUse) {
     const advice = `Another index or an alias is named ${name} now. To adopt the dangling index, first free the name. Otherwise, ${removal}`;
@@ -96,9 +119,23 @@ function remedyFor(
   };
 }
 
+function storesRecords({ nodes }: ClusterState, name: string): boolean {
+  return [...nodes.values()].every(
+    (node) =>
+      hasCapability(node, "index_records") ||
+      node.dangling.every(({ indexName }) => indexName !== name),
+  );
+}
+
 /** A UUID can begin with a hyphen, like a flag. */
 function discardCommand(index: string): string {
   return index.startsWith("-")
     ? commandLine`index discard --accept-data-loss -- ${index}`
     : commandLine`index discard ${index} --accept-data-loss`;
+}
+
+function renamingCommand(uuid: string): string {
+  return uuid.startsWith("-")
+    ? commandLine`index adopt --as NAME -- ${uuid}`
+    : commandLine`index adopt ${uuid} --as NAME`;
 }

@@ -25,6 +25,7 @@ import type { CauseGroup } from "./missing-copies.js";
 import { unreachableAdvice } from "./node-access.js";
 import { counted, listed, timeText } from "../words.js";
 import { dataNodesOf } from "../data-node-records.js";
+import { activePrimary } from "../../state/indices/shard-copies.js";
 
 type Condition = Pick<Finding, "kind" | "text" | "advice">;
 
@@ -148,12 +149,21 @@ function lostNodesFinding(facts: ClusterFacts, nodes: readonly NodeRecord[]): Fi
     ...groups.map(({ sinceMs }) => sinceMs),
     ...names.map((name) => facts.dataNodes.get(name)?.lastSeenMs ?? Infinity),
   );
+  const idleCount = nodes.some(rejectsOrders) ? primariesCountOn(facts.state, names) : 0;
   return {
     ...conditionOf(facts, nodes, names),
     subjects: names,
-    severity: isAnyUnusable(groups) ? "critical" : "warning",
-    consequences: consequencesOf(groups),
+    severity: isAnyUnusable(groups) || idleCount > 0 ? "critical" : "warning",
+    consequences: [
+      ...(idleCount === 0
+        ? []
+        : [`${counted(idleCount, "primary", "primaries")} there may serve no request`]),
+      ...consequencesOf(groups),
+    ],
     commands: [
+      ...(nodes.some(isOfOtherCluster) && facts.state.indices.size === 0
+        ? ["index adopt --all --dry-run"]
+        : []),
       ...(example === undefined
         ? []
         : (facts.advice.get(example)?.commands ?? [explainCommand(example)])),
@@ -161,6 +171,23 @@ function lostNodesFinding(facts: ClusterFacts, nodes: readonly NodeRecord[]): Fi
     ],
     ...(Number.isFinite(startedMs) && { startedMs }),
   };
+}
+
+function isOfOtherCluster({ statusReason }: Pick<NodeRecord, "statusReason">): boolean {
+  return statusReason.includes("wrong_cluster");
+}
+
+/** A copy acts as primary only after an order, so the green state of its index proves nothing. */
+function rejectsOrders({ statusReason }: NodeRecord): boolean {
+  return statusReason.startsWith("rejects all orders");
+}
+
+function primariesCountOn({ indices }: ClusterState, nodeIds: readonly string[]): number {
+  let count = 0;
+  for (const { shards } of indices.values()) {
+    count += shards.filter((shard) => nodeIds.includes(activePrimary(shard)?.nodeId ?? "")).length;
+  }
+  return count;
 }
 
 function conditionOf(
@@ -174,11 +201,11 @@ function conditionOf(
   if (restart !== undefined) return restartCondition(restart, facts.nowMs);
   const reason = statusReason === "" ? "" : `: ${statusReason}`;
   const text = `${nodesText(names)} ${names.length === 1 ? "is" : "are"} ${status}${reason}`;
-  if (statusReason.includes("wrong_cluster")) {
+  if (isOfOtherCluster({ statusReason })) {
     const advice =
       "If these masters lost their data, restore the cluster from a backup or from a remaining " +
-      "data directory: see docs/backup.md. To move the nodes to this cluster, empty their data " +
-      "directories";
+      "data directory, or rebuild it from the data nodes: see docs/backup.md. To move the nodes " +
+      "to this cluster, empty their data directories, which deletes their documents";
     return { kind: "node_of_other_cluster", text, advice };
   }
   const groups = facts.missing.filter(({ nodeId }) => names.includes(nodeId));

@@ -35,6 +35,7 @@ import { clusterDefaults } from "../../state/settings/allocation-settings.js";
 import type { Template } from "../../state/model/template.js";
 import { settingsInEffect } from "../../state/settings/transient-settings.js";
 import { flatSettingsOf } from "../operations/flat-settings.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 /** A piece with a large mapping is encoded again when it is sent, so that it needs no memory. */
 type Piece = Buffer | { readonly length: number; readonly encode: () => Buffer };
@@ -200,6 +201,7 @@ function statePieces(change: Change, after: StateHead): TypedPiece[] {
       return shardChangePieces(change);
     case "backups":
     case "purges":
+    case "losses":
     case "absence":
     case "tombstone":
     case "intent":
@@ -261,7 +263,7 @@ function movesOf(shard: ShardRecord): string {
 
 function clusterChange(state: StateHead): ClusterStateChange {
   return {
-    cluster_uuid: state.clusterUuid,
+    cluster_uuid: publicUuidOf(state),
     cluster_name: state.clusterName,
     settings: settingsInEffect(state.settings),
     has_settings: true,

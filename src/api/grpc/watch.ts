@@ -39,6 +39,7 @@ import { Slicer } from "../slicer.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 import { stoppingError } from "../call-errors.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 /** Events can also be written as encoded bytes: see services.ts. */
 export type WatchCall = ServerWritableStream<
@@ -103,7 +104,9 @@ export class Watches {
     await this.#waitForVersion(fromVersion, uuid, context);
     if (context.signal.aborted) return;
     // A client with a version of another cluster starts from 0, so it gets a snapshot.
-    watcher.run(isOtherCluster(this.#deps.controlPlane.local().state, uuid) ? 0 : fromVersion);
+    const { state } = this.#deps.controlPlane.local();
+    const isOfLostMasters = fromVersion < (state.adopted?.firstVersion ?? 0);
+    watcher.run(isOfLostMasters || isOtherCluster(state, uuid) ? 0 : fromVersion);
   }
 
   /**
@@ -140,7 +143,8 @@ export class Watches {
   }
 }
 
-function isOtherCluster({ clusterUuid }: ClusterState, uuid: string | undefined): boolean {
+function isOtherCluster(state: ClusterState, uuid: string | undefined): boolean {
+  const clusterUuid = publicUuidOf(state);
   return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;
 }
 

@@ -13,8 +13,10 @@ import { type Caller, connectionCaller } from "../../security/access/callers.js"
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
-import { clientAddressField, trustedOriginalClient } from "../request-origin.js";
+import { clientAddressField, nodeClusterField, trustedOriginalClient } from "../request-origin.js";
 import { RestError } from "../rest/errors.js";
+import type { ControlPlane } from "../../cluster/control-plane.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -105,6 +107,31 @@ export function checkPermissions(
       !openness.takesWrites && isChange(request) && request.caller.via === "plain";
     const sender = { peer: request.socket.remoteAddress ?? "", headers: request.headers };
     done(mustBeLocal && !isFromThisHost(sender) ? changeRejected(request) : undefined);
+  });
+}
+
+/**
+ * Rejects a change that a data node of another cluster forwards. After all masters were replaced
+ * by empty ones, a write would otherwise create an index, and `index adopt --all` would be refused.
+ */
+export function rejectOtherClusters(
+  app: FastifyInstance,
+  controlPlane: Pick<ControlPlane, "local">,
+): void {
+  app.addHook("onRequest", (request, _reply, done) => {
+    const uuid = request.headers[nodeClusterField]?.toString();
+    if (
+      uuid === undefined ||
+      !isChange(request) ||
+      uuid === publicUuidOf(controlPlane.local().state)
+    ) {
+      done();
+      return;
+    }
+    const text =
+      `this data node belongs to cluster ${uuid.slice(0, 64)}, which its masters do not serve at ` +
+      "present, so nothing was changed; `quidditch-admin status` shows what to do";
+    done(new MasterError("no_leader", text));
   });
 }
 

@@ -19,6 +19,7 @@ import {
   responseBody,
   text,
 } from "../rest/schema.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 export const probeRoutes: readonly ApiRoute[] = [
   {
@@ -147,7 +148,7 @@ function appliedState(
   return {
     version: state.version,
     hash: member.stateHash,
-    cluster_uuid: state.clusterUuid,
+    cluster_uuid: publicUuidOf(state),
     applied_log_index: member.appliedIndex,
     feature_version: state.featureVersion,
   };

@@ -28,6 +28,7 @@ import {
   checkPermissions,
   defaultHttpAccess,
   type HttpAccessOptions,
+  rejectOtherClusters,
 } from "./access.js";
 import { acceptBodies } from "../rest/body.js";
 import { addTlsGate, limitConnectionsPerHost } from "../rest/connections.js";
@@ -105,6 +106,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   checkOrigins(app, openness);
   respondToUnserved(app, coordinationUrl);
   checkPermissions(app, { admission: deps.admission, openness });
+  rejectOtherClusters(app, deps.controlPlane);
   auditChanges(app, deps.audit);
   resolveDateMath(app, deps);
   formatSerializedResponses(app);

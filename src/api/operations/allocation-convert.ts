@@ -180,6 +180,13 @@ function changeText(change: Change, { indexName }: ShardName, why: Decision): st
   );
 }
 
+function indexSettingCommand(
+  { key, to }: Extract<Change, { kind: "setting" }>,
+  ref: ShardName,
+): string {
+  return commandLine`index settings ${ref.indexName} ${key}=${to ?? ""}`;
+}
+
 /** Arguments for `quidditch-admin`, or empty if no command makes the change. */
 function commandLineOf(change: Change, ref: ShardName): string {
   switch (change.kind) {
@@ -187,11 +194,10 @@ function commandLineOf(change: Change, ref: ShardName): string {
       return commandLine`shard retry ${ref.indexName} ${ref.shard}`;
     case "clear_intent":
       return cancelCommand({ kind: change.intent, nodeId: change.nodeId });
-    case "setting": {
-      const { key, to, scope } = change;
-      if (scope === "index") return commandLine`index settings ${ref.indexName} ${key}=${to ?? ""}`;
-      return settingCommand(key, to);
-    }
+    case "setting":
+      return change.scope === "index"
+        ? indexSettingCommand(change, ref)
+        : settingCommand(change.key, change.to);
     case "replicas":
       return commandLine`index settings ${ref.indexName} index.number_of_replicas=${change.to}`;
     case "accept_data_loss": {
@@ -201,6 +207,9 @@ function commandLineOf(change: Change, ref: ShardName): string {
       const target = nodeId.startsWith(hypotheticalNodePrefix) ? "NEW_NODE" : nodeId;
       return commandLine`shard ${verb} ${ref.indexName} ${ref.shard} ${target} --accept-data-loss`;
     }
+    // The dry run names the documents that only these shards have.
+    case "resolve_dangling":
+      return commandLine`index discard ${ref.indexName} ${change.nodeId} --dry-run`;
     case "raise_max_shards":
     case "add_labels":
     case "free_disk":

@@ -43,6 +43,7 @@ import { settingsInEffect } from "../../state/settings/transient-settings.js";
 import type { NodeReports } from "../deps.js";
 import { mappingBytesSteps } from "./encoded-mappings.js";
 import { runInSlicesIfLong, Slicer } from "../slicer.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 export interface ReadDeps {
   readonly clock: Clock;
@@ -363,7 +364,7 @@ function headOf(view: ReadView, query: StateQuery, lastName: string | undefined)
   return messages.ClusterStateResponse.serialize({
     version: state.version,
     cluster_name: state.clusterName,
-    cluster_uuid: state.clusterUuid,
+    cluster_uuid: publicUuidOf(state),
     status: toClusterStatus(clusterHealth(state).status),
     master_node: toMasterNode(view.leader),
     ...(view.stale ? { stale: true } : {}),

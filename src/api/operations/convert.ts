@@ -335,6 +335,7 @@ export const capabilityNames: readonly Capability[] = [
   "tls",
   "empty_replicas",
   "index_uuids",
+  "index_records",
 ];
 
 export function toCapabilities(names: readonly string[]): Capability[] {

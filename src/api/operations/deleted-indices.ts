@@ -13,7 +13,7 @@ import {
 } from "../../placement/explain/last-copies.js";
 import { keepDeletedMs } from "../../state/settings/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
-import type { ClusterState } from "../../state/model/model.js";
+import { type ClusterState, hasCapability } from "../../state/model/model.js";
 import { deletionBlock } from "../../state/settings/protections.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
@@ -22,6 +22,7 @@ import { purgeText } from "../findings/index-findings.js";
 import type { CallContext } from "../call-context.js";
 import { requireText } from "./convert.js";
 import { writeOptions, type WriteDeps } from "./indices.js";
+import { cannotRenameError } from "./dangling-indices.js";
 
 const purgeWaitMs = 3_000;
 
@@ -49,9 +50,16 @@ export async function undeleteIndex(
     return later === undefined || later.kept !== undefined || undefined;
   };
   const deadlineMs = Math.min(deps.clock.monotonicMs() + purgeWaitMs, context.deadlineMs);
-  await awaitState(isPurgeDone, { deadlineMs, signal: context.signal }, deps);
+  const newName = request.new_name || name;
+  if (newName !== name) requireRenamable(deps.controlPlane.local().state, uuid);
+  else await awaitState(isPurgeDone, { deadlineMs, signal: context.signal }, deps);
   const { version } = await deps.writer.write(
-    { kind: "index.undelete", uuid, withoutAliases: request.without_aliases },
+    {
+      kind: "index.undelete",
+      uuid,
+      withoutAliases: request.without_aliases,
+      ...(newName !== name && { name: newName }),
+    },
     writeOptions(context),
   );
   const fields = { event: "index-undeleted", index: name, indexUuid: uuid, origin: context.origin };
@@ -62,9 +70,19 @@ export async function undeleteIndex(
   const { unavailable_shards_count: count = 0 } = index;
   const incomplete =
     `${counted(count, "shard has", "shards have")} no copy on a running node, so the index is red; ` +
-    `to see the nodes: \`quidditch-admin shard explain ${shellWord(name)}\``;
+    `to see the nodes: \`quidditch-admin shard explain ${shellWord(newName)}\``;
   const warnings = [...(earlier.length > 0 ? [warning] : []), ...(count > 0 ? [incomplete] : [])];
-  return { index, cluster_version: version, warnings };
+  return { index: { ...index, index_name: newName }, cluster_version: version, warnings };
+}
+
+/** A node of release 0.6 would keep the former name, and find no mapping for it. */
+function requireRenamable({ tombstones, nodes }: ClusterState, uuid: string): void {
+  const { holders = {}, indexName = "" } = tombstones.get(uuid) ?? {};
+  const old = Object.keys(holders).find((nodeId) => {
+    const node = nodes.get(nodeId);
+    return node?.engineKind !== undefined && !hasCapability(node, "index_records");
+  });
+  if (old !== undefined) throw cannotRenameError(indexName, old);
 }
 
 export async function purgeIndex(

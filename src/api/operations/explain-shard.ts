@@ -12,7 +12,8 @@ import {
   explainShardInSteps,
 } from "../../placement/explain/explain.js";
 import { type ShardAtRisk, checkRestartInSteps } from "../../placement/explain/safe-to-restart.js";
-import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
+import type { ClusterView } from "../../placement/view/cluster-view.js";
+import { chooseCopy } from "../../placement/view/copy-choice.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -43,9 +44,10 @@ import { Slicer } from "../slicer.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { UnservedCopy__Output as UnservedCopy } from "../../generated/quidditch/master/UnservedCopy.js";
 import { shardText } from "../words.js";
+import { holdingsOf, ownDocumentsText, primaryAmong } from "./node-queries.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
-  readonly leaderQueries: Pick<LeaderQueries, "reportedCopies">;
+  readonly leaderQueries: Pick<LeaderQueries, "reportedCopies" | "clientOf">;
 }
 
 export async function explainShard(
@@ -79,7 +81,7 @@ export async function explainShard(
     copies: explanation.copies.map((copy) => toCopy(copy, leaderStats.nowMs)),
     advice: advice === undefined ? null : toAdvice(advice, named, leaderStats.nowMs),
     cluster_version: version,
-    unserved: danglingCopies(explanation, view.state, leaderQueries),
+    unserved: await danglingCopies(explanation, view.state, leaderQueries),
   };
 }
 
@@ -211,25 +213,32 @@ function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
  * use.
  */
 function danglingCopies(
-  { indexName, indexUuid, shard, primaryNode }: ShardExplanation,
-  { nodes }: ClusterState,
-  queries: Pick<LeaderQueries, "reportedCopies">,
-): UnservedCopy[] {
-  const key = shardKey(indexName, shard.number);
-  const docsOn = (nodeId: string): number | undefined =>
-    queries.reportedCopies(nodeId, key)?.find((one) => one.indexUuid === indexUuid)?.docsCount;
-  const holders = [...nodes.values()].filter(({ dangling }) =>
-    dangling.some((one) => one.indexUuid === indexUuid && one.shard === shard.number),
+  { indexName, indexUuid, shard: { number: shard } }: ShardExplanation,
+  state: ClusterState,
+  queries: ExplainDeps["leaderQueries"],
+): Promise<UnservedCopy[]> {
+  const holders = [...state.nodes.values()].filter(({ dangling }) =>
+    dangling.some((one) => one.indexUuid === indexUuid && one.shard === shard),
   );
   const ids = holders.map(({ nodeId }) => nodeId).sort();
-  if (ids.length === 0) return [];
-  const primaryCount = docsOn(primaryNode);
-  return ids.map((nodeId) => {
-    const count = docsOn(nodeId);
-    return {
+  const copies =
+    ids.length === 0 ? [] : holdingsOf(state, { indexName, indexUuid, shard }, queries);
+  const primary = primaryAmong(state, indexName, copies);
+  const [newest] = chooseCopy(copies).ranked;
+  const describe = async (nodeId: string): Promise<UnservedCopy> => {
+    const copy = copies.find((one) => one.nodeId === nodeId);
+    const counts = {
       node_id: nodeId,
-      ...(count === undefined ? {} : { docs_count: count }),
-      ...(primaryCount === undefined ? {} : { primary_docs_count: primaryCount }),
+      ...(copy && { docs_count: copy.docsCount }),
+      ...(primary && { primary_docs_count: primary.docsCount }),
     };
-  });
+    if (copy === undefined) return counts;
+    if (primary === undefined) return { ...counts, is_newest: copy === newest };
+    const [own, primaryOwn] = await Promise.all([
+      ownDocumentsText(copy, primary, queries),
+      ownDocumentsText(primary, copy, queries),
+    ]);
+    return { ...counts, own_text: own, primary_own_text: primaryOwn };
+  };
+  return Promise.all(ids.map(describe));
 }

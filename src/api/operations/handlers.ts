@@ -24,7 +24,9 @@ import {
   type ReadDeps,
   type StaleResponse,
 } from "./cluster-state.js";
-import { adoptIndex, discardIndex } from "./dangling-indices.js";
+import { adoptAllIndices } from "./adopt-all.js";
+import { adoptIndex } from "./adopt-index.js";
+import { discardIndex } from "./discard-index.js";
 import { listDeletedIndices, purgeIndex, undeleteIndex } from "./deleted-indices.js";
 import { explainShard, safeToRestart } from "./explain-shard.js";
 import { createIndex, deleteIndex, updateIndexSettings } from "./indices.js";
@@ -117,6 +119,7 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   RemoveNode: removeNode,
   ListRecoveries: listRecoveries,
   AdoptIndex: adoptIndex,
+  AdoptAllIndices: adoptAllIndices,
   DiscardIndex: discardIndex,
   ListDeletedIndices: listDeletedIndices,
   UndeleteIndex: undeleteIndex,

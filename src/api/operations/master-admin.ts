@@ -24,6 +24,7 @@ import { toUpgrade } from "../upgrade.js";
 import type { CallContext } from "../call-context.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import { requireCount, requireText } from "./convert.js";
+import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 function reportAboutSelf(deps: ServerDeps): HandlerResponse<"ListMembers"> {
   const { version: release, httpAddress } = deps.self;
@@ -101,7 +102,7 @@ export async function listMembers(
   const upgrade = deps.upgradeAdmin?.upgrade();
   const { movedTo } = deps.controlPlane.leader();
   return {
-    members: toMembers(view),
+    members: toMembers(view, deps),
     ...reportAboutSelf(deps),
     ...(movedTo !== undefined && { moved: clusterMovedRejection(movedTo).message }),
     ...(upgrade && { upgrade: toUpgrade(upgrade) }),
@@ -214,7 +215,7 @@ async function administer(
       { event: "members-changed", ...logFields, outcomeId: memberId },
       "members changed",
     );
-    return { member_id: memberId, members: toMembers(after) };
+    return { member_id: memberId, members: toMembers(after, deps) };
   } catch (thrown) {
     const { code, message: reason } = MasterError.from(thrown);
     const fields = { event: "members-not-changed", ...logFields, code, reason };
@@ -266,9 +267,12 @@ function requireAddress(given: string): string {
   throw invalidField(field, text);
 }
 
-function toMembers(view: MembersView): Members {
+function toMembers(view: MembersView, { controlPlane }: Pick<ServerDeps, "controlPlane">): Members {
+  const { clusterUuid } = view;
+  const publicUuid = publicUuidOf({ clusterUuid, adopted: controlPlane.local().state.adopted });
   return {
-    cluster_uuid: view.clusterUuid,
+    cluster_uuid: publicUuid,
+    ...(publicUuid !== clusterUuid && { log_cluster_uuid: clusterUuid }),
     epoch: view.epoch,
     members: view.members.map(toMember),
     is_joint: view.isJoint,

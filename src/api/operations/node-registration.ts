@@ -32,6 +32,7 @@ import {
 } from "./convert.js";
 import { pause } from "../../host/pause.js";
 import { cancelledError } from "../call-errors.js";
+import { leadershipOf, publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 export interface NodeDeps extends WriteDeps {
   readonly forwarder: HeartbeatForwarder;
@@ -157,8 +158,8 @@ async function register(
   return {
     acknowledged: true,
     cluster_version: version,
-    cluster_uuid: state.clusterUuid,
-    epoch: leader.epoch,
+    cluster_uuid: publicUuidOf(state),
+    epoch: leadershipOf(state, leader.epoch).epoch,
     ...plainTextField(deps),
   };
 }
@@ -187,6 +188,7 @@ async function withDecodableCapabilities(
 const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["empty_replicas", "emptyReplicas"],
   ["index_uuids", "undelete"],
+  ["index_records", "renaming"],
 ]);
 
 function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {
@@ -236,7 +238,7 @@ export async function nodeHeartbeat(
     // False makes the node register again.
     acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
     cluster_version: state.version,
-    cluster_uuid: state.clusterUuid,
+    cluster_uuid: publicUuidOf(state),
     ...plainTextField(deps),
   };
 }

@@ -20,7 +20,9 @@ import type { RerouteAnswer__Output as RerouteAnswer } from "../../generated/qui
 import type { RerouteCommand__Output } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import {
+  comparedCopiesCountMax,
   operatorTextLengthMax,
+  parallelCallsCountMax,
   rerouteCommandsMax,
   retryShardsPerCommandMax,
   shardsPerRequestMax,
@@ -32,6 +34,10 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { Slicer } from "../slicer.js";
+import type { LeaderQueries } from "../../data-nodes/controller.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
+import { addToList } from "../../placement/view/intent-index.js";
+import { holdingsOf, ownDocumentsText, uncomparedText } from "./node-queries.js";
 
 /** Executes the commands only if all are accepted and this is not a dry run. */
 export async function reroute(
@@ -47,9 +53,11 @@ export async function reroute(
   const isAccepted = outcomes.every((outcome) => outcome.ok);
   const { nowMs } = leader.leaderStats;
   const wallMs = deps.controlPlane.nowMs();
+  const { state } = leader.view;
+  const lacking = await lackingDocuments(checked, state, deps.leaderQueries);
   const answersOf = (results: readonly Outcome[]): RerouteAnswer[] =>
     checked.map((one, position) => {
-      const losses = dataLossWarnings(one.request, leader.view.state, wallMs);
+      const losses = [...dataLossWarnings(one.request, state, wallMs), ...(lacking.get(one) ?? [])];
       return answerOf(one, results[position], { nowMs, losses });
     });
   if (request.dry_run || !isAccepted) {
@@ -185,6 +193,38 @@ function dataLossWarnings(
   });
 }
 
+/** Names the documents that other reported copies have, and that a forced primary lacks. */
+async function lackingDocuments(
+  checked: readonly RequestResult[],
+  state: ClusterState,
+  queries: Pick<LeaderQueries, "reportedCopies" | "clientOf">,
+): Promise<ReadonlyMap<RequestResult, readonly string[]>> {
+  const warnings = new Map<RequestResult, string[]>();
+  const forced = checked.filter(
+    ({ request: { kind } }) => kind === "stalePrimary" || kind === "emptyPrimary",
+  );
+  let comparedCount = 0;
+  await forEachLimited(forced, parallelCallsCountMax, async (result) => {
+    const { assignment, toNode } = result;
+    if (assignment === undefined) return;
+    const copies = holdingsOf(state, assignment, queries);
+    const kept =
+      assignment.action === "stalePrimary"
+        ? copies.find(({ nodeId }) => nodeId === toNode)
+        : undefined;
+    for (const copy of copies.filter((one) => one !== kept)) {
+      comparedCount += 1;
+      const text =
+        comparedCount > comparedCopiesCountMax
+          ? uncomparedText(copy)
+          : await ownDocumentsText(copy, kept, queries);
+      if (text !== "")
+        addToList(warnings, result, `the new primary lacks ${text} on node [${copy.nodeId}]`);
+    }
+  });
+  return warnings;
+}
+
 function ageText(ms: number): string {
   const units = [
     [86_400_000, "days"],
@@ -249,7 +289,7 @@ function toOperatorRequest(command: RerouteCommand__Output): OperatorRequest | u
   return {
     kind: stale ? "stalePrimary" : "emptyPrimary",
     ...shardOf(primary),
-    nodeId: nodeOf(primary),
+    nodeId: stale && !stale.replaces_active ? stale.node_id : nodeOf(primary),
     acceptDataLoss: primary.accept_data_loss,
     replacesActive: primary.replaces_active,
   };

@@ -13,6 +13,9 @@ export type CopyKind =
   | "index_allocation_disabled"
   | "indices_blocked"
   | "index_purged_early"
+  | "documents_lost"
+  | "index_changes_lost"
+  | "adoption_unfinished"
   | "dangling_indices"
   | "unused_copies";
 
@@ -109,13 +112,36 @@ export const copyKinds: Section<CopyKind> = {
       "No action is needed. `quidditch-admin index deleted` lists the indices that you can " +
       "still restore.",
   },
+  documents_lost: {
+    severities: ["info"],
+    cause:
+      "Within the last day, an operator replaced the lost primary of a shard with an older or an " +
+      "empty copy. The index is in use again, but can lack documents.",
+    remedy: "Write the missing documents again from their source.",
+  },
+  index_changes_lost: {
+    severities: ["warning"],
+    cause:
+      "Within the last day, the masters were restored from older data, and the data nodes had " +
+      "stored [later changes](backup.md#changes-since-the-backup) of aliases, settings or the " +
+      "state of an index.",
+    remedy:
+      "Repeat the changes that you still need. Each one leaves the list when the index has it again.",
+  },
+  adoption_unfinished: {
+    severities: ["warning"],
+    cause:
+      "`quidditch-admin index adopt --all` was interrupted after the masters took over the " +
+      "cluster. The data nodes do not follow these masters yet, and their indices can reject requests.",
+    remedy: "Run the command again.",
+  },
   dangling_indices: {
     severities: ["warning"],
     cause:
       "Data nodes hold shards of indices that the cluster does not know, for example after an " +
       "old backup was restored. Their documents cannot be searched.",
     remedy:
-      "To use the documents, run `quidditch-admin index adopt INDEX --shards N`. To delete " +
+      "To use the documents, run `quidditch-admin index adopt INDEX`. To delete " +
       "them, run `quidditch-admin index discard INDEX --accept-data-loss`. The message says if " +
       "a name conflict or a Go data node needs other steps.",
   },

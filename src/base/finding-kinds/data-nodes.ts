@@ -67,7 +67,8 @@ export const dataNodeKinds: Section<DataNodeKind> = {
       "masters formed a new cluster on empty disks. The severity is `act now` if one of its " +
       "shards has no usable copy.",
     remedy:
-      "If the masters lost their data, stop them, and [restore the cluster](backup.md). To move " +
+      "If the masters lost their data, [restore a backup](backup.md#restore-after-every-master-was-lost), " +
+      "or [rebuild the cluster from its data nodes](backup.md#rebuild-the-cluster-from-its-data-nodes). To move " +
       "the node to this cluster instead, empty its data directory, which deletes its documents.",
   },
   node_cannot_register: {

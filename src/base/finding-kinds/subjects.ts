@@ -43,6 +43,9 @@ const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   index_allocation_disabled: ["index"],
   indices_blocked: ["index"],
   index_purged_early: ["index"],
+  documents_lost: ["index"],
+  index_changes_lost: ["index"],
+  adoption_unfinished: [],
   dangling_indices: ["index"],
   unused_copies: ["index"],
 } satisfies Record<KindWithUses, readonly SubjectUse[]>;

@@ -63,6 +63,7 @@ export interface RestoreOptions {
   readonly directory: string | undefined;
   /** True with `--new-uuid`: creates a separate cluster. */
   readonly isCopy: boolean;
+  readonly lostNodeIds?: readonly string[] | undefined;
 }
 
 export async function restoreHere(options: RestoreOptions, context: CommandContext): Promise<void> {
@@ -105,7 +106,13 @@ export async function restoreBackup(
   const head = await readVerifiedHead(file, disk);
   if (!command.isCopy) await requireNoLiveMaster(head, connection, deps);
   const copyUuid = command.isCopy ? newClusterUuid() : undefined;
-  const restorer = { memberId: newId(), nodeId: master.nodeId, nowMs: clock.wallMs(), copyUuid };
+  const restorer = {
+    memberId: newId(),
+    nodeId: master.nodeId,
+    nowMs: clock.wallMs(),
+    copyUuid,
+    lostNodeIds: command.lostNodeIds,
+  };
   const lock = await createAndLock(disk, directory, openKeyValue);
   try {
     // A master or another restore may have used the directory during the checks.
@@ -173,13 +180,14 @@ function directoryOf(given: string): string {
 }
 
 function argumentsOf(
-  { path, directory, isCopy }: RestoreOptions,
+  { path, directory, isCopy, lostNodeIds = [] }: RestoreOptions,
   { endpoints, isLocal = false }: Connection,
 ): string {
   return [
     resolve(path),
     ...(directory === undefined ? [] : [resolve(directory)]),
     ...(isCopy ? ["--new-uuid"] : []),
+    ...lostNodeIds.flatMap((nodeId) => ["--lost-node", nodeId]),
     ...(isLocal ? [] : endpoints.flatMap((one) => ["--endpoint", one])),
   ]
     .map(shellWord)
@@ -238,7 +246,9 @@ async function requireNoLiveMaster(
   const userEndpoints = isLocal ? [] : endpoints;
   const addresses = [...new Set([...masters.map((one) => one.grpcAddress), ...userEndpoints])];
   for (const { endpoint, response, error } of await askMasters(addresses, security, timeoutMs)) {
-    if (response?.members?.cluster_uuid === clusterUuid) {
+    if (
+      [response?.members?.cluster_uuid, response?.members?.log_cluster_uuid].includes(clusterUuid)
+    ) {
       const text =
         `a master of this cluster answers at ${endpoint}, and can have newer data than the backup. ` +
         "Nothing was changed. To continue without its data, stop it permanently";

@@ -93,7 +93,7 @@ export const clusterCommands: readonly Command[] = [
     group: "cluster",
     name: "revive",
     operands: ["DIR"],
-    flags: ["accept-data-loss", "yes"],
+    flags: ["accept-data-loss", "yes", "lost-node"],
     flagTexts: {
       "accept-data-loss": "revive this member; changes that only the others have are lost",
     },
@@ -110,7 +110,11 @@ export const clusterCommands: readonly Command[] = [
       "nodes that do not respond, and becomes the leader. Start the other masters. They rejoin",
       "automatically.",
     ],
-    read: (line) => ({ path: line.operand(0), acceptDataLoss: line.has("accept-data-loss") }),
+    read: (line) => ({
+      path: line.operand(0),
+      acceptDataLoss: line.has("accept-data-loss"),
+      ...lostNodesOf(line),
+    }),
     run: async (options, context) => (await import("./revive.js")).runRevive(options, context),
   }),
   online({
@@ -202,7 +206,7 @@ export const clusterCommands: readonly Command[] = [
     group: "backup",
     name: "restore",
     operands: ["FILE", "[DIR]"],
-    flags: ["new-uuid"],
+    flags: ["new-uuid", "lost-node"],
     flagTexts: {
       endpoint: "more masters to check, besides those in the backup; repeatable",
       timeout: "maximum time for a master to respond; less than 3s may be too short (3s)",
@@ -223,12 +227,18 @@ export const clusterCommands: readonly Command[] = [
       path: line.operand(0),
       directory: line.operands[1],
       isCopy: line.has("new-uuid"),
+      ...lostNodesOf(line),
     }),
     run: async (options, context) =>
       (await import("./backup-restore.js")).restoreHere(options, context),
   }),
   stateExport,
 ];
+
+function lostNodesOf(line: CommandLine): { readonly lostNodeIds?: readonly string[] } {
+  const lostNodeIds = line.texts("lost-node").flatMap((text) => text.split(","));
+  return lostNodeIds.length === 0 ? {} : { lostNodeIds };
+}
 
 function moveOf(line: CommandLine): MoveRequest {
   const to = line.text("to");

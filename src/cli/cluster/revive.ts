@@ -45,6 +45,7 @@ export interface ReviveDeps {
 interface ReviveOptions {
   readonly path: string;
   readonly acceptDataLoss: boolean;
+  readonly lostNodeIds?: readonly string[] | undefined;
 }
 
 export function runRevive(
@@ -115,7 +116,12 @@ export async function revive(
     }
     const question = `Revive this member, and lose the changes that only others have?`;
     await confirm(question, { terminal, isConfirmed: command.isConfirmed ?? false });
-    const plan = { ...offlineData, newMemberId: newId(), nowMs: nowMs() };
+    const plan = {
+      ...offlineData,
+      newMemberId: newId(),
+      nowMs: nowMs(),
+      lostNodeIds: command.lostNodeIds,
+    };
     const oldDataPath = planRevival(disk, directory, plan);
     terminal.out(`Moved the old data to ${oldDataPath}. Start this member, then the others.`);
     if (basename(dirname(directory)) === "set-aside") terminal.out(setAsideText);

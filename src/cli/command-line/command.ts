@@ -60,6 +60,14 @@ const flags = {
   },
   overlap: { value: "TIME", text: "time until the old secret expires; 0s revokes it at once (1h)" },
   "without-aliases": { text: "restore the index without its aliases" },
+  as: { value: "NAME", text: "give the index this name (its former name)" },
+  all: { text: "adopt every index that the data nodes have stored" },
+  shard: { value: "N", text: "delete only the copies of this shard (all)" },
+  "lost-node": {
+    value: "NODE",
+    text: "do not wait for this data node, which will not return; repeatable",
+    isRepeatable: true,
+  },
   "dry-run": { text: "show the result, but change nothing" },
   "accept-data-loss": { text: "confirm that you accept the loss of documents (required)" },
   "replace-active": {

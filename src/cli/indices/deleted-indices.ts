@@ -17,15 +17,29 @@ export async function listDeleted(context: CommandContext): Promise<void> {
 }
 
 export async function undeleteIndex(
-  { index, withoutAliases }: { readonly index: string; readonly withoutAliases: boolean },
+  {
+    index,
+    withoutAliases,
+    newName,
+  }: {
+    readonly index: string;
+    readonly withoutAliases: boolean;
+    readonly newName: string | undefined;
+  },
   context: CommandContext,
 ): Promise<void> {
-  const request = { index, without_aliases: withoutAliases };
+  const request = {
+    index,
+    without_aliases: withoutAliases,
+    ...(newName !== undefined && { new_name: newName }),
+  };
   const call = changeCall("index list", context);
   const response = await context.client.change("UndeleteIndex", request, call);
   const { index_name: name = index, deleted_at_ms: deletedAtMs = 0 } = response.index ?? {};
   show(response, () => [`restored index ${name}, deleted at ${timeText(deletedAtMs)}`], context);
   warn(response.warnings, context);
+  if (newName === undefined || name === newName) return;
+  warn(["the master runs a release before 0.7, and has ignored --as"], context);
 }
 
 export async function purgeIndex(index: string, given: CommandContext): Promise<void> {

@@ -3,7 +3,8 @@ import { durationMs, wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import { settingOf, settingsOf, type SettingChange } from "../command-line/setting-arguments.js";
-import type { DanglingRequest } from "./indices.js";
+import type { Consent, DanglingRequest } from "./dangling-indices.js";
+import type { IndexSettings } from "../../generated/quidditch/master/IndexSettings.js";
 import type { SettingsOptions } from "./settings.js";
 
 const expiresText = "time until the old values are restored, such as 30m or 2h (never)";
@@ -187,10 +188,18 @@ export const indexCommands: readonly Command[] = [
     group: "index",
     name: "undelete",
     operands: ["INDEX"],
-    flags: ["without-aliases"],
+    flags: ["as", "without-aliases"],
     summary: "Restore a deleted index with its documents, settings and aliases",
-    details: [deletedIndex, "A name means the last deleted index with this name."],
-    read: (line) => ({ index: line.operand(0), withoutAliases: line.has("without-aliases") }),
+    details: [
+      deletedIndex,
+      "A name means the last deleted index with this name. If another index has",
+      "the name now, use --as.",
+    ],
+    read: (line) => ({
+      index: line.operand(0),
+      withoutAliases: line.has("without-aliases"),
+      newName: line.text("as"),
+    }),
     run: async (options, context) =>
       (await import("./deleted-indices.js")).undeleteIndex(options, context),
   }),
@@ -208,38 +217,32 @@ export const indexCommands: readonly Command[] = [
   online({
     group: "index",
     name: "adopt",
-    operands: ["INDEX"],
-    flags: ["shards", "replicas", "accept-data-loss", "yes", "dry-run"],
+    operands: ["[INDEX]"],
+    flags: ["all", "as", "shards", "replicas", "accept-data-loss", "yes", "dry-run"],
     flagTexts: {
-      shards: "number of shards that the index had (required)",
-      replicas: "number of replicas of each shard (1; 0 if no node supports peer recovery)",
-      "accept-data-loss": "continue if it is unknown which copy has all documents",
+      shards: "number of shards that the index had (as stored on the nodes)",
+      replicas: "number of replicas of each shard (as stored on the nodes, or 1)",
+      "accept-data-loss": "continue if a shard is missing, or may lack documents",
+      timeout: "maximum time for the command (10s; 30m with --all)",
     },
-    summary: "Create an index from dangling shards",
+    summary: "Restore indices from dangling shards",
     details: [
       "Dangling shards are copies that the cluster does not use, but a node still has. To list",
-      "them, run 'api get /_dangling'. Use this command if their index is not in the cluster. The",
-      "new index has their documents, but not the previous settings, mappings and aliases.",
+      "them, run 'api get /_dangling'. INDEX is a name or a UUID. It gets the settings, mapping and",
+      "aliases that its copies have stored. Copies of release 0.6 or of other nodes need --shards.",
+      "After the loss of all masters, start new ones, and use --all before you create an index.",
     ],
-    read: (line) => {
-      const shardsCount = line.count("shards");
-      if (shardsCount === undefined) {
-        throw line.error("--shards is required: the number of shards that the index had");
-      }
-      const replicasCount = line.count("replicas");
-      const settings = {
-        number_of_shards: shardsCount,
-        ...(replicasCount !== undefined && { number_of_replicas: replicasCount }),
-      };
-      return { ...danglingRequestOf(line), settings };
+    read: adoptionOf,
+    run: async (options, context) => {
+      const { adoptAll, adoptIndex } = await import("./dangling-indices.js");
+      await ("index_name" in options ? adoptIndex(options, context) : adoptAll(options, context));
     },
-    run: async (options, context) => (await import("./indices.js")).adoptIndex(options, context),
   }),
   online({
     group: "index",
     name: "discard",
     operands: ["INDEX", "[NODE...]"],
-    flags: ["accept-data-loss", "yes", "dry-run"],
+    flags: ["shard", "accept-data-loss", "yes", "dry-run"],
     flagTexts: {
       "accept-data-loss":
         "confirm that you accept the loss of documents (required without --dry-run)",
@@ -251,19 +254,51 @@ export const indexCommands: readonly Command[] = [
       "name. With NODE, the command deletes only the shards on these nodes.",
       "",
       "An existing index can also have dangling shards, for example on a node that returned late.",
-      "The command deletes such a copy only if another copy has every document. It never deletes",
-      "copies in use.",
+      "They can have documents that the copies in use lack: --dry-run names them. The command",
+      "never deletes copies in use.",
     ],
-    read: (line) => ({ ...danglingRequestOf(line), node_ids: line.operands.slice(1) }),
-    run: async (options, context) => (await import("./indices.js")).discardShards(options, context),
+    read: (line) => {
+      const shard = line.value("shard", wholeNumber(0, limits.shardsPerIndexCountMax - 1));
+      const request = { ...danglingRequestOf(line), node_ids: line.operands.slice(1) };
+      return shard === undefined ? request : { ...request, shard_id: shard };
+    },
+    run: async (options, context) =>
+      (await import("./dangling-indices.js")).discardShards(options, context),
   }),
 ];
 
+function consentOf(line: CommandLine): Consent {
+  return { accept_data_loss: line.has("accept-data-loss"), dry_run: line.has("dry-run") };
+}
+
 function danglingRequestOf(line: CommandLine): DanglingRequest {
+  return { index_name: line.operand(0), ...consentOf(line) };
+}
+
+function adoptionOf(
+  line: CommandLine,
+): Consent | (DanglingRequest & { readonly settings: IndexSettings; readonly new_name?: string }) {
+  const [shardsCount, replicasCount] = [line.count("shards"), line.count("replicas")];
+  const newName = line.text("as");
+  if (line.has("all")) {
+    const isForOne = [line.operands[0], shardsCount, replicasCount, newName].some(
+      (one) => one !== undefined,
+    );
+    if (!isForOne) return consentOf(line);
+    throw line.error(
+      "--all takes no INDEX, --shards, --replicas or --as; use them for a single index",
+    );
+  }
+  if (line.operands.length === 0)
+    throw line.error("INDEX is missing; to adopt every index, use --all");
+  const settings = {
+    ...(shardsCount !== undefined && { number_of_shards: shardsCount }),
+    ...(replicasCount !== undefined && { number_of_replicas: replicasCount }),
+  };
   return {
-    index_name: line.operand(0),
-    accept_data_loss: line.has("accept-data-loss"),
-    dry_run: line.has("dry-run"),
+    ...danglingRequestOf(line),
+    settings,
+    ...(newName !== undefined && { new_name: newName }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Implements the `index` commands, except those in deleted-indices.ts. */
+/** Implements the `index` commands, except those in deleted-indices.ts and dangling-indices.ts. */
 import { checkSetting, fullName } from "../../state/settings/requested-settings.js";
 import { neverAllocated } from "../../state/indices/allocation-forecast.js";
 import { exitCode, FatalError } from "../../base/errors.js";
@@ -12,7 +12,6 @@ import { indexFields } from "../../state/settings/settings-table.js";
 import {
   callBudgetMs,
   changeCall,
-  changeOrDryRunCall,
   type CommandContext,
   confirmed,
   readAllPages,
@@ -285,48 +284,4 @@ function copyCells(copy: ShardCopy__Output): string[] {
     target === "" ? orDash(nodeId) : `${nodeId} -> ${target}`,
     orDash(detail === "" ? reason.replaceAll("_", " ") : detail),
   ];
-}
-
-/** The common fields of the requests to adopt and to discard dangling shards. */
-export interface DanglingRequest {
-  readonly index_name: string;
-  readonly accept_data_loss: boolean;
-  readonly dry_run: boolean;
-}
-
-/** Creates an index from dangling shards: copies on data nodes that the cluster does not use. */
-export async function adoptIndex(
-  request: DanglingRequest & { readonly settings: IndexSettings },
-  given: CommandContext,
-): Promise<void> {
-  const { index_name: indexName, accept_data_loss: acceptDataLoss, dry_run: isDryRun } = request;
-  const question = `Create index ${indexName}, even if documents are lost?`;
-  const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
-  const call = changeOrDryRunCall(commandLine`index show ${indexName}`, isDryRun, context);
-  const response = await context.client.change("AdoptIndex", request, call);
-  const verb = isDryRun ? "would create" : "created";
-  const head = `${verb} index ${indexName} from dangling shards`;
-  show(response, () => [head, ...shardLines(response.shards)], context);
-}
-
-export async function discardShards(
-  request: DanglingRequest & { readonly node_ids: string[] },
-  given: CommandContext,
-): Promise<void> {
-  const { index_name: index, accept_data_loss: acceptDataLoss, dry_run: isDryRun } = request;
-  const where = request.node_ids.length === 0 ? "all nodes" : request.node_ids.join(", ");
-  const question = `Delete the dangling shards of ${index} on ${where}, with their documents?`;
-  const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
-  const call = changeOrDryRunCall("api get /_dangling", isDryRun, context);
-  const response = await context.client.change("DiscardIndex", request, call);
-  const verb = isDryRun ? "would delete" : "deleting";
-  const head = `${verb} the dangling shards of ${index}`;
-  show(response, () => [head, ...shardLines(response.shards)], context);
-}
-
-function shardLines(
-  shards: readonly { readonly shard_id: number; readonly node_id: string }[],
-): string[] {
-  const rows = shards.map((one) => [String(one.shard_id), one.node_id]);
-  return renderTable(["SHARD", "NODE"], rows);
 }

@@ -13,13 +13,17 @@ import { orDash, renderTable, right, span, timeText, shardText } from "../output
 
 export function renderExplanation(response: ExplainShardResponse__Output): string[] {
   const shard = shardText(response);
-  const inSync = counted(response.in_sync.length, "copy has", "copies have");
+  const isUnknown = lostPrimaryOf(response)?.node_id === "" && response.in_sync.length > 0;
+  const inSync = isUnknown
+    ? "no known copy has"
+    : counted(response.in_sync.length, "copy has", "copies have");
   return [
     `shard ${shard}, term ${String(response.primary_term)}, primary on ${orDash(response.primary_node)}, ` +
       `${inSync} every acknowledged document`,
     ...response.copies.flatMap((copy) => ["", ...copyLines(copy)]),
     ...response.unserved.flatMap((copy) => ["", ...danglingLines(copy, response)]),
     ...(response.advice === null ? [] : ["", "advice:", ...indented(adviceLines(response.advice))]),
+    ...lostNodeLines(response),
   ];
 }
 
@@ -50,18 +54,50 @@ export function commandLines({ changes }: AllocationAdvice__Output): string[] {
 
 /** Describes a dangling copy: one that is still on a node, but that the cluster no longer uses. */
 function danglingLines(
-  { node_id: nodeId, docs_count: docs, primary_docs_count: primaryDocs }: UnservedCopy__Output,
-  { index_name: index, shard_id: shard }: ExplainShardResponse__Output,
+  copy: UnservedCopy__Output,
+  response: ExplainShardResponse__Output,
 ): string[] {
+  const { node_id: nodeId, docs_count: docs, primary_docs_count: primaryDocs } = copy;
+  const { index_name: index, shard_id: shard } = response;
   const count = docs === undefined ? "does not respond" : `has ${counted(docs, "document")}`;
+  if (lostPrimaryOf(response) !== undefined) {
+    const rank = copy.is_newest === true ? ", and is the newest copy on a running node" : "";
+    return [
+      `dangling: node ${nodeId} has a copy that the cluster does not use. It ${count}${rank}`,
+    ];
+  }
   const other = primaryDocs === undefined ? "" : `, the primary has ${String(primaryDocs)}`;
+  const lose = (text: string | undefined, unknown: string): string =>
+    text === "" ? "which loses nothing so far" : `and lose ${text ?? unknown}`;
   return [
     `dangling: node ${nodeId} returned with a copy after the cluster had replaced it. It ${count}${other}`,
-    "  to use it instead, and lose all later documents:",
+    `  to use it instead of the primary, ${lose(copy.primary_own_text, "all later documents")}:`,
     commandLine`    quidditch-admin shard allocate-stale-primary ${index} ${String(shard)} ${nodeId} ` +
       "--replace-active --accept-data-loss",
-    "  to delete it:",
-    commandLine`    quidditch-admin index discard ${index} ${nodeId} --accept-data-loss`,
+    `  to delete it, ${lose(copy.own_text, "the documents that only it has")}:`,
+    commandLine`    quidditch-admin index discard ${index} ${nodeId} --shard ${String(shard)} --accept-data-loss`,
+  ];
+}
+
+function lostPrimaryOf({
+  copies,
+}: ExplainShardResponse__Output): CopyExplanation__Output | undefined {
+  return copies.find((copy) => copy.is_primary && copy.state === "SHARD_STATE_UNASSIGNED");
+}
+
+/** The advice for a primary whose node is away is only to start that node. */
+function lostNodeLines(response: ExplainShardResponse__Output): string[] {
+  const { node_id: nodeId = "", waiting, is_in_sync: isInSync } = lostPrimaryOf(response) ?? {};
+  if (
+    isInSync !== true ||
+    waiting?.reason !== "node_left" ||
+    response.advice?.kind === "KIND_WILL_BE_ASSIGNED"
+  )
+    return [];
+  return [
+    "",
+    `If ${nodeId} is lost for good, this lists the older copies of its shards that remain:`,
+    commandLine`  quidditch-admin shard promote-remaining ${nodeId} --dry-run`,
   ];
 }
 
@@ -70,7 +106,7 @@ function copyLines(copy: CopyExplanation__Output): string[] {
   const state = copy.state.replace("SHARD_STATE_", "");
   const where =
     copy.node_id === "" ? "" : ` ${state === "UNASSIGNED" ? "last on" : "on"} ${copy.node_id}`;
-  const inSync = copy.is_in_sync ? ", has every acknowledged document" : "";
+  const inSync = copy.is_in_sync && copy.node_id !== "" ? ", has every acknowledged document" : "";
   return [
     `slot ${String(copy.slot)}: ${role} ${state}${where}${inSync}`,
     ...indented([

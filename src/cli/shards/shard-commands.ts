@@ -126,9 +126,9 @@ export const shardCommands: readonly Command[] = [
       "",
       "--replace-active discards the copies in use, and all documents that only they have. Use it",
       "only if NODE has better data, never after a normal failover. Example: NODE was down during",
-      "a restore from a backup, so a copy with fewer documents became the primary. Run",
-      "'shard explain' first: it must list the copy on NODE as dangling (on disk, but unused). It",
-      "also counts both copies' documents.",
+      "a restore from a backup, so an older copy became the primary. Run 'shard explain' first: it",
+      "must list the copy on NODE as dangling (on disk, but unused). It also compares",
+      "both copies' documents.",
     ],
   }),
   rerouteCommand("allocate-empty-primary", {
@@ -140,6 +140,31 @@ export const shardCommands: readonly Command[] = [
       "stopped node has a complete copy, start that node instead. The command warns about such a",
       "node, but does not refuse. Fails if the primary is assigned.",
     ],
+  }),
+  online({
+    group: "shard",
+    name: "promote-remaining",
+    operands: ["NODE..."],
+    flags: ["accept-data-loss", "yes", "owner", "dry-run"],
+    flagTexts: {
+      "accept-data-loss":
+        "confirm that you accept the loss of documents (required without --dry-run)",
+    },
+    summary: "Replace all primaries of lost nodes with older copies",
+    details: [
+      "NODE is a data node that will not return. For each shard that waits for it, the command",
+      "does what allocate-stale-primary does, with the newest copy on a running node. Documents",
+      "that only the lost nodes have are lost permanently. A shard without another copy stays red.",
+    ],
+    read: (line) => {
+      const isDryRun = line.has("dry-run");
+      if (!isDryRun && !line.has("accept-data-loss")) {
+        throw line.error("--accept-data-loss is required, because older copies can lack documents");
+      }
+      return { nodeIds: line.operands, isDryRun, owner: line.text("owner") };
+    },
+    run: async (options, context) =>
+      (await import("./promote-remaining.js")).promoteRemaining(options, context),
   }),
   online({
     group: "shard",

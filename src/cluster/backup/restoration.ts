@@ -34,6 +34,7 @@ export interface Restorer {
   readonly nowMs: number;
   /** UUID of a test copy. Undefined to restore the cluster itself. */
   readonly copyUuid: string | undefined;
+  readonly lostNodeIds?: readonly string[] | undefined;
 }
 
 /**
@@ -63,6 +64,7 @@ export async function restoreInto(
     nodeId,
     createdMs: nowMs,
     revives: folderName,
+    lostNodeIds: restorer.lostNodeIds,
     replaces: { memberId: former.memberId, reason: restoreReason, clusterUuid, addresses },
   });
   const setAside = dataPaths(join(dataPaths(directory).setAside, folderName));
@@ -127,6 +129,7 @@ async function testCopyOf(
     intents: PersistentMap.empty<never>(),
     clusterUuid,
     ...settledAt("raft"),
+    adopted: undefined,
     backups: [],
     tombstones: PersistentMap.empty<never>(),
     indices: PersistentMap.from(indices),

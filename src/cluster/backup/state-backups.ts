@@ -94,11 +94,11 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
 /** Estimates the number of records without a loop over all shards. */
 function countItems(cluster: ClusterState): number {
   const { nodes, absences, indices, tombstones, intents, tokens, templates, moves } = cluster;
-  const { backups, settingsHistory, purges } = cluster;
+  const { backups, settingsHistory, purges, losses } = cluster;
   // The metadata and the settings are one record each, as are the lists of backups, of past
-  // settings and of purges unless they are empty.
+  // settings, of purges and of losses unless they are empty.
   let count =
-    2 + [backups, settingsHistory.records, purges].filter((list) => list.length > 0).length;
+    2 + [backups, settingsHistory.records, purges, losses].filter((list) => list.length > 0).length;
   for (const map of [nodes, absences, indices, tombstones, intents, tokens, templates, moves]) {
     count += map.size;
   }

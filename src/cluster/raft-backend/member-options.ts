@@ -98,8 +98,8 @@ export interface OpenDeps extends MemberDeps {
    */
   readonly compareWithDataNodes?: (
     cluster: ClusterState,
-    leader: { readonly clusterUuid: string; readonly epoch: number },
-    waiting: Waiting,
+    leader: { readonly epoch: number },
+    waiting: Waiting & { readonly lostNodeIds?: readonly string[] | undefined },
   ) => Promise<{ readonly cluster: ClusterState; readonly epoch: number }>;
   /** If absent, the transport resolves names. */
   readonly resolveHost?: (name: string) => Promise<readonly string[]>;

@@ -3,7 +3,13 @@
  * requests to create, update or delete a copy that the node has acknowledged since then.
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
-import { isSameCondition, type ShardRequest, type ReportedShard } from "../requests/data-node.js";
+import { storedVersionOf } from "../../state/encoding/stored-index.js";
+import {
+  isSameCondition,
+  isSameContent,
+  type ShardRequest,
+  type ReportedShard,
+} from "../requests/data-node.js";
 
 export interface HeldView {
   /** Version of the cluster state when the last report was requested. */
@@ -114,13 +120,7 @@ export class HeldShards implements HeldView {
       const at = this.#nextCopyPosition(held);
       const known = held.entries[at];
       const isSameExceptSize = known !== undefined && isSame(known, shard);
-      if (
-        isSameExceptSize &&
-        known.sizeBytes === shard.sizeBytes &&
-        known.docsCount === shard.docsCount
-      ) {
-        continue;
-      }
+      if (isSameExceptSize && isSameContent(known, shard)) continue;
       (isSameExceptSize ? resized : changed).push(held.key);
       this.#replace(held, at, shard);
     }
@@ -149,9 +149,16 @@ export class HeldShards implements HeldView {
       case "update": {
         const known = this.of(key).find((entry) => isTargetOf(entry, shardRequest));
         if (known === undefined) return;
-        const { primary: isPrimary, primaryTerm, shardVersion, writeBlocked } = shardRequest;
+        const { primary, keepsRole, primaryTerm, shardVersion, writeBlocked } = shardRequest;
+        const isPrimary = keepsRole ? known.isPrimary : primary;
         const updated = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
         this.#set(key, [...others, updated]);
+        return;
+      }
+      case "record": {
+        const known = this.of(key).find((entry) => isTargetOf(entry, shardRequest));
+        const indexVersion = storedVersionOf(shardRequest.storedIndex);
+        if (known !== undefined) this.#set(key, [...others, { ...known, indexVersion }]);
         return;
       }
       case "delete":
@@ -271,6 +278,7 @@ function createdEntry(
     phase: startsAtOnce ? "started" : "initializing",
     shardVersion: shardRequest.shardVersion,
     failure: "",
+    indexVersion: shardRequest.storedIndex && storedVersionOf(shardRequest.storedIndex),
     docsCount: 0,
     sizeBytes: 0,
   };

@@ -62,6 +62,11 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
         .get(nodeId)
         ?.held?.of(shardKey(indexName, shard))
         .some((entry) => fits(entry.indexUuid, indexUuid)),
+    copiesOn: (nodeId, { indexName, indexUuid, shard }) =>
+      trackers
+        .get(nodeId)
+        ?.held?.of(shardKey(indexName, shard))
+        .filter((entry) => fits(entry.indexUuid, indexUuid)),
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;

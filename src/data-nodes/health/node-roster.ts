@@ -9,6 +9,7 @@ import { type Change, isBookkeeping } from "../../state/changes.js";
 import { isFailedByPrimary } from "../../state/nodes/shards-by-node.js";
 import {
   formerPrimaries,
+  type IndexRecord,
   isActive,
   isRelocationTarget,
   type NodeRecord,
@@ -64,9 +65,23 @@ export class NodeRoster {
     const { name, before, after } = change;
     // The shards of a new index are marked too: if the index was restored or adopted from dangling
     // shards (shards that the state did not know), its copies are already on the nodes.
-    if (before?.uuid === after?.uuid && !isBlockChange(change)) return;
+    if (!concernsCopies(change)) return;
+    if (before === undefined && after?.engineKind !== undefined) this.#forgetOtherNames(after);
     for (const shard of before?.shards ?? []) this.#markShard(name, shard);
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
+  }
+
+  /** The known report of a node lists the copies of a renamed index under their former name. */
+  #forgetOtherNames({ name, uuid, shards }: IndexRecord): void {
+    const { trackers, clock } = this.#session;
+    for (const { number, everStarted, copies } of shards) {
+      for (const { nodeId } of everStarted ? copies : []) {
+        const tracker = trackers.get(nodeId);
+        const entries = tracker?.held?.of(shardKey(name, number));
+        if (entries?.every(({ indexUuid }) => indexUuid !== uuid) !== true) continue;
+        tracker?.forgetReport(clock.monotonicMs());
+      }
+    }
   }
 
   /**
@@ -196,4 +211,11 @@ export class NodeRoster {
 function isNewProcess(before: NodeRecord | undefined, after: NodeRecord): boolean {
   if (before === undefined || before.status === "offline") return true;
   return after.processUuid === "" || after.processUuid !== before.processUuid;
+}
+
+/** Copies on nodes with an engine store each new version of their index. */
+function concernsCopies(change: Extract<Change, { kind: "index" }>): boolean {
+  const { before, after } = change;
+  const isNewRecord = after?.engineKind !== undefined && before?.version !== after.version;
+  return before?.uuid !== after?.uuid || isBlockChange(change) || isNewRecord;
 }

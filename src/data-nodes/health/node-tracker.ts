@@ -56,6 +56,8 @@ export class NodeTracker {
   heldAtMs: number = -Infinity;
   /** Newest leader epoch that the node had accepted at its last report. */
   heldEpoch = 0;
+  /** True if the last report was requested without the cluster and the epoch of this leader. */
+  isUnbound = false;
   /** Latest CPU usage and request rates, or undefined if the node reports none. */
   lastCpuLoad: NodeCpuLoad | undefined;
   lastSeenWallMs: number | undefined;

@@ -6,14 +6,23 @@
 import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { TimerHandle } from "../../base/clock.js";
-import { hasCapability, type IndexRecord } from "../../state/model/model.js";
-import type { Mutable, NodeResponse, ReportedShard } from "../requests/data-node.js";
+import { isFromClock } from "../../base/unused-numbers.js";
+import { leadershipOf } from "../../state/model/adopted-cluster.js";
+import {
+  type ClusterState,
+  hasCapability,
+  type IndexRecord,
+  type NodeRecord,
+} from "../../state/model/model.js";
+import type { Leadership, Mutable, NodeResponse, ReportedShard } from "../requests/data-node.js";
 import type { CallFailure } from "../requests/data-node-calls.js";
 import { CoordinationCalls } from "./coordination-calls.js";
+import { withCurrentNames } from "./current-names.js";
 import { limits } from "../limits.js";
 import { observe, type Sign } from "./liveness.js";
 import type { NodeChecks } from "./node-checks.js";
 import type { NodeTracker } from "./node-tracker.js";
+import { NewerRecords } from "../restore/newer-records.js";
 import type { Session } from "../session.js";
 import { TimeQueue } from "../../placement/view/time-queue.js";
 
@@ -26,6 +35,7 @@ export class Prober {
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
   readonly #times: ProbeTimes;
   readonly #coordinationCalls: CoordinationCalls;
+  readonly #newerRecords: NewerRecords;
   #timer: TimerHandle | undefined;
   #timerAtMs = Infinity;
   #ranAtMs: number;
@@ -40,6 +50,7 @@ export class Prober {
     this.#session = session;
     this.#checks = checks;
     this.#coordinationCalls = new CoordinationCalls(session);
+    this.#newerRecords = new NewerRecords(session);
     this.#times = new ProbeTimes(session.trackers);
     this.#ranAtMs = session.clock.monotonicMs();
     this.#rotateAtMs = this.#ranAtMs + limits.rotationMs;
@@ -54,6 +65,7 @@ export class Prober {
     this.#lateMs = Math.max(lateMs, 0.9 * this.#lateMs);
     this.#times.pollGapMs = this.#pollGapMs();
     this.#rotateReports(nowMs);
+    this.#newerRecords.tick();
   }
 
   note(tracker: NodeTracker): void {
@@ -99,6 +111,10 @@ export class Prober {
     const sinceMs = nowMs - this.#ranAtMs;
     this.#ranAtMs = nowMs;
     return nowMs + Math.max(limits.probesPerIterationMs, sinceMs / limits.probesTimeShare);
+  }
+
+  get #leadership(): Leadership {
+    return leadershipOf(this.#session.view.state, this.#session.epoch);
   }
 
   get #hasReportSlot(): boolean {
@@ -178,9 +194,10 @@ export class Prober {
     const deadlineMs = responseMs + limits.delaysPerResponseCount * this.#lateMs;
     tracker.askedAtMs = clock.monotonicMs();
     this.#observe(tracker, { kind: "asked" }, tracker.askedAtMs);
-    const { clusterUuid } = view.state;
     // With the epoch (the number of this leadership), the node can reject earlier leaders.
-    const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
+    const isBound = includeShards && mayBind(view.state, tracker.record);
+    const leader = isBound ? this.#leadership : undefined;
+    if (includeShards) tracker.isUnbound = !isBound;
     const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
     const request = { includeShards, includeWorkloads, leader, clusterVersion: requestedAtVersion };
     const response = await tracker.client.getNodeStats(request, { deadlineMs, signal });
@@ -239,24 +256,29 @@ export class Prober {
     const isCountComparable =
       tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.requestEndedAtMs;
     const mayRecount = isCountComparable && nowMs - tracker.heldAtMs >= limits.recountMs;
-    const needsReport = tracker.wantsReport || !wasReachable || (isMiscounted && mayRecount);
+    const needsBinding = tracker.isUnbound && mayBind(this.#session.view.state, tracker.record);
+    const needsReport =
+      tracker.wantsReport || !wasReachable || needsBinding || (isMiscounted && mayRecount);
     if (needsReport) tracker.requestReport(nowMs);
     else tracker.noteResponse(nowMs);
   }
 
   #applyReport(
     tracker: NodeTracker,
-    { shards, epoch }: NodeResponse,
+    { shards: reported, epoch }: NodeResponse,
     { requestedAtVersion, nowMs }: { readonly requestedAtVersion: number; readonly nowMs: number },
   ): void {
-    const { view, epoch: ownEpoch } = this.#session;
+    const { view } = this.#session;
+    const hasEngine = tracker.record.engineKind !== undefined;
+    const shards = hasEngine ? withCurrentNames(view.state, reported) : reported;
     const isBinding =
       hasCapability(tracker.record, "fencing") &&
       hasCapability(tracker.record, "peer_recovery") &&
-      epoch >= ownEpoch;
+      epoch >= this.#leadership.epoch;
     const report = { shards, requestedAtVersion, isBinding };
     const { held, changed, resized } = tracker.applyReport(report, epoch, nowMs);
     for (const key of changed) internNames(view, held.of(key));
+    for (const key of hasEngine ? changed : []) this.#newerRecords.note(tracker, held.of(key));
     this.#checks.noteReport(held, [...changed, ...resized]);
   }
 
@@ -291,7 +313,7 @@ export class Prober {
     if (processUuid !== "" && response.processUuid !== "" && response.processUuid !== processUuid) {
       return "wrong_process: the process that answers is not the one that registered";
     }
-    const { clusterUuid } = this.#session.view.state;
+    const { clusterUuid } = this.#leadership;
     if (response.clusterUuid === "" || response.clusterUuid === clusterUuid) return "";
     return `wrong_cluster: the node belongs to cluster ${response.clusterUuid}`;
   }
@@ -301,8 +323,9 @@ export class Prober {
    * leader's, for example because a backup was restored, and "" otherwise.
    */
   #newerEpochProblemOf({ epoch }: NodeResponse): string {
-    if (epoch <= this.#session.epoch) return "";
-    const epochs = `leader epoch ${String(epoch)} (current: ${String(this.#session.epoch)})`;
+    const ownEpoch = this.#leadership.epoch;
+    if (epoch <= ownEpoch) return "";
+    const epochs = `leader epoch ${String(epoch)} (current: ${String(ownEpoch)})`;
     return (
       `rejects all orders: it has accepted ${epochs}, so its data is newer than the masters'. ` +
       "See 'A data node is newer than the masters' in docs/troubleshooting.md"
@@ -315,6 +338,16 @@ export class Prober {
     const jitterMs = random.below(spreadMs) - spreadMs / 2;
     return clock.monotonicMs() + limits.probeIntervalMs + jitterMs;
   }
+}
+
+/**
+ * Masters that never had a copy do not bind an empty node to their cluster yet. They may still take
+ * over another cluster (`index adopt --all`), and the node would then reject them.
+ */
+function mayBind({ lastMoveSeq, indices, version }: ClusterState, node: NodeRecord): boolean {
+  return (
+    node.engineKind === undefined || lastMoveSeq > 0 || indices.size > 0 || isFromClock(version)
+  );
 }
 
 /** Replaces reported names and IDs by the equal texts in the state, which saves memory. */

@@ -10,6 +10,7 @@ import type {
   ReportedShard,
 } from "./data-node.js";
 import { grpcStatus } from "../../base/errors.js";
+import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import { limits as bounds } from "../limits.js";
 
 /**
@@ -31,8 +32,39 @@ export interface CallLimits {
   readonly signal: AbortSignal;
 }
 
+export interface IndexDescription {
+  /** The newest record on the node. Undefined if it has none, or if none was requested. */
+  readonly stored: StoredIndex | undefined;
+  /** For each shard on the node, the nodes that had the other copies. */
+  readonly peerNodeIds: ReadonlyMap<number, readonly string[]>;
+}
+
+export interface CopyComparison {
+  /** Describes the writes of the copy to other nodes. Empty during a recovery. */
+  readonly history: string;
+  /** Number of documents with writes that the other copy lacks. Undefined if that is unknown. */
+  readonly changedCount: number | undefined;
+  /** The first few of these documents. */
+  readonly changedIds: readonly string[];
+}
+
+/** The calls to a node whose copies report an `indexVersion`. */
+export interface RecordClient {
+  describeIndex(
+    query: { readonly indexUuid: string; readonly includesRecord: boolean },
+    limits: CallLimits,
+  ): Promise<CallResult<IndexDescription>>;
+  /** With an empty `otherHistory`, it only returns the history of the copy. */
+  compareCopy(
+    query: { readonly indexUuid: string; readonly shard: number; readonly otherHistory: string },
+    limits: CallLimits,
+  ): Promise<CallResult<CopyComparison>>;
+}
+
 /** A client for one data node, which connects on demand. */
 export interface DataNodeClient {
+  /** Omitted if the node certainly stores no records. */
+  readonly records?: RecordClient | undefined;
   /**
    * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
    * with the capability `fencing` stores that leader's epoch (term), and from then on rejects the
@@ -109,6 +141,8 @@ export async function executeShardRequest(call: ShardRequestCall): Promise<Shard
     case "unimplemented":
       // An update only carries roles and peers, which a node without this method does not use.
       if (call.shardRequest.kind === "update") return { kind: "done" };
+      // A node of release 0.6 stores no records, which its next report shows.
+      if (call.shardRequest.kind === "record") return { kind: "done" };
       return { kind: "refused", detail: detailOf(failure), lasting: true };
     case "answered":
       return await interpret(call, failure);
@@ -132,6 +166,7 @@ async function interpret(
     case "delete":
       return isNotFound(failure) ? { kind: "done" } : { kind: "retry", detail };
     case "update":
+    case "record":
       return { kind: "retry", detail };
   }
 }

@@ -23,11 +23,14 @@ import type { GetShardInfoRequest } from "../../generated/quidditch/data/GetShar
 import type { PeerCopy } from "../../generated/quidditch/data/PeerCopy.js";
 import type { ShardInfo__Output } from "../../generated/quidditch/data/ShardInfo.js";
 import type { ShardOrder } from "../../generated/quidditch/data/ShardOrder.js";
+import type { StoreIndexRequest } from "../../generated/quidditch/data/StoreIndexRequest.js";
+import type { StoreIndexResponse__Output } from "../../generated/quidditch/data/StoreIndexResponse.js";
 import type { UpdateShardRequest } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import type { UpdateShardResponse__Output } from "../../generated/quidditch/data/UpdateShardResponse.js";
 import {
   type CreateCopyRequest,
   isSameCondition,
+  isSameContent,
   type Mutable,
   type NodeResponse,
   type ShardRequest,
@@ -40,18 +43,20 @@ import {
 import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
+import { recordClientOver, type RecordExchanges, wireStoredIndex } from "./record-wire.js";
 
 interface Exchange<Request, Response> {
   readonly request: Request;
   readonly response: Response;
 }
 
-export interface DataNodeExchanges {
+export interface DataNodeExchanges extends RecordExchanges {
   /** {@link NodeResponseReader} parses the response from the bytes, because reports are large. */
   readonly GetNodeStats: Exchange<GetNodeStatsRequest, NodeResponse>;
   readonly GetShardInfo: Exchange<GetShardInfoRequest, ShardInfo__Output>;
   readonly CreateShard: Exchange<CreateShardRequest, CreateShardResponse__Output>;
   readonly UpdateShard: Exchange<UpdateShardRequest, UpdateShardResponse__Output>;
+  readonly StoreIndex: Exchange<StoreIndexRequest, StoreIndexResponse__Output>;
   readonly DeleteShard: Exchange<DeleteShardRequest, DeleteShardResponse__Output>;
 }
 
@@ -67,6 +72,7 @@ export interface DataNodeLink {
 
 export function clientOver(link: DataNodeLink): DataNodeClient {
   return {
+    records: recordClientOver(link),
     getNodeStats: ({ includeShards, includeWorkloads, leader, clusterVersion }, limits) => {
       const leaderFields =
         leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };
@@ -138,6 +144,10 @@ function sendShardRequest(
       };
       return link.call("UpdateShard", request, limits);
     }
+    case "record": {
+      const request = { ...commonFields, stored_index: wireStoredIndex(shardRequest.storedIndex) };
+      return link.call("StoreIndex", request, limits);
+    }
     case "delete":
       return link.call("DeleteShard", commonFields, limits);
   }
@@ -160,6 +170,8 @@ function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): Crea
     accept_data_loss: shardRequest.acceptDataLoss,
     shard_version: shardRequest.shardVersion,
     primary: shardRequest.from === undefined ? null : wirePeer(shardRequest.from),
+    stored_index:
+      shardRequest.storedIndex === undefined ? null : wireStoredIndex(shardRequest.storedIndex),
   };
 }
 
@@ -514,14 +526,29 @@ function readShard(
       shard.writeBlocked = fields.bool();
       return;
     default:
+      readProgress(shard, tag, fields);
+  }
+}
+
+function readProgress(shard: Mutable<ReportedShard>, tag: number, fields: ProtoBytes): void {
+  switch (tag) {
+    case 856:
+      shard.logTerm = fields.int();
+      return;
+    case 864:
+      shard.logPosition = fields.int();
+      return;
+    case 872:
+      shard.indexVersion = fields.int();
+      return;
+    default:
       fields.skip(tag);
   }
 }
 
 function isSame(known: ReportedShard, shard: ReportedShard): boolean {
   return (
-    known.docsCount === shard.docsCount &&
-    known.sizeBytes === shard.sizeBytes &&
+    isSameContent(known, shard) &&
     known.indexUuid === shard.indexUuid &&
     known.allocationId === shard.allocationId &&
     isSameCondition(known, shard)

@@ -6,27 +6,22 @@
 import type {
   CopyWorkload,
   NodeConnectionProblem,
+  NodeReportedCopy,
   ReportedStats,
 } from "../../placement/view/leader-stats.js";
+import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import type { RecoverySource, ShardRef } from "../../state/model/model.js";
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
-export interface ReportedShard extends ShardRef {
-  readonly allocationId: string;
-  readonly primaryTerm: number;
-  readonly isPrimary: boolean;
-  readonly phase: "initializing" | "started" | "unknown";
+export interface ReportedShard extends ShardRef, NodeReportedCopy {
   /**
    * Version of the shard record in the last request that the node has received, or 0 if unknown.
    */
   readonly shardVersion: number;
-  /** Reason why the copy could not recover, or empty. */
-  readonly failure: string;
   /** True if the copy rejects writes of clients. Undefined if the node does not report it. */
   readonly writeBlocked?: boolean | undefined;
-  readonly docsCount: number;
   readonly sizeBytes: number;
 }
 
@@ -42,11 +37,14 @@ export const emptyReport: ReportedShard = {
   failure: "",
   // Listed so that all reports have their fields in the same order, which keeps access fast.
   writeBlocked: undefined,
+  logTerm: undefined,
+  logPosition: undefined,
+  indexVersion: undefined,
   docsCount: 0,
   sizeBytes: 0,
 };
 
-/** Compares two reports of a copy, ignoring IDs, size and document count. */
+/** Compares two reports of a copy, ignoring IDs and the values of {@link isSameContent}. */
 export function isSameCondition(one: ReportedShard, other: ReportedShard): boolean {
   return (
     one.shardVersion === other.shardVersion &&
@@ -54,7 +52,18 @@ export function isSameCondition(one: ReportedShard, other: ReportedShard): boole
     one.phase === other.phase &&
     one.isPrimary === other.isPrimary &&
     one.writeBlocked === other.writeBlocked &&
+    one.indexVersion === other.indexVersion &&
     one.failure === other.failure
+  );
+}
+
+/** Compares the values that each write changes. */
+export function isSameContent(one: ReportedShard, other: ReportedShard): boolean {
+  return (
+    one.docsCount === other.docsCount &&
+    one.sizeBytes === other.sizeBytes &&
+    one.logPosition === other.logPosition &&
+    one.logTerm === other.logTerm
   );
 }
 
@@ -114,6 +123,14 @@ export interface CreateCopyRequest extends ShardRequestBase {
   readonly from: Peer | undefined;
   /** Version of the shard record for which the request was created. */
   readonly shardVersion: number;
+  /** Only for a node with a storage engine. */
+  readonly storedIndex?: StoredIndex | undefined;
+}
+
+/** Replaces the record of the index that a copy stores. */
+export interface StoreIndexRequest extends ShardRequestBase {
+  readonly kind: "record";
+  readonly storedIndex: StoredIndex;
 }
 
 /** Changes the role, primary term and peers (the other copies of the shard) of a copy. */
@@ -131,7 +148,8 @@ export interface DeleteCopyRequest extends ShardRequestBase {
   readonly kind: "delete";
 }
 
-export type ShardRequest = CreateCopyRequest | UpdateCopyRequest | DeleteCopyRequest;
+export type ShardRequest =
+  CreateCopyRequest | UpdateCopyRequest | StoreIndexRequest | DeleteCopyRequest;
 
 /**
  * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability

@@ -63,7 +63,7 @@ export type ShardDisposition =
    */
   | { readonly kind: "keep" }
   /** The shard belongs to a deleted index that can be restored. */
-  | { readonly kind: "restorable"; readonly index: IndexRecord }
+  | { readonly kind: "restorable"; readonly index: IndexRecord; readonly deletedAtMs: number }
   | { readonly kind: "dangling" };
 
 export function shardDispositionOf(context: NodeContext, entry: ReportedShard): ShardDisposition {
@@ -125,7 +125,8 @@ function deletedFate(context: NodeContext, entry: ReportedShard): ShardDispositi
     const isLate = !isInUse && context.wasAbandoned(allocationId);
     return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
   }
-  if (deletion.kept !== undefined) return { kind: "restorable", index: deletion.kept };
+  if (deletion.kept !== undefined)
+    return { kind: "restorable", index: deletion.kept, deletedAtMs: deletion.deletedAtMs };
   return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
 }
 

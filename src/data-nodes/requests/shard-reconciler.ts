@@ -9,6 +9,7 @@
  * cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
+import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 import {
@@ -31,6 +32,7 @@ import type {
   ShardRequest,
   Peer,
   ReportedShard,
+  StoreIndexRequest,
   UpdateCopyRequest,
 } from "./data-node.js";
 import { limits } from "../limits.js";
@@ -93,7 +95,8 @@ function sortEntries(
     if (fate.kind === "copy") ownEntries.push(entry);
     if (fate.kind === "delete") cleanupRequest = deleteRequest(context, entry, fate);
     if (fate.kind === "restorable")
-      cleanupRequest ??= writeBlockRequest(context, entry, fate.index);
+      cleanupRequest ??=
+        writeBlockRequest(context, entry, fate.index) ?? recordIfNeeded(context, entry, fate);
     if (fate.kind === "dangling" || missesBlock(context, entry, fate))
       cleanupRequest ??= formerPrimaryBlockRequest(context, entry);
   }
@@ -260,7 +263,8 @@ function reconcileActive(
     if (!isFresh) return { stale: true };
     return failed(place, copy, "copy_missing", entry.failure);
   }
-  const shardRequest = updateIfNeeded(context, place, { copy, entry });
+  const shardRequest =
+    updateIfNeeded(context, place, { copy, entry }) ?? recordIfNeeded(context, entry, place);
   // After a quick restart, the state has the copy as active while the node still opens it. In an
   // older report, the phase may also be that of a recovery which has ended since.
   const opening = entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
@@ -312,8 +316,23 @@ function createIfPossible(
     settings: index.settings.custom,
     from,
     shardVersion: shard.version,
+    storedIndex: context.node.engineKind === undefined ? undefined : { index },
   };
   return { shardRequest };
+}
+
+/** A copy keeps a record that is newer than the state. See restore/newer-records.ts. */
+function recordIfNeeded(
+  { node }: NodeContext,
+  entry: ReportedShard,
+  { index, deletedAtMs }: StoredIndex,
+): StoreIndexRequest | undefined {
+  if (entry.indexVersion === undefined || entry.failure !== "") return undefined;
+  const storedIndex = { index, deletedAtMs };
+  if (entry.indexVersion >= storedVersionOf(storedIndex)) return undefined;
+  const { shard, allocationId, primaryTerm } = entry;
+  const ref = { indexName: index.name, indexUuid: index.uuid, shard };
+  return { kind: "record", nodeId: node.nodeId, ...ref, allocationId, primaryTerm, storedIndex };
 }
 
 function updateIfNeeded(

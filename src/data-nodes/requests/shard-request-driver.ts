@@ -27,6 +27,7 @@ import { compareDangling } from "../../state/commands/nodes.js";
 import type { Change } from "../../state/changes.js";
 import type { ReportingProcess, ShardStartedItem } from "../../state/commands/shard-reports.js";
 import { limits as stateLimits } from "../../state/limits.js";
+import { leadershipOf } from "../../state/model/adopted-cluster.js";
 import { hasCapability, type DanglingShard } from "../../state/model/model.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ControllerOptions, Session } from "../session.js";
@@ -118,7 +119,8 @@ export class ShardRequestDriver {
    */
   #checkNode(tracker: NodeTracker, held: HeldShards, countMax: number): number {
     const { marks, nodeId } = tracker;
-    const { view, epoch } = this.#session;
+    const { view } = this.#session;
+    const { epoch } = leadershipOf(view.state, this.#session.epoch);
     const context = this.#contexts.of(tracker, held);
     const cleaned: CleanedItems = { superseded: [], tombstones: [] };
     const keys = marks.take(countMax, () => tracker.keys(view));

@@ -4,6 +4,7 @@
  * leader's data about one node, such as its reported shards (`held`), with shards identified by a
  * `key` (index name and number).
  */
+import { leadershipOf } from "../../state/model/adopted-cluster.js";
 import { hasCapability } from "../../state/model/model.js";
 import type { ShardRequest, ShardRequestAuthority } from "./data-node.js";
 import type { ControllerOptions, Session } from "../session.js";
@@ -149,10 +150,12 @@ export class ShardRequestSender {
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
     if (shardRequest.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
     const { processUuid } = tracker.record;
-    const { clusterUuid } = view.state;
-    const authority: ShardRequestAuthority = { clusterUuid, epoch, processUuid };
+    const { clusterUuid, epoch: nodeEpoch } = leadershipOf(view.state, epoch);
+    const authority: ShardRequestAuthority = { clusterUuid, epoch: nodeEpoch, processUuid };
     const deadlineMs =
-      shardRequest.kind === "update" ? limits.updateDeadlineMs : limits.requestDeadlineMs;
+      shardRequest.kind === "update" || shardRequest.kind === "record"
+        ? limits.updateDeadlineMs
+        : limits.requestDeadlineMs;
     return await executeShardRequest({
       client: tracker.client,
       shardRequest,

@@ -1,312 +1,23 @@
 /**
- * Before a restored cluster starts, corrects its state with the shards that the data nodes report.
- * The state comes from a backup, or from the data of the only remaining member. It may be older
- * than the shards: copies may have been promoted, moved, lost or created since. So nothing is
- * promoted, overwritten or deleted because of the state alone:
- *
- * - A shard keeps its record only if all its copies exist, and its primary reports exactly the
- *   version that the record has.
- * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the other
- *   copies recover from it. If the node of this primary does not respond, the shard waits for that
- *   node.
- * - If a node reports a higher term, but no node has the primary of that term, an operator must
- *   choose a copy. The same applies if the state says that the shard never started, but a node may
- *   have documents of it.
- * - Copies that were not reported are removed from the record. If they return later, they are
- *   dangling: the masters list them, but neither use nor delete them. Reported copies beyond the
- *   number that the shard needs are superseded (listed for deletion) only if all nodes have
- *   responded. They are deleted after an in-sync copy has started elsewhere.
- * - A node that has not responded may know a higher term than all others. So the new primary gets a
- *   much higher term: no two primaries accept writes in the same term, and an operator can still
- *   choose the copy on the missing node.
- *
- * A node without the capability `peer_recovery` only knows index names, and no other node has
- * copies of its shards, so the records of these shards stay unchanged. Pending deletions on such a
- * node are dropped, because the name may now belong to another index.
+ * Before a restored cluster starts, requests the shards and the records of indices from the data
+ * nodes. restored-state.ts and newer-records.ts correct the state with them.
  */
-import { assert } from "../../base/assert.js";
-import { pause } from "../../host/pause.js";
-import { compareStrings } from "../../base/sorted.js";
-import { PersistentMap } from "../../base/persistent-map.js";
-import { addToList } from "../../placement/view/intent-index.js";
-import { limits as stateLimits } from "../../state/limits.js";
-import {
-  type ClusterState,
-  formerPrimaries,
-  hasCapability,
-  type IndexRecord,
-  isActive,
-  isRelocationTarget,
-  type NodeRecord,
-  primaryOf,
-  type ShardRecord,
-  type SupersededCopy,
-  type Tombstone,
-  type UnassignedCopy,
-} from "../../state/model/model.js";
-import type { Leadership, NodeResponse, ReportedShard } from "../requests/data-node.js";
-import { engineKindField } from "../../state/nodes/engine-kind.js";
-import { type NodeKinds, restoredIndex } from "./restored-kinds.js";
-import { limits } from "../limits.js";
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import type { DataNodeClient } from "../requests/data-node-calls.js";
+import { compareStrings } from "../../base/sorted.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
+import { pause } from "../../host/pause.js";
+import type { StoredIndex } from "../../state/encoding/stored-index.js";
+import { leadershipOf } from "../../state/model/adopted-cluster.js";
+import type { ClusterState, NodeRecord } from "../../state/model/model.js";
+import { engineKindField } from "../../state/nodes/engine-kind.js";
 import { addressOf, tlsNameOf } from "../../state/nodes/node-attributes.js";
-
-/** A node that did not respond has no entry. */
-export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
-
-/**
- * The state with which the cluster continues, the number of shards that differ from the old state,
- * and the number of shards for which an operator must choose a copy.
- */
-export interface CorrectedState {
-  readonly cluster: ClusterState;
-  readonly changedCount: number;
-  readonly undecidedCount: number;
-}
-
-/** An allocation ID that no copy has, so that only an operator can bring the shard back. */
-const lostAllocation = "lost-after-the-backup";
-
-interface NodeCopy extends ReportedShard {
-  readonly nodeId: string;
-}
-
-interface Circumstances {
-  readonly nowMs: number;
-  readonly isComplete: boolean;
-  /** The nodes that were probed, including those that the state does not know. */
-  readonly nodes?: NodeKinds;
-}
-
-/**
- * Corrects `cluster` with the reports, and regularly yields the number of shards checked since the
- * last yield, so that other work can run. `isComplete` is true if all expected nodes have
- * responded, and `nowMs` is only for display.
- */
-export function* reconcileRestoredState(
-  cluster: ClusterState,
-  reports: ReportsByNode,
-  { nowMs, isComplete, nodes = cluster.nodes }: Circumstances,
-): Generator<number, CorrectedState> {
-  // A node that is not in the state is assumed to have `peer_recovery`. If it does not, its shards
-  // have no allocation IDs and are skipped below.
-  const hasPeerRecovery = (nodeId: string): boolean => {
-    const node = cluster.nodes.get(nodeId);
-    return node === undefined || hasCapability(node, "peer_recovery");
-  };
-  const held = new Map<string, NodeCopy[]>();
-  for (const [nodeId, shards] of reports) {
-    if (!hasPeerRecovery(nodeId)) continue;
-    for (const shard of shards) {
-      if (shard.allocationId === "") continue;
-      addToList(held, keyOf(shard.indexUuid, shard.shard), { ...shard, nodeId });
-    }
-    yield shards.length;
-  }
-  const now = { version: cluster.version, nowMs, isComplete };
-  const count = { changed: 0, undecided: 0 };
-  const correctShard = (index: IndexRecord, before: ShardRecord): ShardRecord => {
-    const shard = withoutDeletionsByName(before, hasPeerRecovery);
-    const copies = held.get(keyOf(index.uuid, shard.number)) ?? [];
-    if (isAsRecorded(shard, copies) || isPrimaryKnownByName(shard, hasPeerRecovery)) return shard;
-    const corrected = correctedShard(shard, copies, now);
-    count.changed += corrected.everStarted ? 1 : 0;
-    count.undecided += corrected.inSync.includes(lostAllocation) ? 1 : 0;
-    return corrected;
-  };
-  let { indices } = cluster;
-  for (const [name, index] of cluster.indices.entries()) {
-    const shards = index.shards.map((shard) => correctShard(index, shard));
-    const isSame = shards.every((shard, at) => shard === index.shards[at]);
-    if (!isSame) indices = indices.set(name, restoredIndex(cluster, { index, shards }, nodes));
-    yield shards.length;
-  }
-  const tombstones = [...cluster.tombstones.entries()].flatMap(([uuid, tombstone]) => {
-    // An operator may have undone the deletion of the index after this state was saved. So if the
-    // reported copies differ from those in the tombstone (the record of the deleted index), the
-    // tombstone is dropped, and the copies become dangling instead of being deleted.
-    const isChanged = (shard: ShardRecord): boolean =>
-      !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
-    if (tombstone.kept?.shards.some(isChanged) === true) return [];
-    const known = withoutHoldersByName(tombstone, hasPeerRecovery);
-    return known === undefined ? [] : [[uuid, known] as const];
-  });
-  return {
-    cluster: {
-      ...cluster,
-      indices,
-      tombstones: PersistentMap.from(tombstones),
-    },
-    changedCount: count.changed,
-    undecidedCount: count.undecided,
-  };
-}
-
-function isAsRecorded(shard: ShardRecord, held: readonly NodeCopy[]): boolean {
-  const primary = primaryOf(shard);
-  if (primary?.state !== "STARTED") return false;
-  const allCopiesExist = shard.copies.every((copy) => {
-    if (copy.state === "UNASSIGNED") return true;
-    const entry = held.find((one) => one.allocationId === copy.allocationId);
-    return copy.state === "STARTED" && entry?.nodeId === copy.nodeId && isUsable(entry);
-  });
-  const reportedPrimary = held.find((one) => one.allocationId === primary.allocationId);
-  const known = new Set([...shard.copies, ...shard.superseded].map((one) => one.allocationId));
-  if (!held.every((one) => known.has(one.allocationId))) return false;
-  const isCurrent =
-    reportedPrimary?.isPrimary === true && reportedPrimary.shardVersion === shard.version;
-  return allCopiesExist && isCurrent && held.every((one) => one.primaryTerm <= shard.primaryTerm);
-}
-
-/** Returns true if the primary is or was on a node without `peer_recovery`. */
-function isPrimaryKnownByName(
-  shard: ShardRecord,
-  hasPeerRecovery: (nodeId: string) => boolean,
-): boolean {
-  const primary = primaryOf(shard);
-  return primary !== undefined && primary.nodeId !== "" && !hasPeerRecovery(primary.nodeId);
-}
-
-/**
- * Returns a record in which all copies are unassigned and wait for their nodes. The `chosen` copy
- * becomes the primary and the only in-sync copy, and the `others` become replicas, highest term
- * first.
- */
-function correctedShard(
-  shard: ShardRecord,
-  held: readonly NodeCopy[],
-  { version, nowMs, isComplete }: Circumstances & { readonly version: number },
-): ShardRecord {
-  const terms = held.map((one) => one.primaryTerm);
-  const term = Math.max(shard.primaryTerm, ...terms);
-  const newest = held.find((one) => one.isPrimary && one.primaryTerm === term && isUsable(one));
-  const former = primaryOf(shard);
-  // A shard that never started stays new only if no node can have documents of it. Its primary term
-  // still increases, because a node that the state does not know may have started the shard.
-  const primaryTerm = term + stateLimits.restoredTermGapCount;
-  if (!shard.everStarted && held.length === 0 && isComplete)
-    return { ...shard, version, primaryTerm };
-  // If no copy knows a higher term, the shard waits for the primary that the state names.
-  const awaitedCopy = term > shard.primaryTerm ? undefined : lastInSyncCopy(shard);
-  const chosen = newest ?? awaitedCopy ?? { nodeId: "", allocationId: lostAllocation };
-  const detail = newest === undefined && awaitedCopy === undefined ? undecidedText(term, held) : "";
-  const lost = { state: "UNASSIGNED", sinceMs: nowMs, failedAttempts: 0 } as const;
-  const others = held
-    .filter((one) => one.allocationId !== chosen.allocationId && one.nodeId !== chosen.nodeId)
-    .sort((a, b) => b.primaryTerm - a.primaryTerm || compareStrings(a.nodeId, b.nodeId));
-  const copies = shard.copies
-    .filter((copy) => !isRelocationTarget(copy))
-    .map(({ slot, role }): UnassignedCopy => {
-      const { nodeId, allocationId } =
-        slot === former?.slot ? chosen : (others.shift() ?? { nodeId: "", allocationId: "" });
-      const reason = slot === former?.slot && detail !== "" ? "copy_missing" : "node_left";
-      return {
-        ...lost,
-        slot,
-        role,
-        nodeId,
-        allocationId,
-        reason,
-        detail: role === "primary" ? detail : "",
-      };
-    });
-  const used = new Set(copies.map((copy) => copy.allocationId));
-  const superseded = supersededBy(shard, used, isComplete ? others : []);
-  // A copy reports at least the term of each acknowledged write that it has. So the newest primary
-  // has all acknowledged documents of the surplus copies, unless a node that did not respond knows
-  // a higher term.
-  const before = new Set(shard.superseded.map((old) => old.allocationId));
-  assert(
-    isComplete || superseded.every((one) => before.has(one.allocationId)),
-    "additional copies are superseded only if all nodes have answered",
-  );
-  assert(
-    superseded.every((one) => one.allocationId !== chosen.allocationId),
-    "the in-sync copy is not superseded",
-  );
-  return {
-    ...shard,
-    version,
-    primaryTerm,
-    everStarted: true,
-    inSync: [chosen.allocationId],
-    copies,
-    superseded,
-  };
-}
-
-/** Returns the copies that may be deleted: `surplus`, and the superseded copies not in `used`. */
-function supersededBy(
-  shard: ShardRecord,
-  used: ReadonlySet<string>,
-  surplus: readonly NodeCopy[],
-): readonly SupersededCopy[] {
-  const known = shard.superseded.filter((old) => !used.has(old.allocationId));
-  const knownIds = new Set(known.map((old) => old.allocationId));
-  const more = surplus
-    .filter(({ allocationId }) => allocationId !== "" && !knownIds.has(allocationId))
-    .map(({ nodeId, allocationId }) => ({ nodeId, allocationId }));
-  return [...known, ...more].slice(0, stateLimits.supersededPerShardCountMax);
-}
-
-/**
- * Returns the last copy with all documents: the primary or, if an operator was replacing it, the
- * previous one.
- */
-function lastInSyncCopy(
-  shard: ShardRecord,
-): Pick<UnassignedCopy, "nodeId" | "allocationId"> | undefined {
-  const primary = primaryOf(shard);
-  const isInSync = primary !== undefined && shard.inSync.includes(primary.allocationId);
-  if (isInSync && (isActive(primary) || primary.state === "UNASSIGNED")) return primary;
-  const all = [...shard.copies, ...formerPrimaries(shard)];
-  return all.find((copy) => shard.inSync.includes(copy.allocationId));
-}
-
-function undecidedText(term: number, held: readonly NodeCopy[]): string {
-  const nodes = held.filter((one) => one.primaryTerm === term).map((one) => one.nodeId);
-  if (nodes.length === 0) return "no known copy has all documents";
-  return (
-    `the masters' data is older than the shards: ${nodes.join(", ")} knows primary term ` +
-    `${String(term)}, but no node has that primary`
-  );
-}
-
-/**
- * Drops pending deletions on nodes without `peer_recovery`: the name may belong to another index.
- */
-function withoutDeletionsByName(
-  shard: ShardRecord,
-  hasPeerRecovery: (nodeId: string) => boolean,
-): ShardRecord {
-  const superseded = shard.superseded.filter((old) => hasPeerRecovery(old.nodeId));
-  return superseded.length === shard.superseded.length ? shard : { ...shard, superseded };
-}
-
-/**
- * Drops nodes without `peer_recovery` from a tombstone (the record of a deleted index), and returns
- * undefined if that leaves no node with files of the index.
- */
-function withoutHoldersByName(
-  tombstone: Tombstone,
-  hasPeerRecovery: (nodeId: string) => boolean,
-): Tombstone | undefined {
-  const all = Object.entries(tombstone.holders);
-  const known = all.filter(([nodeId]) => hasPeerRecovery(nodeId));
-  if (known.length === all.length) return tombstone;
-  return known.length === 0 ? undefined : { ...tombstone, holders: Object.fromEntries(known) };
-}
-
-function isUsable({ phase, failure }: ReportedShard): boolean {
-  return phase === "started" && failure === "";
-}
-
-function keyOf(indexUuid: string, shard: number): string {
-  return `${indexUuid}/${String(shard)}`;
-}
+import { limits } from "../limits.js";
+import type { Leadership, NodeResponse, ReportedShard } from "../requests/data-node.js";
+import type { DataNodeClient } from "../requests/data-node-calls.js";
+import { withNewerRecords } from "./newer-records.js";
+import { reconcileRestoredState, type ReportsByNode } from "./restored-state.js";
 
 /** A data node that tried to register before there was a leader. */
 export type ArrivedNode = Pick<
@@ -347,6 +58,8 @@ interface ReconcileDeps {
 interface WaitOptions {
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
+  /** Data nodes that will not return, so that the restore does not wait for them. */
+  readonly lostNodeIds?: readonly string[] | undefined;
 }
 
 interface CorrectedCluster {
@@ -370,51 +83,26 @@ interface CorrectedCluster {
  * @throws MasterError `stopping` if the signal is aborted.
  */
 export async function reconcileRestoredCluster(
-  cluster: ClusterState,
-  leader: Leadership,
-  { onWait, signal }: WaitOptions,
-  { clock, log, dialDataNode, arrivals }: ReconcileDeps,
+  saved: ClusterState,
+  { epoch: firstEpoch }: Pick<Leadership, "epoch">,
+  options: WaitOptions,
+  deps: ReconcileDeps,
 ): Promise<CorrectedCluster> {
-  const reports = new Map<string, readonly ReportedShard[]>();
-  const foreign = new Set<string>();
-  const endMs = clock.monotonicMs() + limits.restoreWaitMsMax;
-  let silent: readonly string[] = [];
-  let { epoch } = leader;
-  for (;;) {
-    if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster started");
-    const nodes = knownNodes(cluster, arrivals.all());
-    const sender = { ...leader, epoch };
-    const probes = [...nodes.values()].map(async (node) => {
-      if (reports.has(node.nodeId)) return 0;
-      const client = dialDataNode(addressOf(node), tlsNameOf(node));
-      const response = await responseOf(node.nodeId, client, sender, signal);
-      client.close();
-      foreign.delete(node.nodeId);
-      if (response === undefined) return 0;
-      if (response.clusterUuid !== "" && response.clusterUuid !== leader.clusterUuid) {
-        foreign.add(node.nodeId);
-        return 0;
-      }
-      if (!isOpening(response)) reports.set(node.nodeId, response.shards);
-      return response.epoch;
-    });
-    const highestEpoch = Math.max(0, ...(await Promise.all(probes)));
-    if (highestEpoch > epoch) {
-      epoch = highestEpoch + limits.overtakenEpochGapCount;
-      reports.clear();
-      continue;
-    }
-    silent = [...expectedNodes(cluster, nodes)].filter((nodeId) => !reports.has(nodeId));
-    const leftMs = endMs - clock.monotonicMs();
-    if (silent.length === 0 || leftMs <= 0) break;
-    onWait(waitText(silent, foreign, leftMs));
-    await pause(clock, limits.restoreIntervalMs);
-  }
-  const version = cluster.version + epoch - leader.epoch;
-  const steps = reconcileRestoredState({ ...cluster, version }, reports, {
-    nowMs: Math.round(clock.wallMs()),
+  const { clock, log, arrivals } = deps;
+  // The new epoch is above those that the data nodes have received, so it needs no offset.
+  const cluster = saved.adopted
+    ? { ...saved, adopted: { ...saved.adopted, epochOffset: 0 } }
+    : saved;
+  const { reports, silent, epoch } = await collectReports(cluster, firstEpoch, options, deps);
+  const version = cluster.version + epoch - firstEpoch;
+  const nodes = knownNodes(cluster, arrivals.all());
+  const records = await newerRecordsOn(cluster, { reports, nodes, signal: options.signal }, deps);
+  const nowMs = Math.round(clock.wallMs());
+  const withRecords = withNewerRecords({ ...cluster, version }, records, { nowMs, log });
+  const steps = reconcileRestoredState(withRecords, reports, {
+    nowMs,
     isComplete: silent.length === 0,
-    nodes: knownNodes(cluster, arrivals.all()),
+    nodes,
   });
   const corrected = await runInSlices(steps, clock);
   const { changedCount, undecidedCount } = corrected;
@@ -429,6 +117,98 @@ export async function reconcileRestoredCluster(
     "compared the cluster state with the shards on the data nodes",
   );
   return { cluster: corrected.cluster, epoch };
+}
+
+interface CollectedReports {
+  readonly reports: ReportsByNode;
+  readonly silent: readonly string[];
+  readonly epoch: number;
+}
+
+async function collectReports(
+  cluster: ClusterState,
+  firstEpoch: number,
+  { onWait, signal, lostNodeIds = [] }: WaitOptions,
+  { clock, dialDataNode, arrivals }: ReconcileDeps,
+): Promise<CollectedReports> {
+  const reports = new Map<string, readonly ReportedShard[]>();
+  const foreign = new Set<string>();
+  const endMs = clock.monotonicMs() + limits.restoreWaitMsMax;
+  for (let epoch = firstEpoch; ;) {
+    if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster started");
+    const nodes = knownNodes(cluster, arrivals.all());
+    const sender = leadershipOf(cluster, epoch);
+    const probes = [...nodes.values()].map(async (node) => {
+      if (reports.has(node.nodeId)) return 0;
+      const client = dialDataNode(addressOf(node), tlsNameOf(node));
+      const response = await responseOf(node.nodeId, client, sender, signal);
+      client.close();
+      foreign.delete(node.nodeId);
+      if (response === undefined) return 0;
+      if (response.clusterUuid !== "" && response.clusterUuid !== sender.clusterUuid) {
+        foreign.add(node.nodeId);
+        return 0;
+      }
+      if (!isOpening(response)) reports.set(node.nodeId, response.shards);
+      return response.epoch;
+    });
+    const highestEpoch = Math.max(0, ...(await Promise.all(probes)));
+    if (highestEpoch > epoch) {
+      epoch = highestEpoch + limits.overtakenEpochGapCount;
+      reports.clear();
+      continue;
+    }
+    const silent = [...expectedNodes(cluster, nodes)].filter((nodeId) => !reports.has(nodeId));
+    const awaited = silent.filter((nodeId) => !lostNodeIds.includes(nodeId));
+    const leftMs = endMs - clock.monotonicMs();
+    if (awaited.length === 0 || leftMs <= 0) return { reports, silent, epoch };
+    onWait(waitText(awaited, foreign, leftMs));
+    await pause(clock, limits.restoreIntervalMs);
+  }
+}
+
+/** Reads the newest record of each changed index. Later, the leader repeats a failed call. */
+async function newerRecordsOn(
+  cluster: ClusterState,
+  {
+    reports,
+    nodes,
+    signal,
+  }: {
+    readonly reports: ReportsByNode;
+    readonly nodes: ReadonlyMap<string, ArrivedNode>;
+    readonly signal: AbortSignal;
+  },
+  { dialDataNode }: ReconcileDeps,
+): Promise<readonly StoredIndex[]> {
+  const versions = new Map(
+    [...cluster.indices.values()].map(({ uuid, version }) => [uuid, version]),
+  );
+  const holders = new Map<string, string>();
+  for (const [nodeId, shards] of reports) {
+    for (const { indexUuid, indexVersion = 0 } of shards) {
+      if (indexVersion <= (versions.get(indexUuid) ?? Infinity)) continue;
+      versions.set(indexUuid, indexVersion);
+      holders.set(indexUuid, nodeId);
+    }
+  }
+  const records: StoredIndex[] = [];
+  const byNode = Map.groupBy(holders.keys(), (uuid) => nodes.get(holders.get(uuid) ?? ""));
+  await forEachLimited(byNode, limits.reportsInFlightCountMax, async ([node, uuids]) => {
+    if (node === undefined) return;
+    const client = dialDataNode(addressOf(node), tlsNameOf(node));
+    const callLimits = { deadlineMs: limits.restoreCallMs, signal };
+    for (const indexUuid of uuids) {
+      const response = await client.records?.describeIndex(
+        { indexUuid, includesRecord: true },
+        callLimits,
+      );
+      if (response?.ok !== true) break;
+      if (response.value.stored !== undefined) records.push(response.value.stored);
+    }
+    client.close();
+  });
+  return records;
 }
 
 /** Runs the steps between other work, so that the process still responds. */

@@ -73,7 +73,8 @@ export class MasterCalls {
         response.details["said"] !== undefined && (await this.#hasNoData(pod.address));
       return { ...silent, state: isEmpty ? "empty" : "silent" };
     }
-    const { cluster_uuid: clusterUuid = "", members = [] } = response.members ?? {};
+    const { cluster_uuid: publicUuid = "", members = [] } = response.members ?? {};
+    const clusterUuid = response.members?.log_cluster_uuid ?? publicUuid;
     const believesToLead = members.some((one) => one.is_leader && one.node_id === pod.name);
     const state = response.moved === undefined ? "member" : "moved";
     const known = { memberNames: members.map((one) => one.node_id), release: response.release };
@@ -90,7 +91,8 @@ export class MasterCalls {
     const response = await this.#clientOf(address).read("ListMembers", {}, readMs).catch(errorOf);
     if (response instanceof FatalError || response.members === null) return undefined;
     if (response.moved !== undefined) return undefined;
-    const { cluster_uuid: clusterUuid, members, is_joint: isJoint } = response.members;
+    const { cluster_uuid: publicUuid, members, is_joint: isJoint } = response.members;
+    const clusterUuid = response.members.log_cluster_uuid ?? publicUuid;
     const featureVersion = response.upgrade?.feature_version ?? 1;
     return { mode, address, clusterUuid, featureVersion, members, isJoint };
   }

@@ -3,6 +3,7 @@
  * UpdateShard and DeleteShard, which shard-requests.ts handles. Each kind of data node adds its
  * documents.
  */
+import type { IndexFile } from "./index-file.js";
 
 export interface RecoverySource {
   /** Address of the primary, as `host:port`. */
@@ -29,6 +30,15 @@ export interface ShardRecord {
   readonly createdAtMs: number;
   /** Null if the copy was created empty, or has started. */
   readonly source: RecoverySource | null;
+  /** Nodes of the other copies, from the last UpdateShard request. Only with an index file. */
+  readonly peerNodeIds?: readonly string[];
+}
+
+/** The last write of a copy. */
+export interface LogEnd {
+  /** Term of the primary that accepted the write. */
+  readonly term: number;
+  readonly position: number;
 }
 
 export interface Peer {
@@ -75,6 +85,8 @@ export abstract class ControlledCopy {
   failure = "";
   /** True after the files were deleted. Then no write may be acknowledged. */
   removed = false;
+  /** Undefined if this kind of node does not store the record of the index. */
+  readonly indexFile: IndexFile | undefined;
 
   abstract get record(): ShardRecord;
   abstract get authority(): Authority | undefined;
@@ -97,6 +109,11 @@ export abstract class ControlledCopy {
   abstract clear(): Promise<void>;
   /** Sets damaged files aside, so that they can be examined, and starts without documents. */
   abstract replaceDamaged(): Promise<void>;
+
+  /** Undefined if the copy has no log, or if a recovery has replaced only some documents. */
+  get logEnd(): LogEnd | undefined {
+    return undefined;
+  }
 
   get key(): string {
     return `${this.record.indexName}:${this.record.shard}`;

@@ -6,6 +6,7 @@ import { status } from "@grpc/grpc-js";
 import { CallError, invalid } from "../call-error.js";
 import type { WireShardName } from "../network/calls.js";
 import type { ControlledCopy, ShardRecord } from "./controlled-copy.js";
+import type { StoredIndex } from "./index-file.js";
 
 /**
  * Treatment of documents that are already in the folder of a new copy:
@@ -25,7 +26,11 @@ export abstract class CopyRegistry<Copy extends ControlledCopy> {
   protected readonly copies: Map<string, Copy> = new Map<string, Copy>();
 
   /** Resolves when the copy is durable. */
-  abstract create(record: ShardRecord, treatment: FoundDocuments): Promise<Copy>;
+  abstract create(
+    record: ShardRecord,
+    treatment: FoundDocuments,
+    index?: StoredIndex,
+  ): Promise<Copy>;
   /** After a crash, the copy is either complete or deleted. */
   abstract delete(copy: Copy): Promise<void>;
 

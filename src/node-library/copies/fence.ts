@@ -5,6 +5,7 @@
  * received. Both are on disk before the request is processed, so they survive a restart.
  */
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 
 import { status } from "@grpc/grpc-js";
 
@@ -77,7 +78,7 @@ export class Fence {
     }
     if (this.isCurrent(request)) return;
     const next = { clusterUuid: request.clusterUuid, epoch: request.epoch };
-    await writeJsonFile(this.#files, this.#path, next);
+    await writeJsonFile(this.#files, this.#path, { ...next, checksum: checksumOf(next) });
     this.#record = next;
   }
 }
@@ -92,7 +93,7 @@ async function read(files: NodeFiles, path: string): Promise<FenceRecord | undef
   }
   if (value === undefined) return undefined;
   if (typeof value !== "object" || value === null) throw damaged(path, "it is not an object");
-  const { clusterUuid, epoch } = value as Readonly<Record<keyof FenceRecord, unknown>>;
+  const { clusterUuid, epoch, ...rest } = value as Readonly<Record<string, unknown>>;
   if (
     typeof clusterUuid !== "string" ||
     typeof epoch !== "number" ||
@@ -100,13 +101,22 @@ async function read(files: NodeFiles, path: string): Promise<FenceRecord | undef
   ) {
     throw damaged(path, "clusterUuid or epoch is missing");
   }
+  // Releases up to 0.6 write no checksum.
+  const isIntact =
+    Object.keys(rest).length === 0 || rest["checksum"] === checksumOf({ clusterUuid, epoch });
+  if (!isIntact) throw damaged(path, "its checksum is wrong");
   return { clusterUuid, epoch };
+}
+
+function checksumOf({ clusterUuid, epoch }: FenceRecord): number {
+  return crc32(`${clusterUuid} ${epoch}`);
 }
 
 function damaged(path: string, why: string): FatalError {
   return new FatalError(
     exitCode.dataRefused,
-    `${path} is damaged (${why}): remove the whole data directory to join a cluster as a new node`,
+    `${path} is damaged (${why}). It names the cluster of this node. Check that the node lists ` +
+      "only the current masters of its cluster, remove this file, and start the node: it keeps its shards",
     { path },
   );
 }

@@ -139,6 +139,7 @@ export class StatsCollector<Copy extends ControlledCopy> {
   shardStats(copy: Copy): ShardStats {
     const { record } = this.#requireVisible(copy);
     const times = this.#times.get(copy);
+    const { logEnd, indexFile } = copy;
     return {
       index_name: record.indexName,
       shard_id: record.shard,
@@ -156,6 +157,8 @@ export class StatsCollector<Copy extends ControlledCopy> {
       shard_version: copy.obeyedVersion,
       failure: copy.failure,
       write_block: copy.writeBlocked,
+      ...(logEnd && { log_term: logEnd.term, log_position: logEnd.position }),
+      ...(indexFile && { index_version: indexFile.version }),
     };
   }
 

@@ -1,6 +1,6 @@
 /**
- * Handles the calls CreateShard, UpdateShard and DeleteShard, which masters send to a data node.
- * Requests can arrive twice or late: a repeated request has no further
+ * Handles the calls CreateShard, UpdateShard, StoreIndex and DeleteShard, which masters send to a
+ * data node. Requests can arrive twice or late: a repeated request has no further
  * effect, and an old request is rejected or ignored. The fence (fence.ts) stores the epoch of the
  * newest leader, and rejects the requests of earlier leaders. Requests for the same shard run one
  * at a time.
@@ -11,11 +11,14 @@ import type { Clock } from "../../base/clock.js";
 import type { CreateShardRequest__Output } from "../../generated/quidditch/data/CreateShardRequest.js";
 import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
 import type { ShardOrder__Output } from "../../generated/quidditch/data/ShardOrder.js";
+import type { StoreIndexRequest__Output } from "../../generated/quidditch/data/StoreIndexRequest.js";
 import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import { CallError, invalid } from "../call-error.js";
 import { deletedIdsCountMax } from "../limits.js";
+import type { WireShardName } from "../network/calls.js";
 import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";
 import type { Fence, FenceRecord } from "./fence.js";
+import type { StoredIndex } from "./index-file.js";
 import { ShardRequestTurns } from "./shard-request-turns.js";
 import type {
   Authority,
@@ -38,7 +41,7 @@ export interface ShardRequestDeps<Copy extends ControlledCopy> {
   /** Awaited at each named step. */
   readonly passStep?: (step: "create-ordered" | "create-done" | "delete-ordered") => Promise<void>;
   /** Called after UpdateShard, which can change the peers in the authority of the copy. */
-  readonly onUpdated?: (copy: Copy) => void;
+  readonly onUpdated?: (copy: Copy, request: UpdateShardRequest__Output) => void;
 }
 
 /** Position of a CreateShard request among the requests for its shard. */
@@ -82,12 +85,13 @@ export class ShardRequests<Copy extends ControlledCopy> {
       this.#lastCreatedMs = Math.max(nowMs, this.#lastCreatedMs + 1);
       const record = recordOf(request, order, this.#lastCreatedMs);
       const found = foundDocumentsIn(request);
+      const index = request.stored_index ?? undefined;
       const present = this.#registry.find(order.index_uuid, request.shard_id);
       const creation = { epoch: order.epoch, shardVersion: request.shard_version ?? 0 };
       if (present?.record.allocationId === order.allocation_id) {
         await this.#handleRepeat(present, record);
       } else if (present === undefined) {
-        await this.#createCopy(record, found);
+        await this.#createCopy(record, found, index);
       } else {
         mustNotBeOlder(present, record);
         if (this.#isLate(present, creation)) throw lateCreation(present, record);
@@ -99,6 +103,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
         copy.confirmedEpoch = order.epoch;
         this.#newestCreations.set(copy, creation);
       }
+      await storeIfGiven(copy, index);
       await this.#deps.passStep?.("create-done");
     });
   }
@@ -106,16 +111,24 @@ export class ShardRequests<Copy extends ControlledCopy> {
   /** Sets the role and the term of a copy, and the replicas of a primary. */
   update(request: UpdateShardRequest__Output): Promise<void> {
     return this.#runRequest(request, async (order) => {
-      const copy = this.#registry.find(order.index_uuid, request.shard_id);
-      if (copy?.record.allocationId !== order.allocation_id) {
-        const text = `copy ${order.allocation_id} of ${request.index_name}:${request.shard_id} not found`;
-        throw new CallError(status.NOT_FOUND, text);
-      }
+      const copy = this.#requireCopy(request, order);
       if (request.shard_version < copy.record.shardVersion) return;
       mustNotBeOlder(copy, { primaryTerm: order.primary_term });
       await applyUpdate(copy, request, order);
       if (!copy.writeBlocked) copy.confirmedEpoch = order.epoch;
-      this.#deps.onUpdated?.(copy);
+      this.#deps.onUpdated?.(copy, request);
+    });
+  }
+
+  /** Stores a newer record of the index. An index that was restored can have another name. */
+  storeIndex(request: StoreIndexRequest__Output): Promise<void> {
+    return this.#runRequest(request, async (order) => {
+      const { index_name: indexName, stored_index: index } = request;
+      if (indexName === "" || index === null) throw invalid("the order lacks the index");
+      const copy = this.#requireCopy(request, order);
+      if (index.version <= (copy.indexFile?.version ?? Infinity)) return;
+      if (indexName !== copy.record.indexName) await copy.change({ indexName });
+      await copy.indexFile?.write(index);
     });
   }
 
@@ -179,13 +192,24 @@ export class ShardRequests<Copy extends ControlledCopy> {
     });
   }
 
+  #requireCopy(request: WireShardName, order: ShardOrder__Output): Copy {
+    const copy = this.#registry.find(order.index_uuid, request.shard_id);
+    if (copy?.record.allocationId === order.allocation_id) return copy;
+    const text = `copy ${order.allocation_id} of ${request.index_name}:${request.shard_id} not found`;
+    throw new CallError(status.NOT_FOUND, text);
+  }
+
   /** Compares only the requests of one leader. The fence rejects those of earlier leaders. */
   #isLate(copy: Copy, { epoch, shardVersion }: Creation): boolean {
     const newest = this.#newestCreations.get(copy);
     return newest?.epoch === epoch && shardVersion < newest.shardVersion;
   }
 
-  async #createCopy(record: ShardRecord, found: FoundDocuments): Promise<void> {
+  async #createCopy(
+    record: ShardRecord,
+    found: FoundDocuments,
+    index?: StoredIndex,
+  ): Promise<void> {
     if (this.#maxShards > 0 && this.#registry.size + this.#creatingCount >= this.#maxShards) {
       const text = `max shards limit reached (${this.#maxShards})`;
       throw new CallError(status.RESOURCE_EXHAUSTED, text);
@@ -193,7 +217,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
     if (found !== "stale") this.#deps.mustFitCopy?.(record);
     this.#creatingCount += 1;
     try {
-      this.#recoverIfNeeded(await this.#registry.create(record, found));
+      this.#recoverIfNeeded(await this.#registry.create(record, found, index));
     } finally {
       this.#creatingCount -= 1;
     }
@@ -259,6 +283,11 @@ async function reopen(copy: ControlledCopy, record: ShardRecord): Promise<void> 
   await copy.change({ ...record, everStarted: true });
 }
 
+/** Ignores errors, because the masters send the record again if the copy does not report it. */
+async function storeIfGiven(copy?: ControlledCopy, index?: StoredIndex): Promise<void> {
+  if (index !== undefined) await copy?.indexFile?.write(index).catch(() => undefined);
+}
+
 function mustBeComplete(request: CreateShardRequest__Output, order: ShardOrder__Output): void {
   if (request.index_name === "" || order.allocation_id === "") {
     throw invalid("the order lacks the index name or the allocation ID");
@@ -289,6 +318,10 @@ async function applyUpdate(
   const hasServed = hasServedInTerm(copy, order.primary_term);
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
+  if (copy.indexFile !== undefined && request.keeps_role !== true) {
+    const peerNodeIds = request.peers.map((peer) => peer.node_id);
+    copy.changeWithNextDocument({ indexName: request.index_name, peerNodeIds });
+  }
   await changeRecord(
     copy,
     { role: storedRole, primaryTerm: order.primary_term },

@@ -49,6 +49,12 @@ export interface WireShardName {
 type CopyMethod = "CreateShard" | "UpdateShard" | "DeleteShard" | "RefreshShard" | "FlushShard";
 type StatsMethod = "GetShardInfo" | "GetShardStats" | "GetNodeStats";
 
+/** The calls of a node whose copies store the record of their index. */
+export type RecordCalls = UnaryCalls<
+  DataServiceHandlers,
+  "StoreIndex" | "DescribeIndex" | "CompareCopy"
+>;
+
 /** DataService: the calls of the masters, and of clients that search. */
 export type DataCalls = UnaryCalls<DataServiceHandlers, CopyMethod | StatsMethod | "Search">;
 

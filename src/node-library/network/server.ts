@@ -29,7 +29,7 @@ import {
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
 import { openFilesMax } from "../open-files.js";
-import type { DataCalls, UnaryCall, WireShardName } from "./calls.js";
+import type { DataCalls, RecordCalls, UnaryCall, WireShardName } from "./calls.js";
 
 export type Admit = GrpcServerOptions["admit"];
 
@@ -116,7 +116,7 @@ export interface Gate {
 export function addDataService(
   server: Server,
   { gate, logger }: { readonly gate: Gate; readonly logger: Logger },
-  data: DataCalls,
+  data: DataCalls & Partial<RecordCalls>,
 ): void {
   const logged =
     <Req extends WireShardName, Res>(
@@ -138,6 +138,9 @@ export function addDataService(
     FlushShard: unaryHandler(gate, data.FlushShard),
     GetNodeStats: unaryHandler(gate, data.GetNodeStats),
     Search: unaryHandler(gate, data.Search),
+    ...(data.StoreIndex && { StoreIndex: unaryHandler(gate, data.StoreIndex) }),
+    ...(data.DescribeIndex && { DescribeIndex: unaryHandler(gate, data.DescribeIndex) }),
+    ...(data.CompareCopy && { CompareCopy: unaryHandler(gate, data.CompareCopy) }),
   };
   server.addService(wire.DataService.service, dataHandlers);
 }

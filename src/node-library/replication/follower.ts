@@ -35,6 +35,8 @@ export interface Sender {
   readonly term: number;
   /** Number of the last confirmation of the term that a read has requested. */
   round(): number;
+  /** True if the copy may have lost the entries after this position with an old disk. */
+  mayHaveLost(position: number): boolean;
   /** Called after each response. */
   onProgress(): void;
   /** The copy is not in-sync, and acknowledgements no longer wait for it. */
@@ -139,11 +141,19 @@ export class Follower {
       const floorPosition = payload.history?.floor?.position ?? 0;
       if (floorPosition <= response.position) this.#floorPosition = floorPosition;
       this.#confirm(round, startMs);
-    } else if (response.state === "STATE_AHEAD") {
+    } else this.#handleDifference(response);
+  }
+
+  #handleDifference({ state, position }: Response<"Append">): void {
+    const { copy } = this.#sender;
+    const { nodeId, inSync } = this.peer;
+    if (state === "STATE_AHEAD") {
       copy.fail(new Error(`${nodeId} has writes of this primary that its own files have lost`));
-    } else if (response.state !== "STATE_DIVERGED") {
-      if (this.peer.inSync) throw new CallError(status.ABORTED, "it has restarted its recovery");
+    } else if (state !== "STATE_DIVERGED") {
+      if (inSync) throw new CallError(status.ABORTED, "it has restarted its recovery");
       this.#sender.onLeft(this, "recovering");
+    } else if (inSync && this.#sender.mayHaveLost(position)) {
+      copy.fail(new Error(`${nodeId} has all writes of this restarted copy, and later ones`));
     }
   }
 

@@ -90,5 +90,12 @@ export const leaderLagMsMax = 2000;
 
 /** Pause before a copy is opened again after an error such as a full disk. */
 export const reopenPauseMs = 10_000;
+/** Deadline of the call with which a restarted replica finds its primary, and the pause after it. */
+export const restartCheckMs = 5_000;
 export const openingCopiesCountMax = 8;
 export const watchRetryMs = 200;
+
+/** Size of the log entries that a comparison of two copies reads. */
+export const comparedBytesMax: number = 16 * 1024 * 1024;
+/** Number of the documents that such a comparison names. */
+export const namedIdsCountMax = 5;

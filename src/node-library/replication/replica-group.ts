@@ -30,6 +30,8 @@ export class ReplicaGroup implements Sender {
   readonly #authority: Authority;
   readonly #followers = new Map<string, Follower>();
   readonly #waiters = new Set<Waiter>();
+  /** End of the log before this primary's first write. */
+  readonly #firstPosition: number;
   #round = 0;
   #isEnded = false;
 
@@ -39,6 +41,7 @@ export class ReplicaGroup implements Sender {
     this.log = copy.log;
     this.term = authority.term;
     this.#authority = authority;
+    this.#firstPosition = this.log.progress.end.position;
   }
 
   /** -1 until each copy has responded. */
@@ -111,6 +114,10 @@ export class ReplicaGroup implements Sender {
 
   round(): number {
     return this.#round;
+  }
+
+  mayHaveLost(position: number): boolean {
+    return this.copy.mayBeReset && position === this.#firstPosition;
   }
 
   onProgress(): void {

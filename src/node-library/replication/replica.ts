@@ -58,14 +58,24 @@ async function store(
     requireFollower(copy, request);
     if (!copy.isFilled && !copy.isJoining) return responseOf("STATE_RECOVERING", 0);
     const { response, change } = await compare(deps, log, request);
-    if (change === undefined) return response;
+    if (change === undefined) return noted(copy, request, response);
     const { state, everStarted } = copy.record;
     if (state === "STARTED" && !everStarted) copy.changeWithNextDocument({ everStarted: true });
     await deps.stats.timeWrite(copy, () => log.change(change));
     // A promotion during the change must not let the old primary acknowledge a read.
     requireFollower(copy, request);
-    return responseOf("STATE_FOLLOWS", log.progress.end.position);
+    return noted(copy, request, responseOf("STATE_FOLLOWS", log.progress.end.position));
   });
+}
+
+function noted(
+  copy: StoredCopy,
+  { history }: Request<"Append">,
+  response: Response<"Append">,
+): Response<"Append"> {
+  const isComplete = response.position >= (history?.end?.position ?? 0);
+  if (response.state === "STATE_FOLLOWS" && isComplete) copy.mayBeReset = false;
+  return response;
 }
 
 interface Comparison {

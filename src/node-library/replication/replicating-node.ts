@@ -13,6 +13,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
+import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import { CallError, textOf } from "../call-error.js";
 import { Fence } from "../copies/fence.js";
@@ -27,7 +28,7 @@ import { watchedEngine, watchedFiles } from "../disk/watched-disk.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
 import type { HostLoad } from "../host-load.js";
-import type { DataCalls, NodeBehaviour } from "../network/calls.js";
+import type { DataCalls, NodeBehaviour, RecordCalls } from "../network/calls.js";
 import type { ConnectionProblems } from "../network/connection-problems.js";
 import type { Masters } from "../network/masters.js";
 import type { NodeOptions } from "../node-options.js";
@@ -47,10 +48,12 @@ import {
   type Target,
 } from "./messages.js";
 import { Primary } from "./primary.js";
+import { recordCallsOf } from "./record-calls.js";
 import { Recovery } from "./recovery.js";
 import { notPrimary } from "./replica-group.js";
 import { append } from "./replica.js";
 import type { ReplicationDeps } from "./replication-deps.js";
+import { RestartCheck } from "./restart-check.js";
 import { SpeedLimit } from "./speed-limit.js";
 import { StoredCopies } from "./stored-copies.js";
 import type { StoredCopy } from "./stored-copy.js";
@@ -74,11 +77,12 @@ export interface ReplicatingNodeDeps {
 }
 
 export class ReplicatingNode implements NodeBehaviour {
-  readonly capabilities: readonly string[] = capabilities;
+  readonly capabilities: readonly string[] = [...capabilities, "index_records"];
   readonly processUuid: string;
   readonly engineKind: string;
-  readonly data: DataCalls;
+  readonly data: DataCalls & RecordCalls;
   readonly copies: StoredCopies;
+  readonly fence: Pick<Fence, "record">;
   readonly #nodeId: string;
   readonly #deps: ReplicationDeps;
   readonly #stats: StatsCollector<StoredCopy>;
@@ -138,10 +142,18 @@ export class ReplicatingNode implements NodeBehaviour {
       fetch: (copy, attempt) => new Recovery(this.#deps, limit, copy, attempt).run(),
     });
     this.#recoveries = recoveries;
-    const onUpdated = (copy: StoredCopy): void => this.#primaries.get(copy)?.update();
+    const restartCheck = new RestartCheck(this.#deps, this.#stopping.signal);
+    const onUpdated = (copy: StoredCopy, { peers }: UpdateShardRequest__Output): void => {
+      this.#primaries.get(copy)?.update();
+      restartCheck.update(copy, peers);
+    };
     const requestDeps = { processUuid, registry, fence, recoveries, clock, onUpdated };
     this.#shardRequests = new ShardRequests(requestDeps, options.maxShards);
-    this.data = dataCallsOf({ registry, shardRequests: this.#shardRequests, stats, fence });
+    this.data = {
+      ...dataCallsOf({ registry, shardRequests: this.#shardRequests, stats, fence }),
+      ...recordCallsOf(registry, this.#shardRequests),
+    };
+    this.fence = fence;
   }
 
   readonly replication: ReplicationCalls = {

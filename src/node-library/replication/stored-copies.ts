@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
-import { forEachLimited } from "../async.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
 import { CallError } from "../call-error.js";
 import {
   CopyRegistry,
@@ -14,6 +14,7 @@ import {
   trashPrefix,
 } from "../copies/copy-registry.js";
 import type { ShardRecord } from "../copies/controlled-copy.js";
+import type { StoredIndex } from "../copies/index-file.js";
 import { unlessMissing } from "../files.js";
 import { openingCopiesCountMax } from "./limits.js";
 import { type CopyDeps, StoredCopy } from "./stored-copy.js";
@@ -43,13 +44,19 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
   }
 
   /** The folder can already have documents, if its record was lost. */
-  async create(record: ShardRecord, treatment: FoundDocuments): Promise<StoredCopy> {
+  async create(
+    record: ShardRecord,
+    treatment: FoundDocuments,
+    index?: StoredIndex,
+  ): Promise<StoredCopy> {
     const name = folderName(record.indexUuid, record.shard);
     const copy = new StoredCopy(this.#deps, join(this.#directory, name), record, false);
     try {
       await copy.open({ mayCreate: treatment !== "stale" });
       await treat(copy, treatment);
-      await copy.storeRecord();
+      // The masters send the record of the index again if the copy does not report it.
+      const storing = index && copy.indexFile.write(index).catch(() => undefined);
+      await copy.storeRecord().finally(() => storing);
     } catch (error) {
       copy.removed = true;
       await copy.close();
@@ -75,6 +82,20 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await files.remove(trash);
   }
 
+  ofIndex(indexUuid: string): StoredCopy[] {
+    return this.all().filter(({ record }) => record.indexUuid === indexUuid);
+  }
+
+  /** Returns the newest intact record of the index with at least this version. */
+  async storedIndex(indexUuid: string, versionMin = 1): Promise<StoredIndex | undefined> {
+    const files = this.ofIndex(indexUuid).map(({ indexFile }) => indexFile);
+    for (const file of files.sort((a, b) => b.version - a.version)) {
+      const index = file.version < versionMin ? undefined : await file.read();
+      if (index !== undefined) return index;
+    }
+    return undefined;
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.all().map((copy) => copy.close()));
   }
@@ -89,6 +110,7 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
       return;
     }
     const copy = new StoredCopy(this.#deps, folder, record, true);
+    await copy.indexFile.read();
     await copy.open({ mayCreate: false });
     this.copies.set(folderName(record.indexUuid, record.shard), copy);
   }

@@ -1,9 +1,8 @@
 /**
- * A shard copy in a storage engine. Its folder has the file `shard.json` with its record, and the
- * folder `store` of the engine.
+ * A shard copy in a storage engine. Its folder has the file `shard.json` with its record, the file
+ * `index.json` with the record of its index, and the folder `store` of the engine.
  */
 import { join } from "node:path";
-import { crc32 } from "node:zlib";
 
 import { status } from "@grpc/grpc-js";
 
@@ -12,12 +11,14 @@ import { CallError, textOf } from "../call-error.js";
 import {
   type Authority,
   ControlledCopy,
+  type LogEnd,
   parseRecord,
   type ShardRecord,
 } from "../copies/controlled-copy.js";
+import { IndexFile } from "../copies/index-file.js";
 import { DamagedStoreError, type Engine } from "../engine.js";
-import { type NodeFiles, readJsonFile, writeJsonFile } from "../files.js";
-import { ShardLog } from "./shard-log.js";
+import { type NodeFiles, readCheckedFile, writeCheckedFile } from "../files.js";
+import { isConsistent, ShardLog } from "./shard-log.js";
 
 export interface CopyDeps {
   readonly files: NodeFiles;
@@ -33,10 +34,13 @@ const recordFile = "shard.json";
 export class StoredCopy extends ControlledCopy {
   readonly folder: string;
   readonly isReloaded: boolean;
+  override readonly indexFile: IndexFile;
   /** True if the files have failed a check, so that opening them again is useless. */
   isDamaged = false;
   /** True from the call Join of a recovery until that recovery restarts. */
   isJoining = false;
+  /** True from a restart until the copy has had the whole log of a primary. */
+  mayBeReset: boolean;
   readonly #deps: CopyDeps;
   readonly #recordWrites = new Mutex();
   #record: ShardRecord;
@@ -49,17 +53,15 @@ export class StoredCopy extends ControlledCopy {
     super();
     this.#deps = deps;
     this.folder = folder;
+    this.indexFile = new IndexFile(deps.files, folder);
     this.#record = record;
     this.#storedRecord = isReloaded ? record : undefined;
     this.isReloaded = isReloaded;
+    this.mayBeReset = isReloaded;
   }
 
   static async recordIn(files: NodeFiles, folder: string): Promise<ShardRecord | undefined> {
-    const stored = await readJsonFile(files, join(folder, recordFile)).catch((error: unknown) => {
-      if (!(error instanceof SyntaxError)) throw error;
-    });
-    const { record = null, checksum } = (stored ?? {}) as Readonly<Record<string, unknown>>;
-    return checksum === crc32(JSON.stringify(record)) ? parseRecord(record) : undefined;
+    return parseRecord(await readCheckedFile(files, join(folder, recordFile)));
   }
 
   get record(): ShardRecord {
@@ -88,6 +90,12 @@ export class StoredCopy extends ControlledCopy {
 
   get documentsCount(): number {
     return this.#log?.sizes.documentsCount ?? 0;
+  }
+
+  override get logEnd(): LogEnd | undefined {
+    const progress = this.#log?.progress;
+    if (progress === undefined || !isConsistent(progress)) return undefined;
+    return { term: progress.runs.at(-1)?.term ?? 0, position: progress.end.position };
   }
 
   get diskBytes(): number {
@@ -195,8 +203,7 @@ export class StoredCopy extends ControlledCopy {
   }
 
   async #write(record: ShardRecord): Promise<void> {
-    const checksum = crc32(JSON.stringify(record));
-    await writeJsonFile(this.#deps.files, join(this.folder, recordFile), { record, checksum });
+    await writeCheckedFile(this.#deps.files, join(this.folder, recordFile), record);
     this.#storedRecord = record;
   }
 

@@ -29,6 +29,7 @@ import {
   type ShardRecord,
 } from "../../state/model/model.js";
 import { bestOf } from "./placement.js";
+import { nodesWithRemainingCopy } from "../view/remaining-copies.js";
 
 export type OperatorRequest = {
   readonly indexName: string;
@@ -176,21 +177,18 @@ export class OperatorRequestChecker {
     request: Extract<OperatorRequest, { kind: "stalePrimary" | "emptyPrimary" }>,
   ): RequestResult {
     const { view, loads, shard, index, key } = context;
-    const { nodeId, kind, acceptDataLoss, replacesActive } = request;
+    const { kind, acceptDataLoss, replacesActive } = request;
+    const nodeId = request.nodeId || nodesWithRemainingCopy(context)[0];
+    if (nodeId === undefined)
+      return refused(request, "no running node has a usable copy of the shard");
     const copy = primaryOf(shard);
-    const isDangling = this.#isDangling(context, nodeId);
-    if (replacesActive && (kind === "emptyPrimary" || !isDangling)) {
-      const text =
-        `only a dangling copy can replace copies in use, and ${nodeId} has none; ` +
-        "to list dangling copies: quidditch-admin shard explain";
-      return refused(request, text);
-    }
-    if (copy === undefined || (copy.state !== "UNASSIGNED" && !replacesActive)) {
-      const where = copy === undefined ? "" : ` on node ${copy.nodeId}`;
-      const text = `the primary is not unassigned: it is ${copy?.state ?? "gone"}${where}`;
-      const hint = "; to replace it: quidditch-admin shard allocate-stale-primary --replace-active";
-      return refused(request, isDangling ? `${text}${hint}` : text);
-    }
+    if (copy === undefined) return refused(request, "the primary is not unassigned: it is gone");
+    const problem = replacementProblem(
+      copy,
+      { ...request, nodeId },
+      this.#isDangling(context, nodeId),
+    );
+    if (problem !== undefined) return refused(request, problem);
     if (!acceptDataLoss) {
       const text =
         "this discards documents that exist only on the lost copies; " +
@@ -382,4 +380,26 @@ function placeOrMove(
   }
   const source = copy.role === "primary" ? "empty" : "peer";
   return { kind: "assign", nodeId, assignment: { ...base, action: "assign", source } };
+}
+
+/** Only a dangling copy can replace a primary that is assigned. */
+function replacementProblem(
+  copy: ShardCopy,
+  {
+    kind,
+    nodeId,
+    replacesActive,
+  }: Extract<OperatorRequest, { kind: "stalePrimary" | "emptyPrimary" }>,
+  isDangling: boolean,
+): string | undefined {
+  if (replacesActive && (kind === "emptyPrimary" || !isDangling)) {
+    return (
+      `only a dangling copy can replace copies in use, and ${nodeId} has none; ` +
+      "to list dangling copies: quidditch-admin shard explain"
+    );
+  }
+  if (copy.state === "UNASSIGNED" || replacesActive) return undefined;
+  const text = `the primary is not unassigned: it is ${copy.state} on node ${copy.nodeId}`;
+  const hint = "; to replace it: quidditch-admin shard allocate-stale-primary --replace-active";
+  return isDangling ? `${text}${hint}` : text;
 }

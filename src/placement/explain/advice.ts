@@ -20,7 +20,8 @@ import { decideStay } from "../rules/decider.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { holdersOfInSync } from "./remedies.js";
-import { primaryOf, type ShardCopy } from "../../state/model/model.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model/model.js";
+import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
@@ -142,11 +143,29 @@ function willBeAssigned(question: CopyQuestion, step: NextStep, outcome: Outcome
   return { kind: "will_be_assigned", slot: question.copy.slot, atMs: why.atMs, why, text };
 }
 
-function fixText(changes: readonly Change[], { index, copy }: CopyQuestion): string {
+function fixText(changes: readonly Change[], { index, shard, copy }: CopyQuestion): string {
   const steps = changes.map((change) => describeChange(change, index.name)).join("; and ");
   const which = `the ${copy.role} in slot ${String(copy.slot)}`;
   const isRemoved = changes.some((change) => change.kind === "replicas");
-  return `${steps}; then ${which} is ${isRemoved ? "no longer needed" : "placed"}`;
+  const losesData = changes.some((change) => change.kind === "accept_data_loss");
+  const check = losesData ? diskQuestion(shard) : "";
+  return `${check}${steps}; then ${which} is ${isRemoved ? "no longer needed" : "placed"}`;
+}
+
+/** A node that starts without its disk loses no files, and the shard returns with the disk. */
+function diskQuestion({ copies, inSync }: ShardRecord): string {
+  const absentDetails: readonly string[] = Object.values(absentCopyDetails);
+  const emptied = copies.find(
+    (copy) =>
+      copy.state === "UNASSIGNED" &&
+      inSync.includes(copy.allocationId) &&
+      absentDetails.includes(copy.detail),
+  );
+  if (emptied === undefined) return "";
+  return (
+    `${emptied.nodeId} runs without the files of this shard: is its disk mounted, and is its data ` +
+    "directory the right one? The shard returns when the node starts with these files. Only if they are lost, "
+  );
 }
 
 function cannot(question: CopyQuestion, why: Decision): Advice {

@@ -39,6 +39,8 @@ export type Change =
   | { readonly kind: "free_disk"; readonly nodeId: string; readonly bytes: number }
   /** Start the node again, with the files on its disk. */
   | { readonly kind: "return_node"; readonly nodeId: string }
+  /** Use or delete the node's dangling shards of an index with this name. */
+  | { readonly kind: "resolve_dangling"; readonly nodeId: string }
   | {
       readonly kind: "add_node";
       readonly tier: string;
@@ -88,11 +90,8 @@ export function commandOf(
       const { nodeId, intent } = change;
       return { kind: "node.intentClear", nodeId, intent, onlyExpired: false, epoch: 0 };
     }
-    case "setting": {
-      const changes = { [change.key]: change.to };
-      if (change.scope === "cluster") return { kind: "cluster.settings", changes };
-      return { kind: "index.settings", name: index.name, patch: { custom: changes } };
-    }
+    case "setting":
+      return settingCommand(change, index.name);
     case "replicas":
       return {
         kind: "index.settings",
@@ -118,6 +117,8 @@ export function commandOf(
           },
         ],
       };
+    case "resolve_dangling":
+      return withoutDangling(state, change.nodeId, index.name);
     case "raise_max_shards":
     case "add_labels":
     case "free_disk":
@@ -215,12 +216,8 @@ export function describeChange(change: Change, indexName: string): string {
       return "retry the failed copy";
     case "clear_intent":
       return `cancel the intent to ${change.intent} ${change.nodeId}`;
-    case "setting": {
-      const where = change.scope === "cluster" ? "" : ` for index ${indexName}`;
-      const from = change.from === undefined ? "" : ` (now ${change.from})`;
-      if (change.to === null) return `remove ${change.key}${where}${from}`;
-      return `set ${change.key}=${change.to}${where}${from}`;
-    }
+    case "setting":
+      return describeSetting(change, indexName);
     case "raise_max_shards":
       return `restart ${change.nodeId} with max_shards=${String(change.to)} or more`;
     case "add_labels":
@@ -229,6 +226,8 @@ export function describeChange(change: Change, indexName: string): string {
       return `free ${bytesText(change.bytes)} on the disk of ${change.nodeId}`;
     case "return_node":
       return `bring ${change.nodeId} back into service`;
+    case "resolve_dangling":
+      return `use or discard the dangling shards of index ${indexName} on ${change.nodeId}`;
     case "add_node":
       return `add ${describeNodes(change)}`;
     case "replicas": {
@@ -242,6 +241,27 @@ export function describeChange(change: Change, indexName: string): string {
     default:
       return assertNever(change, "an unknown change");
   }
+}
+
+function settingCommand(
+  { key, to, scope }: Extract<Change, { kind: "setting" }>,
+  name: string,
+): Command {
+  const changes = { [key]: to };
+  if (scope === "cluster") return { kind: "cluster.settings", changes };
+  return { kind: "index.settings", name, patch: { custom: changes } };
+}
+
+function withoutDangling({ nodes }: ClusterState, nodeId: string, name: string): Command {
+  const dangling = (nodes.get(nodeId)?.dangling ?? []).filter((one) => one.indexName !== name);
+  return { kind: "node.dangling", epoch: 0, nodeId, dangling };
+}
+
+function describeSetting(change: Extract<Change, { kind: "setting" }>, indexName: string): string {
+  const where = change.scope === "cluster" ? "" : ` for index ${indexName}`;
+  const from = change.from === undefined ? "" : ` (now ${change.from})`;
+  if (change.to === null) return `remove ${change.key}${where}${from}`;
+  return `set ${change.key}=${change.to}${where}${from}`;
 }
 
 function describeLabels(labels: Readonly<Record<string, string>>): string {

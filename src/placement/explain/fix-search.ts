@@ -5,7 +5,7 @@
  * the remaining rejections.
  */
 import type { Steps } from "../../base/steps.js";
-import { hasCapability, isActive } from "../../state/model/model.js";
+import { isActive } from "../../state/model/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
 import { allAnswers, copyAnswers, isOn } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef, Decision, NodeQuestion } from "../rules/decision.js";
@@ -16,6 +16,7 @@ import { Simulation } from "./simulation.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { nextStep } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
+import { nodesWithRemainingCopy } from "../view/remaining-copies.js";
 import { nextDecisions } from "../assignment/plan.js";
 
 export interface Fix {
@@ -65,6 +66,7 @@ const costs: Readonly<Record<Change["kind"], number>> = {
   raise_max_shards: 6,
   free_disk: 8,
   return_node: 10,
+  resolve_dangling: 11,
   add_node: 12,
   replicas: 100,
   accept_data_loss: 1_000,
@@ -275,17 +277,9 @@ function dataLossOptions(question: CopyQuestion): readonly (readonly Change[])[]
   if (copy.state !== "UNASSIGNED" || !shard.everStarted) return [];
   if (holdersOfInSync(question).length > 0 || shard.copies.some(isActive)) return [];
   const { slot } = copy;
-  const formerNodeIds = [
-    ...shard.copies.filter((other) => other.slot !== slot && other.state === "UNASSIGNED"),
-    ...[...shard.superseded].reverse(),
-  ].map((other) => other.nodeId);
-  const losses: Change[][] = [];
-  for (const nodeId of new Set(formerNodeIds)) {
-    const node = view.state.nodes.get(nodeId);
-    if (node?.status !== "healthy" || !hasCapability(node, "peer_recovery")) continue;
-    if (node.engineKind !== question.index.engineKind) continue;
-    losses.push([{ kind: "accept_data_loss", action: "stalePrimary", nodeId, slot }]);
-  }
+  const losses = nodesWithRemainingCopy(question).map((nodeId): Change[] => [
+    { kind: "accept_data_loss", action: "stalePrimary", nodeId, slot },
+  ]);
   const best = bestOf(question);
   if (best.kind === "place") {
     const { nodeId } = best.node;

@@ -11,6 +11,7 @@ import {
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import { engineKindFor } from "../../state/nodes/kind-choice.js";
 import {
+  hasCapability,
   type IndexRecord,
   type NodeIntent,
   type NodeIntentKind,
@@ -50,6 +51,11 @@ const remedies: Readonly<Record<RemedyName, Remedy>> = {
   returnNode: ({ node }) => [{ kind: "return_node", nodeId: node.nodeId }],
   returnHolder: (question) =>
     lostHolders(question).map((nodeId) => ({ kind: "return_node", nodeId })),
+  resolveDangling: ({ node, index }) => {
+    const isDangling = node.dangling.some(({ indexName }) => indexName === index.name);
+    const canDiscard = isDangling && hasCapability(node, "peer_recovery");
+    return canDiscard ? [{ kind: "resolve_dangling", nodeId: node.nodeId }] : [];
+  },
   switchOn: (question, { setting: key }) =>
     key === undefined ? [] : enableRemedies(question, key),
   changeTier: (question) => [setting(question, tierSetting, question.node.attributes.storageTier)],

@@ -34,7 +34,10 @@ const delayedTimeout = indexSettings.delayedTimeout.key;
 export function decideRecoverable({ copy, shard }: CopyQuestion): Decision {
   if (copy.role === "primary") {
     if (!shard.everStarted || copy.state !== "UNASSIGNED") return yes;
-    const text = `waiting for a node with an in-sync copy, last seen on ${copy.nodeId}`;
+    const text =
+      copy.nodeId === ""
+        ? "no copy is known to have all documents"
+        : `waiting for a node with an in-sync copy, last seen on ${copy.nodeId}`;
     return { verdict: "no", code: "no_valid_copy", text };
   }
   if (activePrimary(shard) !== undefined) return yes;

@@ -197,7 +197,7 @@ export const rules: { readonly [Name in RuleName]: Rule<RuleCodes[Name]> } = {
     canPlace: decideStaleFiles,
     canRemain: undefined,
     planner: "checks",
-    reasons: { stale_files: { kind: "policy", remedy: "none", rank: 1 } },
+    reasons: { stale_files: { kind: "policy", remedy: "resolveDangling", rank: 1 } },
   },
   refused: {
     settings: [],

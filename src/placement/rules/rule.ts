@@ -65,6 +65,7 @@ export type RemedyName =
   | "clearIntents"
   | "returnNode"
   | "returnHolder"
+  | "resolveDangling"
   | "switchOn"
   | "changeTier"
   | "changeFilter"

@@ -84,6 +84,16 @@ export interface NodeReportedCopy {
   readonly indexUuid: string;
   readonly allocationId: string;
   readonly primaryTerm: number;
+  readonly isPrimary: boolean;
+  readonly phase: "initializing" | "started" | "unknown";
+  /** Term and position of the last write. Undefined if the node does not report them. */
+  readonly logTerm?: number | undefined;
+  readonly logPosition?: number | undefined;
+  /**
+   * Version of the record of the index that the copy stores, or 0 if it has none. Undefined if the
+   * node stores no such records.
+   */
+  readonly indexVersion?: number | undefined;
   readonly docsCount: number;
   /** Reason why the copy cannot be used, or empty if it can. */
   readonly failure: string;
@@ -177,6 +187,8 @@ export interface LeaderStats {
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
   /** Returns true if the node reports a copy, even a failed one. Undefined without a report. */
   readonly hasFiles?: (nodeId: string, shard: ShardRef) => boolean | undefined;
+  /** Returns the node's copy, or none. Undefined without a report. */
+  readonly copiesOn?: (nodeId: string, shard: ShardRef) => readonly NodeReportedCopy[] | undefined;
   /** Returns the time until Go coordination nodes reach the node, or 0 if they do or none exist. */
   readonly primaryWaitMs?: (nodeId: string) => number;
   /** Returns the size of the node's files of deleted indices, which a purge would free. */

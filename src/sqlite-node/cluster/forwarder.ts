@@ -13,7 +13,11 @@ import {
 import { TLSSocket } from "node:tls";
 
 import { isFromThisHost } from "../../api/http/access.js";
-import { clientAddressField, clientChainField } from "../../api/request-origin.js";
+import {
+  clientAddressField,
+  clientChainField,
+  nodeClusterField,
+} from "../../api/request-origin.js";
 import { RestError } from "../../api/rest/errors.js";
 import { MasterError } from "../../base/errors.js";
 import { hostPortText, peerNameOf, splitAddress } from "../../base/host-port.js";
@@ -49,12 +53,12 @@ interface HttpPort {
 const agentOptions = { keepAlive: true, timeout: 5000, maxFreeSockets: 8 };
 
 export class Forwarder {
-  readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping">;
+  readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence">;
   readonly #plainAgent = new Agent(agentOptions);
   readonly #tlsAgent: Agent | undefined;
   #runningCount = 0;
 
-  constructor(node: Pick<AssembledNode, "masters" | "security" | "stopping">) {
+  constructor(node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence">) {
     this.#node = node;
     const dialer = node.security?.masters;
     if (dialer === undefined) return;
@@ -76,7 +80,9 @@ export class Forwarder {
       throw new RestError(429, "rejected_execution_exception", text);
     }
     const address = hostPortText(master);
-    const headers = { ...forwarded.headers, ...identityOf(client), host: address };
+    const { clusterUuid } = this.#node.fence.record;
+    const cluster = clusterUuid === "" ? {} : { [nodeClusterField]: clusterUuid };
+    const headers = { ...forwarded.headers, ...identityOf(client), ...cluster, host: address };
     const { host, port, hasTls } = master;
     const agent = (hasTls ? this.#tlsAgent : undefined) ?? this.#plainAgent;
     const request = send({ host, port, agent, method, path, headers, signal });

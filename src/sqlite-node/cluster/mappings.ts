@@ -1,6 +1,7 @@
 /**
- * Fetches the mappings of the indices that have a copy on this node. It fetches them in advance, so
- * that writes and searches continue while the masters are down.
+ * Provides the mappings of the indices that have a copy on this node. Each copy stores the mapping
+ * before it starts. A later change is fetched in advance, unless the copy has already received it.
+ * So writes and searches continue while the masters are down.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
@@ -62,7 +63,7 @@ export class Mappings {
   #entryOf(index: IndexView): Entry {
     const known = this.#entries.get(index.uuid);
     if (known?.version === index.version) return known;
-    const entry = { version: index.version, mapping: this.#fetch(index) };
+    const entry = { version: index.version, mapping: this.#load(index) };
     this.#entries.set(index.uuid, entry);
     entry.mapping.catch(() => {
       if (this.#entries.get(index.uuid) === entry) this.#entries.delete(index.uuid);
@@ -70,11 +71,18 @@ export class Mappings {
     return entry;
   }
 
-  async #fetch({ name, uuid, version, settings }: IndexView): Promise<JsonObject> {
+  /** After a restore of the masters, a copy can have a newer mapping than they have. */
+  async #load(index: IndexView): Promise<JsonObject> {
+    const stored = await this.#node.copies.storedIndex(index.uuid, index.version);
+    const text = stored?.mapping_json || (await this.#fetch(index));
+    return this.#share(text, hasDefaultAnalyzer(index.settings.custom));
+  }
+
+  #fetch({ name, uuid, version }: IndexView): Promise<string> {
     const { masters, stopping } = this.#node;
     const request = { index_name: name, mapping_as_json: true };
     const limits = { deadlineMs: masterCallMs, signal: stopping };
-    const text = await masters
+    return masters
       .tryEach(async (link) => {
         const { metadata, mapping_json: json } = await link.call(
           "GetIndexMetadata",
@@ -88,7 +96,6 @@ export class Mappings {
       .catch((error: unknown) => {
         throw new Error(`no master has sent the mapping of [${name}]: ${textOf(error)}`);
       });
-    return this.#share(text, hasDefaultAnalyzer(settings.custom));
   }
 
   #share(text: string, hasAnalyzer: boolean): JsonObject {

@@ -2,7 +2,7 @@
 import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
-import { forEachLimited } from "../../node-library/async.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
 import { callGraceMs } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";

@@ -4,7 +4,7 @@ import { randomFillSync } from "node:crypto";
 import { RestError } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
-import { forEachLimited } from "../../node-library/async.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
 import type { Operation, Outcome } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";

@@ -6,7 +6,7 @@ import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers } from "../../base/sorted.js";
-import { list, natural, object, string } from "../encoding/codec.js";
+import { list, natural, object, optional, record, string } from "../encoding/codec.js";
 import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
 import { engineKindField, otherKindText, type WithEngineKind } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
@@ -16,9 +16,12 @@ import {
   indexStateCodec,
   type IndexRecord,
   type IndexState,
+  type ShardCopy,
   type ShardRecord,
+  type SupersededCopy,
   type Tombstone,
 } from "../model/model.js";
+import { type RolloverRecord, rolloverRecordCodec } from "../model/rollover-record.js";
 import {
   done,
   isRejection,
@@ -29,7 +32,7 @@ import {
   type Rejection,
 } from "../outcome.js";
 import { changeBlock, deletionBlock } from "../settings/protections.js";
-import { copyInSlot, withCopy, withSuperseded } from "../indices/shard-copies.js";
+import { withSuperseded } from "../indices/shard-copies.js";
 import {
   allocationIdProblem,
   firstProblem,
@@ -39,7 +42,7 @@ import {
   naturalProblem,
   nodeIdProblem,
 } from "../validation.js";
-import { introducedBy } from "../versions.js";
+import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import {
   exactMappingsProblem,
@@ -54,11 +57,14 @@ import {
  * An existing copy with all its documents on a data node, which becomes the primary of its shard.
  */
 export interface AdoptedShard {
+  /** Empty if no node has the shard. It then stays red until an operator forces a primary. */
   readonly nodeId: string;
   /** Allocation ID of the copy, or a new ID if the node has not stored one. */
   readonly allocationId: string;
   /** Last primary term that the node has stored for the shard, or 0 if it has not stored one. */
   readonly primaryTerm: number;
+  /** Copies without documents of their own, from whose files the replicas recover. */
+  readonly replicas?: readonly SupersededCopy[];
 }
 
 /**
@@ -71,6 +77,7 @@ export interface IndexAdopt extends NewIndex {
   readonly uuid: string;
   readonly state: IndexState;
   readonly createdAtMs: number;
+  readonly rollovers?: Readonly<Record<string, RolloverRecord>>;
   /** One for each shard, by shard number. */
   readonly shards: readonly AdoptedShard[];
 }
@@ -99,6 +106,7 @@ const adoptedShardCodec = object<AdoptedShard>({
   nodeId: string,
   allocationId: string,
   primaryTerm: natural,
+  replicas: optional(list(object<SupersededCopy>({ nodeId: string, allocationId: string }))),
 });
 const strayShardCodec = object<StrayShard>({
   nodeId: string,
@@ -115,11 +123,17 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
       uuid: string,
       state: indexStateCodec,
       createdAtMs: natural,
+      rollovers: optional(record(rolloverRecordCodec)),
       shards: list(adoptedShardCodec),
     },
     validate: adoptProblem,
     apply: adopt,
-    since: (state, { mappings }) => adoptionSince(state) ?? exactMappingsProblem(state, mappings),
+    since: (state, command) =>
+      adoptionSince(state) ??
+      exactMappingsProblem(state, command.mappings) ??
+      (isWhole(command)
+        ? upgradeNeeded(state, "wholeAdoption", "adopting an index with replicas or lost shards")
+        : undefined),
   },
   "index.discard": {
     block: deletionBlock,
@@ -130,27 +144,55 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
   },
 };
 
+function isWhole({ shards, rollovers }: IndexAdopt): boolean {
+  return (
+    rollovers !== undefined ||
+    shards.some(({ nodeId, replicas }) => nodeId === "" || replicas !== undefined)
+  );
+}
+
 function adoptProblem(command: IndexAdopt, featureVersion: number): Rejection | undefined {
   return (
     newIndexProblem(command, featureVersion) ??
     indexUuidProblem(command.uuid) ??
     naturalProblem("time of creation", command.createdAtMs) ??
-    adoptedShardsProblem(command)
+    adoptedShardsProblem(command, featureVersion)
   );
 }
 
-function adoptedShardsProblem({ shards, settings }: IndexAdopt): Rejection | undefined {
+function adoptedShardsProblem(
+  { shards, settings }: IndexAdopt,
+  featureVersion: number,
+): Rejection | undefined {
   if (shards.length !== settings.numberOfShards) {
     const needed = counted(settings.numberOfShards, "shard");
     const text = `has ${counted(shards.length, "location")} for ${needed}; name a node for each`;
     return invalid("shards", text);
   }
+  const mayBeLost = isEnabled({ featureVersion }, "wholeAdoption") && shards.some(hasCopy);
   return firstProblem(
     shards,
-    ({ nodeId, allocationId, primaryTerm }) =>
-      nodeIdProblem(nodeId) ??
-      allocationIdProblem(allocationId) ??
-      naturalProblem("primary term", primaryTerm),
+    (shard) =>
+      (mayBeLost && !hasCopy(shard) ? undefined : nodeIdProblem(shard.nodeId)) ??
+      allocationIdProblem(shard.allocationId) ??
+      naturalProblem("primary term", shard.primaryTerm) ??
+      replicasProblem(shard),
+  );
+}
+
+function hasCopy({ nodeId }: AdoptedShard): boolean {
+  return nodeId !== "";
+}
+
+function replicasProblem({ replicas = [], ...primary }: AdoptedShard): Rejection | undefined {
+  const all = [primary, ...replicas];
+  const names = all.flatMap((copy) => [`node ${copy.nodeId}`, `ID ${copy.allocationId}`]);
+  if (new Set(names).size < names.length) {
+    return invalid("replicas", "must have other nodes and allocation IDs than the other copies");
+  }
+  return firstProblem(
+    replicas,
+    ({ nodeId, allocationId }) => nodeIdProblem(nodeId) ?? allocationIdProblem(allocationId),
   );
 }
 
@@ -177,26 +219,38 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
     uuidProblem(draft, command) ??
     adoptedNodesProblem(draft, command);
   if (why !== undefined) return rejected(why);
-  const { uuid, state, createdAtMs } = command;
-  const record = newIndexRecord(draft, command);
-  const shards = record.shards.map((shard) =>
+  const { uuid, state, createdAtMs, rollovers } = command;
+  const index = { ...newIndexRecord(draft, command), ...(rollovers && { rollovers }) };
+  const shards = index.shards.map((shard) =>
     adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a node")),
   );
   const kind = adoptedKind(draft, command.shards);
-  draft.createIndex({ ...record, uuid, state, createdAtMs, shards, ...kind });
+  draft.createIndex({ ...index, uuid, state, createdAtMs, shards, ...kind });
   return done(uuid);
 }
 
-function adoptedKind(draft: Draft, [first]: readonly AdoptedShard[]): WithEngineKind {
-  return engineKindField(draft.node(first?.nodeId ?? "") ?? {});
+function adoptedKind(draft: Draft, shards: readonly AdoptedShard[]): WithEngineKind {
+  return engineKindField(draft.node(shards.find(hasCopy)?.nodeId ?? "") ?? {});
 }
 
+/** The replicas wait for their nodes, which then recover them. Surplus ones are deleted later. */
 function adoptedShard(shard: ShardRecord, existing: AdoptedShard): ShardRecord {
-  const { nodeId, allocationId, primaryTerm } = existing;
-  const copy = assertDefined(copyInSlot(shard, 0), "the primary of a new shard has slot 0");
-  const primary = { ...copy, nodeId, allocationId, reason: "index_adopted" } as const;
-  return { ...withCopy(shard, primary), primaryTerm, inSync: [allocationId], everStarted: true };
+  const { allocationId, primaryTerm, replicas = [] } = existing;
+  const places = [existing, ...replicas];
+  const copies = shard.copies.map((copy): ShardCopy => {
+    const place = places[copy.slot];
+    if (place === undefined || copy.state !== "UNASSIGNED") return copy;
+    const why = place.nodeId === "" ? lostShard : ({ reason: "index_adopted" } as const);
+    return { ...copy, nodeId: place.nodeId, allocationId: place.allocationId, ...why };
+  });
+  const adopted = { ...shard, copies, primaryTerm, inSync: [allocationId], everStarted: true };
+  return places.slice(copies.length).reduce<ShardRecord>(withSuperseded, adopted);
 }
+
+const lostShard = {
+  reason: "copy_missing",
+  detail: "no data node had a usable copy when the index was adopted",
+} as const;
 
 function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | undefined {
   const details = { index: name, indexUuid: uuid };
@@ -215,7 +269,13 @@ function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | unde
 function adoptedNodesProblem(draft: Draft, { name, shards }: IndexAdopt): Rejection | undefined {
   const tombstones = [...draft.tombstones.values()].filter(({ indexName }) => indexName === name);
   const index = { name, ...adoptedKind(draft, shards) };
-  for (const [number, { nodeId }] of shards.entries()) {
+  const places = shards.flatMap((shard, number) =>
+    [...(hasCopy(shard) ? [shard] : []), ...(shard.replicas ?? [])].map(({ nodeId }) => ({
+      nodeId,
+      number,
+    })),
+  );
+  for (const { nodeId, number } of places) {
     const node = draft.node(nodeId);
     if (node === undefined) return nodeNotFound(nodeId);
     const details = { index: name, shard: number, nodeId };

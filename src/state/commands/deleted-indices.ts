@@ -49,12 +49,14 @@ import {
 } from "../indices/shard-copies.js";
 import {
   batchProblem,
+  indexNameProblem,
   indexTargetProblem,
   indexUuidProblem,
   naturalProblem,
   nodeIdProblem,
 } from "../validation.js";
 import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
+import { newAliasesProblem } from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import { newIndexConflict } from "./indices.js";
 
@@ -66,6 +68,8 @@ export interface IndexUndelete {
   readonly kind: "index.undelete";
   readonly uuid: string;
   readonly withoutAliases: boolean;
+  /** New name of the index. */
+  readonly name?: string;
 }
 
 /** Ignores indices that are already purged or restored. */
@@ -107,10 +111,14 @@ export const deletedIndexCommands: CommandTable<
   },
   "index.undelete": {
     block: changeBlock,
-    codec: { uuid: string, withoutAliases: boolean },
-    validate: ({ uuid }) => indexUuidProblem(uuid),
+    codec: { uuid: string, withoutAliases: boolean, name: optional(string) },
+    validate: ({ uuid, name }) =>
+      indexUuidProblem(uuid) ?? (name === undefined ? undefined : indexNameProblem("index", name)),
     apply: undelete,
-    since: introducedBy("undelete", "restoring a deleted index"),
+    since: (state, { name }) =>
+      name === undefined
+        ? upgradeNeeded(state, "undelete", "restoring a deleted index")
+        : upgradeNeeded(state, "renaming", "restoring an index under another name"),
   },
   "index.purge": {
     codec: {
@@ -177,17 +185,16 @@ function noteMissing(draft: Draft, command: ShardMissing): CommandResult {
   return done();
 }
 
-function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): CommandResult {
+function undelete(draft: Draft, { uuid, withoutAliases, name }: IndexUndelete): CommandResult {
   const tombstone = draft.tombstones.get(uuid);
   const restorable = tombstone?.kept;
   if (tombstone === undefined || restorable === undefined) {
     const text = `deleted index not found: ${uuid}; it was purged or restored`;
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
-  const index = withoutAliases
-    ? { ...restorable, aliases: {}, aliasOptions: undefined }
-    : restorable;
-  const why = restoreConflict(draft, index);
+  const named = name === undefined ? restorable : { ...restorable, name };
+  const index = withoutAliases ? { ...named, aliases: {}, aliasOptions: undefined } : named;
+  const why = restoreConflict(draft, index, named.name !== restorable.name);
   if (why !== undefined) return rejected(why);
   const histories = new Map<number, History>();
   const cause = {
@@ -205,15 +212,24 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
   return done(uuid);
 }
 
-function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefined {
+function restoreConflict(
+  draft: Draft,
+  index: IndexRecord,
+  isRenamed: boolean,
+): Rejection | undefined {
   const { name, aliasOptions = {} } = index;
+  const problem = isRenamed ? renamingProblem(index, draft.before.featureVersion) : undefined;
+  if (problem !== undefined) return problem;
   const why = newIndexConflict(draft, { ...index, aliases: {}, aliasOptions: {} });
   if (why?.code === "index_already_exists") {
-    const advice = "to restore the earlier index, first delete and purge this one";
+    const advice =
+      index.engineKind === undefined
+        ? "to restore the earlier index, first delete and purge this one"
+        : "to keep both, restore the earlier index under another name with --as NAME";
     return { ...why, message: `${why.message}; ${advice}` };
   }
   if (why !== undefined) return why;
-  const later = laterIndexOf(draft.before, index.uuid);
+  const later = isRenamed ? undefined : laterIndexOf(draft.before, index.uuid);
   if (later !== undefined) {
     const remedy = later.kept
       ? `to delete them permanently: \`quidditch-admin index purge -- ${shellWord(later.indexUuid)}\``
@@ -224,6 +240,14 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
   const aliasConflict = newIndexConflict(draft, { ...index, aliasOptions });
   const advice = "or restore the index without its aliases";
   return aliasConflict && { ...aliasConflict, message: `${aliasConflict.message}, ${advice}` };
+}
+
+function renamingProblem(index: IndexRecord, featureVersion: number): Rejection | undefined {
+  const { name, engineKind, aliasOptions = {} } = index;
+  if (engineKind !== undefined)
+    return newAliasesProblem({ ...index, aliasOptions }, featureVersion);
+  const text = "the index is on data nodes that find shards by name, so it cannot get another name";
+  return rejection("wrong_state", text, { index: name });
 }
 
 /**

@@ -58,6 +58,7 @@ import {
   isLegal,
   loseCopy,
   lossSteps,
+  shardRefOf,
   startCopy,
   stepFrom,
   stepTo,
@@ -76,6 +77,7 @@ import {
 } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import { isEnabled } from "../versions.js";
 
 /** A report is rejected unless its sender is the process that last registered with this node ID. */
 export interface ReportingProcess {
@@ -301,7 +303,17 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
   const origin = `node ${copy.nodeId}`;
   const cause = { reason: "the new copy is complete", plan: "", origin };
   draft.setShard(index.name, startCopy(shard, copy), { steps, cause });
+  recordForcedPrimary(draft, shardRefOf(index, shard), copy);
   return accepted;
+}
+
+function recordForcedPrimary(
+  draft: Draft,
+  ref: ShardRef,
+  { former, source }: InitializingCopy,
+): void {
+  if (former === undefined || source === "peer" || !isEnabled(draft.before, "losses")) return;
+  draft.addLosses([{ kind: "documents", ...ref, atMs: draft.context.nowMs, source }]);
 }
 
 /**

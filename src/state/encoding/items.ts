@@ -33,6 +33,7 @@ import {
   tombstoneCodec,
 } from "../model/model.js";
 import { type Absence, absenceCodec } from "../nodes/node-facts.js";
+import { lossesCodec } from "../model/loss-record.js";
 import { purgesCodec } from "../model/purge-record.js";
 import { noSettingsHistory, settingsHistoryCodec } from "../settings/settings-history.js";
 import { MappingPool } from "../mappings/shared-mappings.js";
@@ -60,6 +61,7 @@ const settingsKey = "settings";
 const historyKey = "settings-history";
 const backupsKey = "backups";
 const purgesKey = "purges";
+const lossesKey = "losses";
 
 /** Records that have one item each, with the key `kind/name`. */
 interface Records {
@@ -105,6 +107,7 @@ export function* lazyItemsOf(
   yield* settingsItems(state);
   yield* backupsItems(state);
   yield* purgesItems(state);
+  yield* lossesItems(state);
   for (const absence of state.absences.values()) yield recordItem("absence", absence);
   for (const node of state.nodes.values()) yield recordItem("node", node);
   for (const index of state.indices.values()) {
@@ -195,6 +198,8 @@ function itemsOfSide(
       return backupsItems(state);
     case "purges":
       return purgesItems(state);
+    case "losses":
+      return lossesItems(state);
     case "index":
       return indexItems(change, change[side]);
     case "shard":
@@ -254,6 +259,10 @@ function purgesItems({ purges }: StateHead): readonly LazyItem[] {
   return purges.length === 0 ? [] : [[purgesKey, () => purgesCodec.text(purges)]];
 }
 
+function lossesItems({ losses }: StateHead): readonly LazyItem[] {
+  return losses.length === 0 ? [] : [[lossesKey, () => lossesCodec.text(losses)]];
+}
+
 function recordItem<Kind extends keyof Records>(kind: Kind, record: Records[Kind]): LazyItem {
   const [codec, nameOf] = formats[kind];
   return [`${kind}/${nameOf(record)}`, () => codec.text(record)];
@@ -274,6 +283,7 @@ export class StateParts {
   #settingsHistory: ClusterState["settingsHistory"] | undefined;
   #backups: ClusterState["backups"] | undefined;
   #purges: ClusterState["purges"] | undefined;
+  #losses: ClusterState["losses"] | undefined;
   #mappings = MappingPool.empty;
   readonly #records: { readonly [Kind in keyof Records]: Map<string, Records[Kind]> } = {
     absence: new Map(),
@@ -332,6 +342,7 @@ export class StateParts {
       settingsHistory: this.#settingsHistory ?? noSettingsHistory,
       backups: this.#backups ?? [],
       purges: this.#purges ?? [],
+      losses: this.#losses ?? [],
       absences: PersistentMap.from(this.#records.absence),
       nodes: PersistentMap.from(this.#records.node),
       indices: PersistentMap.from(indices),
@@ -401,6 +412,9 @@ export class StateParts {
       case purgesKey:
         this.#purges = purgesCodec.parse(value);
         return this.#purges !== undefined;
+      case lossesKey:
+        this.#losses = lossesCodec.parse(value);
+        return this.#losses !== undefined;
       default:
         return false;
     }

@@ -1,4 +1,5 @@
 /** Fields of the cluster state that are stored together under one key (items.ts). */
+import { adoptedClusterCodec } from "./adopted-cluster.js";
 import { backendMoveCodec } from "./backend-move-record.js";
 import { natural, object, oneOf, optional, string, type Codec } from "../encoding/codec.js";
 import type { ClusterState } from "./model.js";
@@ -13,6 +14,7 @@ export type ClusterMeta = Pick<
   | "home"
   | "backendMove"
   | "coordinationCallAtMs"
+  | "adopted"
 >;
 export const clusterMetaCodec: Codec<ClusterMeta> = object<ClusterMeta>({
   version: natural,
@@ -23,4 +25,5 @@ export const clusterMetaCodec: Codec<ClusterMeta> = object<ClusterMeta>({
   home: optional(oneOf("kubernetes")),
   backendMove: optional(backendMoveCodec),
   coordinationCallAtMs: optional(natural),
+  adopted: optional(adoptedClusterCodec),
 });

@@ -10,6 +10,7 @@
 import { ownValue } from "../../base/own-value.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import type { AccessToken } from "./access-token.js";
+import type { AdoptedCluster } from "./adopted-cluster.js";
 import type { BackendMove } from "./backend-move-record.js";
 import type { BackupRecord } from "./backup-record.js";
 import {
@@ -37,6 +38,7 @@ import {
   nodeAttributesCodec,
 } from "../nodes/node-facts.js";
 import { limits } from "../limits.js";
+import type { LossRecord } from "./loss-record.js";
 import type { PurgeRecord } from "./purge-record.js";
 import { type RolloverRecord, rolloverRecordCodec } from "./rollover-record.js";
 import { noSettingsHistory, type SettingsHistory } from "../settings/settings-history.js";
@@ -62,7 +64,14 @@ const nodeStatuses = ["healthy", "degraded", "unhealthy", "offline"] as const;
 export type NodeStatus = (typeof nodeStatuses)[number];
 export const nodeStatusCodec: Codec<NodeStatus> = oneOf(...nodeStatuses);
 
-const capabilities = ["peer_recovery", "fencing", "tls", "empty_replicas", "index_uuids"] as const;
+const capabilities = [
+  "peer_recovery",
+  "fencing",
+  "tls",
+  "empty_replicas",
+  "index_uuids",
+  "index_records",
+] as const;
 /**
  * Optional abilities of a data node. The older data node, written in Go, has none of them.
  *
@@ -73,6 +82,7 @@ const capabilities = ["peer_recovery", "fencing", "tls", "empty_replicas", "inde
  * - `empty_replicas`: creates replicas without documents. As primary, it accepts no documents
  *   before it has received the list of in-sync copies.
  * - `index_uuids`: can store copies of several indices that have the same name but different UUIDs.
+ * - `index_records`: stores the record of its index with each copy, and accepts a new name for it.
  */
 export type Capability = (typeof capabilities)[number];
 export const capabilityCodec: Codec<Capability> = oneOf(...capabilities);
@@ -559,6 +569,8 @@ export interface ClusterState extends WithBackend {
   readonly backups: readonly BackupRecord[];
   /** Oldest first. At most `limits.purgesCountMax`. */
   readonly purges: readonly PurgeRecord[];
+  /** Oldest first. At most `limits.lossesCountMax`. */
+  readonly losses: readonly LossRecord[];
   readonly nodes: PersistentMap<NodeRecord>;
   /** By node ID. */
   readonly absences: PersistentMap<Absence>;
@@ -583,6 +595,7 @@ export interface ClusterState extends WithBackend {
   readonly backendMove?: BackendMove | undefined;
   /** Time of the last recorded call of a Go coordination node (coordination-nodes.ts). */
   readonly coordinationCallAtMs?: number | undefined;
+  readonly adopted?: AdoptedCluster | undefined;
 }
 export const clusterSettingsCodec: Codec<ClusterState["settings"]> = record(string);
 
@@ -596,6 +609,7 @@ export function initialState(): ClusterState {
     settingsHistory: noSettingsHistory,
     backups: [],
     purges: [],
+    losses: [],
     nodes: PersistentMap.empty(),
     absences: PersistentMap.empty(),
     indices: PersistentMap.empty(),

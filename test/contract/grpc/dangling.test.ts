@@ -33,6 +33,8 @@ const copy = (more: Partial<NodeReportedCopy> = {}): NodeReportedCopy => ({
   indexUuid: "u",
   allocationId: "a",
   primaryTerm: 1,
+  isPrimary: true,
+  phase: "started",
   docsCount: 1,
   failure: "",
   ...more,
@@ -89,7 +91,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
       [["new"], 1_000_002],
       [["a"], 1_000_001],
     ]);
-    expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
+    expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED n1"]);
   });
 
   it.each([
@@ -126,13 +128,14 @@ describe("importing a dangling index (AdoptIndex)", () => {
   });
 
   it.each([
-    ["one shard has", ""],
-    ["every shard has", "disk broke"],
-  ])("fails with the disk error if %s only a failed copy", async (_which, failure) => {
+    ["one shard has", "", "--accept-data-loss, which leaves this shard red"],
+    ["every shard has", "disk broke", "discard the index"],
+  ])("fails with the disk error if %s only a failed copy", async (_which, failure, remedy) => {
     show("n1", { "books/0": copy({ failure: "disk broke" }), "books/1": copy({ failure }) });
     const request = { index_name: "books", settings: { number_of_shards: 2 } };
     const { text } = await client.refused("AdoptIndex", request);
-    expect(text).toMatch(/\[books\]\[0\] has failed on node \[n1\] \(disk broke\).* discard/);
+    expect(text).toMatch(/\[books\]\[0\] has failed on node \[n1\] \(disk broke\)/);
+    expect(text).toContain(remedy);
   });
 
   it.each([
@@ -160,7 +163,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
     [
       "to choose between two shard copies with the same primary term",
       { index_name: "twice", settings: { number_of_shards: 1 } },
-      /is on several nodes \(n1 with \d+ documents?, n2 with .*--accept-data-loss/,
+      /is on n1 and n2, but it is unknown if one copy has all documents.*--accept-data-loss/,
     ],
     [
       "a node in node_ids that does not have the shard",
@@ -195,12 +198,20 @@ describe("deleting a dangling index (DiscardIndex)", () => {
     show("n2", { "books/1": copy() });
     const request = { index_name: "books", node_ids: ["n2"], dry_run: true };
     const tried = await client.ok("DiscardIndex", request);
-    expect(tried.shards).toEqual([{ node_id: "n2", shard_id: 1 }]);
+    expect(tried.shards).toMatchObject([
+      { node_id: "n2", shard_id: 1, lost_text: "the 1 document" },
+    ]);
     expect(harness.controlPlane.state.tombstones.size).toBe(0);
     const answer = await client.ok("DiscardIndex", { index_name: "u", ...accepted });
     expect(answer).toMatchObject({ index_uuid: "u", shards: [{ node_id: "n1" }, { shard_id: 1 }] });
     const { holders } = harness.controlPlane.state.tombstones.get("u") ?? {};
     expect(holders).toEqual({ n1: [0], n2: [1] });
+  });
+
+  it("discards only the named shard", async () => {
+    show("n1", { "books/0": copy(), "books/1": copy() });
+    await client.ok("DiscardIndex", { index_name: "books", shard_id: 0, ...accepted });
+    expect(harness.controlPlane.state.tombstones.get("u")?.holders).toEqual({ n1: [0] });
   });
 
   it("discards a leftover shard copy of a live index without deleting that index", async () => {

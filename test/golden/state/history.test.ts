@@ -78,7 +78,16 @@ describe("replaying recorded state machine commands", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
     expect([...itemKinds].sort()).toEqual(
-      [...maps, "absence", "backups", "purges", "meta", "settings", "settings-history"].sort(),
+      [
+        ...maps,
+        "absence",
+        "backups",
+        "losses",
+        "purges",
+        "meta",
+        "settings",
+        "settings-history",
+      ].sort(),
     );
   });
 });

@@ -63,9 +63,9 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rejected-adoption-names-no-flag",
-    file: "api/operations/dangling-indices.ts",
-    find: "command with --accept-data-loss, which",
-    replace: "command, which",
+    file: "api/operations/adoption-plan.ts",
+    find: "repeat the command with --accept-data-loss, ",
+    replace: "repeat the command, ",
     foundBy: "advice",
   },
   {

@@ -130,6 +130,7 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
     const settings = { number_of_shards: shardsCountOf(found.indexName), number_of_replicas: 1 };
     return { index_name: found.indexName, index_uuid: found.indexUuid, settings };
   },
+  AdoptAllIndices: () => ({ dry_run: true }),
   DiscardIndex: (scene, step) => {
     const found = someDangling(scene, step);
     if (found !== undefined) scene.excuseIndex(found.indexName);
@@ -162,6 +163,9 @@ const indexRequests: Readonly<Partial<Record<MethodName, Request>>> = {
 
 const template = { template: "component", name: "t" } as const;
 
+/** These commands need lost masters and stored records. That mode requires them instead. */
+const ofDisasters = "the mode documents";
+
 /** An action that proposes the command, or a text that says what causes it. */
 const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "cluster.init": "the start",
@@ -175,6 +179,8 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
     await scene.propose({ kind: "cluster.moveStep", event: { step: "request" } });
     await scene.propose({ kind: "cluster.moveStep", event: { step: "cancel" } });
   },
+  "cluster.adopt": ofDisasters,
+  "cluster.adopted": ofDisasters,
   "cluster.backedUp": "backUp",
   "cluster.settings": "UpdateClusterSettings",
   "cluster.revertSettings": "RevertSettings",
@@ -190,6 +196,7 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "node.intentNoted": "the leader",
   "index.create": "CreateIndex",
   "index.adopt": "AdoptIndex",
+  "index.reconcile": ofDisasters,
   "index.discard": "DiscardIndex",
   "index.delete": "DeleteIndex",
   "index.undelete": "UndeleteIndex",
@@ -301,5 +308,7 @@ export const requiredOfOperator: readonly string[] = [
   ...Object.keys({ ...adminRequests, ...indexRequests })
     .filter((method) => method !== "WatchDrain")
     .map((method) => `method: ${method}`),
-  ...Object.keys(commandActions).map((kind) => `command: ${kind}`),
+  ...Object.entries(commandActions)
+    .filter(([, cause]) => cause !== ofDisasters)
+    .map(([kind]) => `command: ${kind}`),
 ];

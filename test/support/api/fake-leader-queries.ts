@@ -13,6 +13,7 @@ import {
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
+import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
@@ -24,6 +25,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   /** Reported copies by node ID and shard (`logs/0`). Nodes without an entry sent no report. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
+  readonly clients: Map<string, DataNodeClient> = new Map<string, DataNodeClient>();
   viewReadsCount = 0;
   /** Number of upcoming calls of `view` that return undefined, as on a newly elected leader. */
   viewCallsToFailCount = 0;
@@ -67,6 +69,10 @@ export class FakeLeaderQueries implements LeaderQueries {
   reportedCopies(nodeId: string, shard: string): readonly NodeReportedCopy[] | undefined {
     const report = this.copiesByNode.get(nodeId);
     return report === undefined ? undefined : (report[shard] ?? []);
+  }
+
+  clientOf(nodeId: string): DataNodeClient | undefined {
+    return this.clients.get(nodeId);
   }
 
   versionCounts(): ReadonlyMap<string, number> {

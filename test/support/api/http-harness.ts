@@ -47,7 +47,7 @@ export class HttpHarness {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };
     this.deps.leaderQueries.copiesByNode.set(nodeId, {
-      [`${indexName}/0`]: [{ ...copy, failure: "" }],
+      [`${indexName}/0`]: [{ ...copy, isPrimary: true, phase: "started", failure: "" }],
     });
     const dangling = [{ indexName, indexUuid, shard: 0 }];
     const { epoch } = this.controlPlane.leader();

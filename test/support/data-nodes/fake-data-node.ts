@@ -238,6 +238,8 @@ export class FakeDataNode {
           this.#storeAndLoad({ ...existing, primaryTerm, shardVersion, isPrimary, writeBlocked });
         }
         return success;
+      case "record":
+        return failedCall("unimplemented", grpcStatus.internal, "unknown method StoreIndex");
       case "delete":
         if (existing?.allocationId === request.allocationId) this.#deleteShard(key);
         return success;
@@ -278,7 +280,8 @@ export class FakeDataNode {
         this.#storeAndLoad(goReportOf(request));
         return success;
       case "update":
-        return failedCall("unimplemented", grpcStatus.internal, "unknown method UpdateShard");
+      case "record":
+        return failedCall("unimplemented", grpcStatus.internal, "unknown method");
       case "delete":
         // Like the Go data node, this only closes the shard, and leaves its files on the disk.
         if (!this.#loadedShards.delete(key)) {

@@ -20,6 +20,11 @@ function reportedShardOf(stats: ShardStats__Output): ReportedShard {
     shardVersion: stats.shard_version ?? 0,
     failure: stats.failure ?? "",
     ...(stats.write_block === undefined ? {} : { writeBlocked: stats.write_block }),
+    ...(stats.log_term !== undefined && {
+      logTerm: stats.log_term,
+      logPosition: stats.log_position,
+    }),
+    ...(stats.index_version !== undefined && { indexVersion: stats.index_version }),
     docsCount: stats.docs_count,
     sizeBytes: stats.size_bytes,
   };

@@ -67,6 +67,12 @@ export interface RestoreCounters {
   readonly version: number;
 }
 
+interface RestoreNodes {
+  /** Returns the nodes that have contacted the restored master. */
+  readonly arrived?: () => ArrivedNode[];
+  readonly lostNodeIds?: readonly string[];
+}
+
 export class DevNodeCluster {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly random: Random;
@@ -211,7 +217,11 @@ export class DevNodeCluster {
    * Simulates the loss of all masters, and restores one from a backup. Returns the first epoch and
    * state version of the restored master: `initial`, or by default values far above all old ones.
    */
-  async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
+  async restore(
+    backup: ClusterState,
+    initial?: RestoreCounters,
+    { arrived = () => this.#arrivedNodes(), lostNodeIds }: RestoreNodes = {},
+  ): Promise<RestoreCounters> {
     const { plane, clock } = this;
     plane.loseAllMembers();
     // A real master waits this long for the others, before it restarts the cluster alone.
@@ -221,15 +231,16 @@ export class DevNodeCluster {
     const network = this.networkOf("master");
     const restored = await reconcileRestoredCluster(
       { ...backup, version: counters.version },
-      { clusterUuid: backup.clusterUuid, epoch: counters.epoch },
+      { epoch: counters.epoch },
       {
         onWait: (reason) => this.restoreWaitReasons.push(reason),
         signal: new AbortController().signal,
+        lostNodeIds,
       },
       {
         clock,
         log: silentLogger,
-        arrivals: { all: () => this.#arrivedNodes() },
+        arrivals: { all: arrived },
         dialDataNode: (address) => createNetworkDataNodeClient(address, { network, clock }),
       },
     );

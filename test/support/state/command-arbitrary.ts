@@ -125,6 +125,8 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
       fc.record({ step: literal("refuse"), id: count, reason: fc.string() }),
     ),
   }),
+  "cluster.adopt": fc.record({ clusterUuid: text, highestKnown: count }),
+  "cluster.adopted": fc.constant({}),
   "cluster.backedUp": fc.record({ version: count }),
   "cluster.settings": fields(
     { changes: dictionary(fc.option(text)) },
@@ -132,7 +134,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
   ),
   "cluster.revertSettings": fc.record({ version: count, author }),
   "cluster.expireSettings": fc.record({ untilMs: count }),
-  "index.undelete": fc.record({ uuid: text, withoutAliases: flag }),
+  "index.undelete": fields({ uuid: text, withoutAliases: flag }, { name: text }),
   "index.purge": fields(
     { uuids: shortList(text) },
     { reasons: shortList(fc.record({ reason: text, isEarly: fc.boolean() })) },
@@ -205,9 +207,27 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
       uuid: text,
       createdAtMs: count,
       state: fc.constantFrom("open", "closed"),
-      shards: shortList(fc.record({ nodeId: text, allocationId: text, primaryTerm: count })),
+      shards: shortList(
+        fields(
+          { nodeId: text, allocationId: text, primaryTerm: count },
+          { replicas: shortList(fc.record({ nodeId: text, allocationId: text })) },
+        ),
+      ),
     },
-    { aliasOptions: dictionary(aliasOptions) },
+    {
+      aliasOptions: dictionary(aliasOptions),
+      rollovers: dictionary(fc.record({ atMs: count, metConditions: dictionary(text) })),
+    },
+  ),
+  "index.reconcile": fields(
+    {
+      name: text,
+      expectedUuid: text,
+      expectedVersion: count,
+      storedVersion: count,
+      changes: shortList(fc.record({ key: text, value: text })),
+    },
+    { mappings },
   ),
   "index.discard": fc.record({
     name: text,

@@ -97,13 +97,14 @@ function checkBackups({ backups, version }: ClusterState): string[] {
   ];
 }
 
-/** Versions grow by 1. They jump if a Raft/Kubernetes migration is cancelled with data loss. */
+/** Versions grow by 1. They jump if a move is cancelled with data loss, and in a takeover. */
 function isNextVersion(before: ClusterState, after: ClusterState): boolean {
   const skipsVersions =
     isEnabled(before, "skippedVersions") &&
     before.backendMove?.acceptsDataLoss === true &&
     after.backendMove?.phase === "cancelled";
-  return skipsVersions
+  const isTakeover = before.adopted?.firstVersion !== after.adopted?.firstVersion;
+  return skipsVersions || isTakeover
     ? after.version > before.version + incarnationGapCountMin
     : after.version === before.version + 1;
 }

@@ -6,7 +6,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("the master yields to the event loop while it computes advice for an unassigned shard", async () => {
   const clock = new VirtualClock();
-  const leaderQueries = { reportedCopies: () => undefined };
+  const leaderQueries = { reportedCopies: () => undefined, clientOf: () => undefined };
   clock.ticksOnRead = true;
   const worlds = Array.from({ length: 20 }, (_, seed) => stuckCluster(seed));
   let turnsCount = 0;

@@ -8,6 +8,7 @@ import { findDanglingShards } from "../../../src/api/findings/dangling-findings.
 import type { ClusterFacts, MasterFacts } from "../../../src/api/findings/facts.js";
 import { groupMissingCopies, indicesListedMax } from "../../../src/api/findings/missing-copies.js";
 import { StartTimes } from "../../../src/api/findings/monitor.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
@@ -230,6 +231,34 @@ const rows: readonly Row[] = [
       "index adopt old --shards N",
       "index discard old --accept-data-loss",
     ],
+  },
+  {
+    name: "a takeover that has not finished, instead of its dangling indices",
+    arrange: () => {
+      const dangling = [{ indexName: "old", indexUuid: "u", shard: 0 }];
+      const { epoch } = controlPlane.leader();
+      scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      scene.commit({ kind: "node.dangling", epoch, nodeId: "n1", dangling });
+      scene.commit({ kind: "cluster.adopt", clusterUuid: "old", highestKnown: 9 });
+    },
+    finds: ["warning adoption_unfinished"],
+    says: ["index adopt --all"],
+  },
+  {
+    name: "the documents and changes that an index has lost",
+    arrange: () => {
+      scene.createStartedIndex("logs", ["n1"]);
+      const { state } = controlPlane;
+      const { uuid: indexUuid = "" } = state.indices.get("logs") ?? {};
+      const index = { indexName: "logs", indexUuid, atMs: startMs };
+      const losses = [
+        { ...index, kind: "documents", shard: 0, source: "empty" },
+        { ...index, kind: "change", key: "state", value: "closed" },
+      ] as const;
+      controlPlane.state = { ...state, losses };
+    },
+    finds: ["warning index_changes_lost", "info documents_lost"],
+    says: ["[logs][0] continued with an empty copy", "Before it, index logs was closed"],
   },
   {
     name: "the total number of dangling indices if there are too many to list",

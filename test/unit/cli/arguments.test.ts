@@ -142,7 +142,7 @@ describe("command-line validation", () => {
     ["member remove", "MEMBER is missing"],
     ["member list m1", "unexpected argument: m1"],
     ["member transfer m1 m2", "unexpected argument: m2"],
-    ["member list --all", "there is no flag --all"],
+    ["member list --everything", "there is no flag --everything"],
     ["member list --Endpoint=m1", "there is no flag --Endpoint, perhaps --endpoint"],
     ["member list --endpoint https://m1:9301", "https:// needs --ca"],
     ["member list -v", "there is no flag -v"],

@@ -9,6 +9,8 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
+import { emptyReport } from "../../../src/data-nodes/requests/data-node.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
@@ -74,9 +76,13 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ["index delete logs", /^Delete index logs and all its documents/],
   ["index purge old", /^Permanently delete the documents of the deleted index old/],
   ["index adopt old --shards 1 --accept-data-loss", /^Create index old, even if documents are/],
-  ["index discard old n1 --accept-data-loss", /^Delete the dangling shards of old on n1/],
+  [
+    "index discard old n1 --accept-data-loss",
+    /the 3 documents\nDelete the dangling shards of old on n1/,
+  ],
   ["shard allocate-empty-primary logs 0 n2 --accept-data-loss", /lose all its documents/],
   ["shard allocate-stale-primary logs 0 n2 --accept-data-loss", /lose all later documents/],
+  ["shard promote-remaining n1 --accept-data-loss", /lose the documents that only the lost/],
   ["token revoke ci", /^Revoke token ci and all its secrets/],
   ["tls revoke n1 --dir {directory}/tls", /^Revoke all certificates of n1 permanently/],
 ];
@@ -85,6 +91,12 @@ describe("irreversible commands", () => {
   beforeEach(async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
+    const ref = { indexName: "old", indexUuid: "u", shard: 0 };
+    const copy = { ...emptyReport, ...ref, allocationId: "a", docsCount: 3 };
+    harness.deps.leaderQueries.copiesByNode.set("n1", { "old/0": [copy] });
+    const { epoch } = harness.controlPlane.leader();
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    scene.commit({ kind: "node.dangling", epoch, nodeId: "n1", dangling: [ref] });
     await run("tls init --dir {directory}/tls");
     await run("tls issue node n1 --dir {directory}/tls");
   });

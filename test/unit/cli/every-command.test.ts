@@ -88,6 +88,7 @@ const operands: Readonly<Record<string, string>> = {
   "shard allocate-replica": "logs 0 n3",
   "shard allocate-stale-primary": "logs 0 n3 --accept-data-loss",
   "shard allocate-empty-primary": "logs 0 n3 --accept-data-loss",
+  "shard promote-remaining": "n3 --accept-data-loss",
   "shard retry": "logs",
   "plan apply": "none",
   "settings set": "cluster.routing.allocation.enable=all",

@@ -7,7 +7,7 @@ import {
   reconcileRestoredState,
   type CorrectedState,
   type ReportsByNode,
-} from "../../../src/data-nodes/restore/restored-cluster.js";
+} from "../../../src/data-nodes/restore/restored-state.js";
 import { checkState } from "../../support/state/invariants.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -37,6 +37,29 @@ describe("the fencing of stale leaders on a data node", () => {
     const fence = await Fence.open(diskFiles, directory);
     await expect(fence.admit(order)).rejects.toMatchObject({ code });
     expect(fence.record).toEqual({ clusterUuid: "one", epoch: 3 });
+  });
+
+  it("never starts with another cluster or epoch after one bit of its file has flipped", async () => {
+    const leader = { clusterUuid: "one", epoch: 35 };
+    await (await Fence.open(diskFiles, directory)).admit(leader);
+    const path = join(directory, "fence.json");
+    const intact = readFileSync(path);
+    const files = { ...diskFiles, syncDirectory: () => Promise.resolve() };
+    for (let bit = 0; bit < intact.length * 8; bit += 1) {
+      const flipped = intact.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit % 8)) : byte));
+      writeFileSync(path, flipped);
+      const found = await Fence.open(files, directory).then(
+        ({ record }) => record,
+        (error: unknown) => (error as { exit: number }).exit,
+      );
+      expect([leader, exitCode.dataRefused]).toContainEqual(found);
+    }
+  });
+
+  it("reads the file of release 0.6, which has no checksum", async () => {
+    writeFileSync(join(directory, "fence.json"), '{"clusterUuid":"one","epoch":3}');
+    const { record } = await Fence.open(diskFiles, directory);
+    expect(record).toEqual({ clusterUuid: "one", epoch: 3 });
   });
 
   it.each(["{", "[]", '{"clusterUuid":"one"}'])(

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 
 import { messages } from "../../../src/net/protocol/load.js";
@@ -16,7 +17,8 @@ it("a data node serves the latest cached index mapping while masters are down", 
     return Promise.resolve({ metadata: { index_uuid: name, version }, mapping_json: json });
   };
   const masters = { tryEach: (use: (link: object) => Promise<string>) => use({ call }) };
-  const mappings = new Mappings({ view, masters } as never);
+  const copies = { storedIndex: () => Promise.resolve(undefined) };
+  const mappings = new Mappings({ view, masters, copies } as never);
   const changeIndices = (): void => {
     version += 1;
     const indices = ["used", "other"].map((id) => ({ index_name: id, index_uuid: id, version }));
@@ -27,7 +29,20 @@ it("a data node serves the latest cached index mapping while masters are down", 
   changeIndices();
   await mappings.of(index);
   changeIndices();
+  await setImmediate();
   isUp = false;
   expect(await mappings.of(index)).toMatchObject({ _meta: { version: 2 } });
   expect(fetched).toEqual(["used", "used"]);
+});
+
+it("a data node takes the mapping of a new index from its copy while masters are down", async () => {
+  const view = new ClusterView();
+  const { serialize, deserialize } = messages.ClusterStateChange;
+  const indices = [{ index_name: "new", index_uuid: "u", version: 4 }];
+  view.apply([deserialize(serialize({ indices }))], false);
+  const masters = { tryEach: () => Promise.reject(new Error("the master is down")) };
+  const stored = { version: 4, mapping_json: '{"_meta":{"from":"copy"}}' };
+  const copies = { storedIndex: () => Promise.resolve(stored) };
+  const mappings = new Mappings({ view, masters, copies } as never);
+  expect(await mappings.of({ name: "new", uuid: "u" })).toMatchObject({ _meta: { from: "copy" } });
 });

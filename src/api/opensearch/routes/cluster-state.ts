@@ -43,6 +43,7 @@ import { openSearchSettingsOf, shownSettings } from "../responses/settings.js";
 import { shownMapping } from "../responses/shown-mappings.js";
 import { routingNodes, routingTable } from "../responses/shard-routing.js";
 import { shownExclusions } from "./voting-exclusions.js";
+import { publicUuidOf } from "../../../state/model/adopted-cluster.js";
 
 /** In the order of the response. */
 const metrics = [
@@ -176,7 +177,7 @@ export function* stateMembers(
     },
     customs: () => [],
   };
-  yield ["cluster_uuid", state.clusterUuid];
+  yield ["cluster_uuid", publicUuidOf(state)];
   for (const metric of metrics) {
     if (!selected.has(metric)) continue;
     yield undefined;
@@ -298,7 +299,7 @@ function metadataBody(
 ): LazyJson {
   const members = memberAdmin?.known()?.members ?? [];
   const voters = members.filter(({ suffrage }) => suffrage === "voter").map(({ nodeId }) => nodeId);
-  const { clusterUuid } = state;
+  const clusterUuid = publicUuidOf(state);
   const form = flagOf(query, "flat_settings") ? "flat" : "nested";
   function* bodies(): Generator<Step, undefined> {
     for (const index of indices) {

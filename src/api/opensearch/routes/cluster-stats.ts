@@ -28,6 +28,7 @@ import {
   store,
   text,
 } from "../../rest/schema.js";
+import { publicUuidOf } from "../../../state/model/adopted-cluster.js";
 
 const range = object(all(figure, "min max avg"));
 
@@ -123,7 +124,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
         body: {
           _nodes: { total, successful: total, failed: 0 },
           cluster_name: state.clusterName,
-          cluster_uuid: state.clusterUuid,
+          cluster_uuid: publicUuidOf(state),
           timestamp: deps.clock.wallMs(),
           ...(total > 0 && { status: clusterHealth(state).status.toLowerCase() }),
           ...indices,

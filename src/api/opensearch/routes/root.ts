@@ -2,6 +2,7 @@
 import { openSearchVersion } from "../../operations/flat-settings.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { all, flag, object, responseBody, text } from "../../rest/schema.js";
+import { publicUuidOf } from "../../../state/model/adopted-cluster.js";
 
 export const rootRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -21,7 +22,7 @@ export const rootRoutes: readonly ApiRoute[] = [
       body: {
         name: self.nodeId,
         cluster_name: state.clusterName,
-        cluster_uuid: state.clusterUuid,
+        cluster_uuid: publicUuidOf(state),
         version: {
           distribution: "opensearch",
           number: openSearchVersion.number,

@@ -214,7 +214,7 @@ async function restartCluster(
         cluster: { ...state.cluster, ...revivedFields(state.cluster) },
       };
   const usedTerm = Math.max(termMax, interrupted?.incarnation?.firstTerm ?? 0);
-  const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), deps);
+  const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), self, deps);
   const addresses = new Set([...probed, ...(bootstrapRecord.incarnation?.formerAddresses ?? [])]);
   const formerAddresses = [...addresses].slice(0, formerAddressesMax);
   const incarnation = { id: deps.newId(), firstTerm: revived.term, formerAddresses };
@@ -263,11 +263,16 @@ function restoredState(state: Unhashed, own: PeerAddress): Unhashed {
  */
 async function reconcileWithDataNodes(
   state: Unhashed,
+  { lostNodeIds }: Identity,
   { compareWithDataNodes, onWait, signal }: RevivalDeps,
 ): Promise<Unhashed> {
   if (compareWithDataNodes === undefined) return state;
-  const leader = { clusterUuid: state.cluster.clusterUuid, epoch: state.term };
-  const { cluster, epoch } = await compareWithDataNodes(state.cluster, leader, { onWait, signal });
+  const waiting = { onWait, signal, lostNodeIds };
+  const { cluster, epoch } = await compareWithDataNodes(
+    state.cluster,
+    { epoch: state.term },
+    waiting,
+  );
   // If the data nodes know a higher epoch (Raft term), the log position rises as much as the term,
   // because members that followed the leader of that epoch may also have more log entries.
   return { ...state, cluster, term: epoch, logIndex: state.logIndex + epoch - state.term };

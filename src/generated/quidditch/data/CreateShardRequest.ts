@@ -3,6 +3,7 @@
 import type { ShardOrder as _quidditch_data_ShardOrder, ShardOrder__Output as _quidditch_data_ShardOrder__Output } from '../../quidditch/data/ShardOrder.js';
 import type { RecoverySource as _quidditch_data_RecoverySource, RecoverySource__Output as _quidditch_data_RecoverySource__Output } from '../../quidditch/data/RecoverySource.js';
 import type { PeerCopy as _quidditch_data_PeerCopy, PeerCopy__Output as _quidditch_data_PeerCopy__Output } from '../../quidditch/data/PeerCopy.js';
+import type { StoredIndex as _quidditch_data_StoredIndex, StoredIndex__Output as _quidditch_data_StoredIndex__Output } from '../../quidditch/data/StoredIndex.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface CreateShardRequest {
@@ -15,6 +16,7 @@ export interface CreateShardRequest {
   'primary'?: (_quidditch_data_PeerCopy | null);
   'accept_data_loss'?: (boolean);
   'shard_version'?: (number | string | Long);
+  'stored_index'?: (_quidditch_data_StoredIndex | null);
   '_shard_version'?: "shard_version";
 }
 
@@ -28,5 +30,6 @@ export interface CreateShardRequest__Output {
   'primary': (_quidditch_data_PeerCopy__Output | null);
   'accept_data_loss': (boolean);
   'shard_version'?: (number);
+  'stored_index': (_quidditch_data_StoredIndex__Output | null);
   '_shard_version'?: "shard_version";
 }

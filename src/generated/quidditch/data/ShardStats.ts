@@ -21,6 +21,9 @@ export interface ShardStats {
   'shard_version'?: (number | string | Long);
   'failure'?: (string);
   'write_block'?: (boolean);
+  'log_term'?: (number | string | Long);
+  'log_position'?: (number | string | Long);
+  'index_version'?: (number | string | Long);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -28,6 +31,9 @@ export interface ShardStats {
   '_shard_version'?: "shard_version";
   '_failure'?: "failure";
   '_write_block'?: "write_block";
+  '_log_term'?: "log_term";
+  '_log_position'?: "log_position";
+  '_index_version'?: "index_version";
 }
 
 export interface ShardStats__Output {
@@ -48,6 +54,9 @@ export interface ShardStats__Output {
   'shard_version'?: (number);
   'failure'?: (string);
   'write_block'?: (boolean);
+  'log_term'?: (number);
+  'log_position'?: (number);
+  'index_version'?: (number);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -55,4 +64,7 @@ export interface ShardStats__Output {
   '_shard_version'?: "shard_version";
   '_failure'?: "failure";
   '_write_block'?: "write_block";
+  '_log_term'?: "log_term";
+  '_log_position'?: "log_position";
+  '_index_version'?: "index_version";
 }

@@ -15,6 +15,7 @@ export interface AdoptIndexRequest {
   'node_ids'?: (string)[];
   'accept_data_loss'?: (boolean);
   'dry_run'?: (boolean);
+  'new_name'?: (string);
 }
 
 export interface AdoptIndexRequest__Output {
@@ -28,4 +29,5 @@ export interface AdoptIndexRequest__Output {
   'node_ids': (string)[];
   'accept_data_loss': (boolean);
   'dry_run': (boolean);
+  'new_name': (string);
 }

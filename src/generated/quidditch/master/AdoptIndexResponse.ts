@@ -7,10 +7,14 @@ export interface AdoptIndexResponse {
   'index_uuid'?: (string);
   'cluster_version'?: (number | string | Long);
   'shards'?: (_quidditch_master_AdoptedShard)[];
+  'warnings'?: (string)[];
+  'index_name'?: (string);
 }
 
 export interface AdoptIndexResponse__Output {
   'index_uuid': (string);
   'cluster_version': (number);
   'shards': (_quidditch_master_AdoptedShard__Output)[];
+  'warnings': (string)[];
+  'index_name': (string);
 }

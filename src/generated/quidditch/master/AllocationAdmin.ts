@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AdoptAllIndicesRequest as _quidditch_master_AdoptAllIndicesRequest, AdoptAllIndicesRequest__Output as _quidditch_master_AdoptAllIndicesRequest__Output } from '../../quidditch/master/AdoptAllIndicesRequest.js';
+import type { AdoptAllIndicesResponse as _quidditch_master_AdoptAllIndicesResponse, AdoptAllIndicesResponse__Output as _quidditch_master_AdoptAllIndicesResponse__Output } from '../../quidditch/master/AdoptAllIndicesResponse.js';
 import type { AdoptIndexRequest as _quidditch_master_AdoptIndexRequest, AdoptIndexRequest__Output as _quidditch_master_AdoptIndexRequest__Output } from '../../quidditch/master/AdoptIndexRequest.js';
 import type { AdoptIndexResponse as _quidditch_master_AdoptIndexResponse, AdoptIndexResponse__Output as _quidditch_master_AdoptIndexResponse__Output } from '../../quidditch/master/AdoptIndexResponse.js';
 import type { ApplyPlanRequest as _quidditch_master_ApplyPlanRequest, ApplyPlanRequest__Output as _quidditch_master_ApplyPlanRequest__Output } from '../../quidditch/master/ApplyPlanRequest.js';
@@ -58,6 +60,15 @@ import type { WatchDrainRequest as _quidditch_master_WatchDrainRequest, WatchDra
 import type { WatchDrainResponse as _quidditch_master_WatchDrainResponse, WatchDrainResponse__Output as _quidditch_master_WatchDrainResponse__Output } from '../../quidditch/master/WatchDrainResponse.js';
 
 export interface AllocationAdminClient extends grpc.Client {
+  AdoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  AdoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  AdoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  AdoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  adoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  adoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  adoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  adoptAllIndices(argument: _quidditch_master_AdoptAllIndicesRequest, callback: grpc.requestCallback<_quidditch_master_AdoptAllIndicesResponse__Output>): grpc.ClientUnaryCall;
+  
   AdoptIndex(argument: _quidditch_master_AdoptIndexRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptIndexResponse__Output>): grpc.ClientUnaryCall;
   AdoptIndex(argument: _quidditch_master_AdoptIndexRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AdoptIndexResponse__Output>): grpc.ClientUnaryCall;
   AdoptIndex(argument: _quidditch_master_AdoptIndexRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AdoptIndexResponse__Output>): grpc.ClientUnaryCall;
@@ -309,6 +320,8 @@ export interface AllocationAdminClient extends grpc.Client {
 }
 
 export interface AllocationAdminHandlers extends grpc.UntypedServiceImplementation {
+  AdoptAllIndices: grpc.handleUnaryCall<_quidditch_master_AdoptAllIndicesRequest__Output, _quidditch_master_AdoptAllIndicesResponse>;
+  
   AdoptIndex: grpc.handleUnaryCall<_quidditch_master_AdoptIndexRequest__Output, _quidditch_master_AdoptIndexResponse>;
   
   ApplyPlan: grpc.handleUnaryCall<_quidditch_master_ApplyPlanRequest__Output, _quidditch_master_ApplyPlanResponse>;
@@ -368,6 +381,7 @@ export interface AllocationAdminHandlers extends grpc.UntypedServiceImplementati
 }
 
 export interface AllocationAdminDefinition extends grpc.ServiceDefinition {
+  AdoptAllIndices: MethodDefinition<_quidditch_master_AdoptAllIndicesRequest, _quidditch_master_AdoptAllIndicesResponse, _quidditch_master_AdoptAllIndicesRequest__Output, _quidditch_master_AdoptAllIndicesResponse__Output>
   AdoptIndex: MethodDefinition<_quidditch_master_AdoptIndexRequest, _quidditch_master_AdoptIndexResponse, _quidditch_master_AdoptIndexRequest__Output, _quidditch_master_AdoptIndexResponse__Output>
   ApplyPlan: MethodDefinition<_quidditch_master_ApplyPlanRequest, _quidditch_master_ApplyPlanResponse, _quidditch_master_ApplyPlanRequest__Output, _quidditch_master_ApplyPlanResponse__Output>
   ClearNodeIntent: MethodDefinition<_quidditch_master_ClearNodeIntentRequest, _quidditch_master_ClearNodeIntentResponse, _quidditch_master_ClearNodeIntentRequest__Output, _quidditch_master_ClearNodeIntentResponse__Output>

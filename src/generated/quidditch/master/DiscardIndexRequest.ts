@@ -6,6 +6,8 @@ export interface DiscardIndexRequest {
   'node_ids'?: (string)[];
   'accept_data_loss'?: (boolean);
   'dry_run'?: (boolean);
+  'shard_id'?: (number);
+  '_shard_id'?: "shard_id";
 }
 
 export interface DiscardIndexRequest__Output {
@@ -13,4 +15,6 @@ export interface DiscardIndexRequest__Output {
   'node_ids': (string)[];
   'accept_data_loss': (boolean);
   'dry_run': (boolean);
+  'shard_id'?: (number);
+  '_shard_id'?: "shard_id";
 }

@@ -13,6 +13,8 @@ export interface Members {
   'seen_by'?: (string);
   'control_plane'?: (_quidditch_master_ControlPlane);
   'automatic_changes'?: (string)[];
+  'log_cluster_uuid'?: (string);
+  '_log_cluster_uuid'?: "log_cluster_uuid";
 }
 
 export interface Members__Output {
@@ -24,4 +26,6 @@ export interface Members__Output {
   'seen_by': (string);
   'control_plane': (_quidditch_master_ControlPlane__Output);
   'automatic_changes': (string)[];
+  'log_cluster_uuid'?: (string);
+  '_log_cluster_uuid'?: "log_cluster_uuid";
 }

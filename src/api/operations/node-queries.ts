@@ -1,0 +1,134 @@
+/** Reads from data nodes, for the handlers that adopt, compare and delete copies. */
+import { counted } from "../../base/counted.js";
+import { shortened } from "../../base/text.js";
+import type { CopyComparison, LeaderQueries } from "../../data-nodes/controller.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
+import { shardKey } from "../../placement/view/cluster-view.js";
+import type { HeldCopy } from "../../placement/view/copy-choice.js";
+import type { StoredIndex } from "../../state/encoding/stored-index.js";
+import { activePrimary } from "../../state/indices/shard-copies.js";
+import type { ClusterState, ShardRef } from "../../state/model/model.js";
+import { nodeCallMs, parallelCallsCountMax } from "../limits.js";
+
+type Queries = Pick<LeaderQueries, "clientOf">;
+
+/** Each call ends within its deadline, so none needs to be cancelled. */
+export function nodeCallLimits(): { readonly deadlineMs: number; readonly signal: AbortSignal } {
+  return { deadlineMs: nodeCallMs, signal: new AbortController().signal };
+}
+
+export interface ShardHolding extends HeldCopy {
+  readonly shard: number;
+}
+
+/** Returns the copies of a shard that the nodes which respond have reported. */
+export function holdingsOf(
+  { nodes }: ClusterState,
+  { indexName, indexUuid, shard }: ShardRef,
+  queries: Pick<LeaderQueries, "reportedCopies">,
+): ShardHolding[] {
+  const key = shardKey(indexName, shard);
+  return [...nodes.keys()].flatMap((nodeId) => {
+    const copy = queries.reportedCopies(nodeId, key)?.find((one) => one.indexUuid === indexUuid);
+    return copy === undefined ? [] : [{ ...copy, nodeId, shard }];
+  });
+}
+
+/** Returns the copy that the state has as the active primary. */
+export function primaryAmong(
+  { indices }: ClusterState,
+  indexName: string,
+  copies: readonly ShardHolding[],
+): ShardHolding | undefined {
+  return copies.find(({ shard, nodeId }) => {
+    const record = indices.get(indexName)?.shards[shard];
+    return record !== undefined && activePrimary(record)?.nodeId === nodeId;
+  });
+}
+
+export interface IndexFacts {
+  /** The newest record of the index. Undefined if no copy has one. */
+  readonly stored: StoredIndex | undefined;
+  /** The nodes that had the other copies of the shard, as far as this copy knows. */
+  readonly peersOf: (copy: ShardHolding) => readonly string[];
+  /** Nodes that store records, but have not responded. */
+  readonly silentNodeIds: readonly string[];
+}
+
+export async function indexFactsOf(
+  copies: readonly ShardHolding[],
+  queries: Queries,
+): Promise<IndexFacts> {
+  const newestFirst = copies
+    .filter(({ indexVersion }) => indexVersion !== undefined)
+    .sort((a, b) => (b.indexVersion ?? 0) - (a.indexVersion ?? 0));
+  const indexUuid = newestFirst[0]?.indexUuid ?? "";
+  const nodeIds = [...new Set(newestFirst.map(({ nodeId }) => nodeId))];
+  const peers = new Map<string, ReadonlyMap<number, readonly string[]>>();
+  const describe = async (
+    nodeId: string,
+    includesRecord: boolean,
+  ): Promise<StoredIndex | undefined> => {
+    const query = { indexUuid, includesRecord };
+    const response = await queries
+      .clientOf(nodeId)
+      ?.records?.describeIndex(query, nodeCallLimits());
+    if (response?.ok !== true) return undefined;
+    peers.set(nodeId, response.value.peerNodeIds);
+    return response.value.stored;
+  };
+  let stored: StoredIndex | undefined;
+  for (const nodeId of nodeIds) stored ??= await describe(nodeId, true);
+  const others = nodeIds.filter((nodeId) => !peers.has(nodeId));
+  await forEachLimited(others, parallelCallsCountMax, async (nodeId) => {
+    await describe(nodeId, false);
+  });
+  return {
+    stored,
+    peersOf: ({ nodeId, shard }) => peers.get(nodeId)?.get(shard) ?? [],
+    silentNodeIds: nodeIds.filter((nodeId) => !peers.has(nodeId)),
+  };
+}
+
+const namedIdLengthMax = 64;
+
+/**
+ * Names the documents that `copy` has and `kept` lacks, such as "the changes of 2 documents (a,
+ * b)". Returns an empty text if it has none. Without `kept`, all its documents count.
+ */
+export async function ownDocumentsText(
+  copy: ShardHolding,
+  kept: HeldCopy | undefined,
+  queries: Queries,
+): Promise<string> {
+  if (kept === undefined)
+    return copy.docsCount === 0 && copy.failure === "" ? "" : allDocumentsText(copy);
+  if (copy.logPosition === 0) return "";
+  const compare = async (
+    nodeId: string,
+    otherHistory: string,
+  ): Promise<CopyComparison | undefined> => {
+    const query = { indexUuid: copy.indexUuid, shard: copy.shard, otherHistory };
+    const response = await queries.clientOf(nodeId)?.records?.compareCopy(query, nodeCallLimits());
+    return response?.ok === true ? response.value : undefined;
+  };
+  const mayCompare = copy.logPosition !== undefined && kept.logPosition !== undefined;
+  const history = (mayCompare ? await compare(kept.nodeId, "") : undefined)?.history ?? "";
+  const { changedCount, changedIds = [] } =
+    (history === "" ? undefined : await compare(copy.nodeId, history)) ?? {};
+  if (changedCount === undefined) return uncomparedText(copy);
+  if (changedCount === 0) return "";
+  const ids = changedIds.map((id) => JSON.stringify(shortened(id, namedIdLengthMax)));
+  const more = changedCount > ids.length ? ", ..." : "";
+  return `the changes of ${counted(changedCount, "document")} (${ids.join(", ")}${more})`;
+}
+
+export function uncomparedText(copy: HeldCopy): string {
+  return `an unknown part of ${allDocumentsText(copy)}`;
+}
+
+function allDocumentsText({ docsCount, failure }: HeldCopy): string {
+  return failure === ""
+    ? `the ${counted(docsCount, "document")}`
+    : "the documents of a failed copy";
+}

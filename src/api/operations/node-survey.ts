@@ -1,0 +1,146 @@
+/**
+ * Requests the shards of all data nodes, even of those that belong to another cluster, and decides
+ * if the masters must take over that cluster.
+ */
+import { MasterError } from "../../base/errors.js";
+import { isFromClock } from "../../base/unused-numbers.js";
+import type { NodeResponse } from "../../data-nodes/controller.js";
+import { forEachLimited } from "../../host/for-each-limited.js";
+import { addToList } from "../../placement/view/intent-index.js";
+import type { ClusterAdopt } from "../../state/commands/cluster-adoption.js";
+import { leadershipOf } from "../../state/model/adopted-cluster.js";
+import type { ClusterState } from "../../state/model/model.js";
+import { isEnabled } from "../../state/versions.js";
+import { dataNodesOf } from "../data-node-records.js";
+import { parallelCallsCountMax } from "../limits.js";
+import { listed } from "../words.js";
+import type { AllocationDeps } from "./allocation-deps.js";
+import { nodeCallLimits, type ShardHolding } from "./node-queries.js";
+
+export interface DanglingIndex {
+  readonly name: string;
+  /** Empty on Go data nodes. */
+  readonly uuid: string;
+  readonly copies: readonly ShardHolding[];
+}
+
+export interface Survey {
+  readonly takeover: ClusterAdopt | undefined;
+  /** The nodes of the cluster that have responded. */
+  readonly nodeIds: ReadonlySet<string>;
+  readonly indices: readonly DanglingIndex[];
+  readonly warnings: readonly string[];
+}
+
+type Deps = Pick<AllocationDeps, "controlPlane" | "leaderQueries">;
+
+/**
+ * With `isFencing`, the nodes of this cluster reject earlier leaders before they report.
+ *
+ * @throws MasterError if no node responds, or if the nodes with shards belong to several clusters.
+ */
+export async function surveyNodes(
+  state: ClusterState,
+  { isFencing }: { readonly isFencing: boolean },
+  { controlPlane, leaderQueries }: Deps,
+): Promise<Survey> {
+  const own = leadershipOf(state, controlPlane.leader().epoch);
+  // Before a takeover, that would bind an empty node to the wrong cluster.
+  const mayFence = isFencing && (state.indices.size > 0 || isFromClock(state.version));
+  const uuids = new Set([...state.indices.values()].map(({ uuid }) => uuid));
+  const isDangling = ({ indexName, indexUuid }: NodeResponse["shards"][number]): boolean =>
+    indexUuid === ""
+      ? !state.indices.has(indexName)
+      : !uuids.has(indexUuid) && !state.tombstones.has(indexUuid);
+  const registered = dataNodesOf(state)
+    .map(({ nodeId }) => nodeId)
+    .sort();
+  const responses = new Map<string, NodeResponse>();
+  await forEachLimited(registered, parallelCallsCountMax, async (nodeId) => {
+    const request = { includeShards: true, leader: mayFence ? own : undefined };
+    const response = await leaderQueries.clientOf(nodeId)?.getNodeStats(request, nodeCallLimits());
+    if (response?.ok !== true || response.value.nodeId !== nodeId) return;
+    responses.set(nodeId, { ...response.value, shards: response.value.shards.filter(isDangling) });
+  });
+  const all = registered.flatMap((nodeId) => responses.get(nodeId) ?? []);
+  if (all.length === 0) {
+    const text =
+      "no data node responds to these masters: start the nodes, and check that they list these masters";
+    throw new MasterError("wrong_state", text);
+  }
+  const clusterUuid = chooseCluster(state, own.clusterUuid, all);
+  const members = all.filter((node) => node.clusterUuid === "" || node.clusterUuid === clusterUuid);
+  const highestKnown = highestNumberOf(members);
+  const hasShards = members.some(({ shards }) => shards.length > 0);
+  // Masters that were configured with the old UUID still have lower numbers than the lost ones.
+  const isBehind =
+    hasShards &&
+    state.indices.size === 0 &&
+    !isFromClock(state.version) &&
+    isEnabled(state, "clusterAdoption");
+  const needsTakeover = clusterUuid !== own.clusterUuid || isBehind;
+  return {
+    takeover: needsTakeover ? { kind: "cluster.adopt", clusterUuid, highestKnown } : undefined,
+    nodeIds: new Set(members.map(({ nodeId }) => nodeId)),
+    indices: indicesOn(members),
+    warnings: nodeWarnings(
+      registered.filter((nodeId) => !responses.has(nodeId)),
+      all.filter((node) => !members.includes(node)).map(({ nodeId }) => nodeId),
+    ),
+  };
+}
+
+/** Masters with indices keep their cluster if it has dangling shards, or else the takeover fails. */
+function chooseCluster(
+  state: ClusterState,
+  ownUuid: string,
+  nodes: readonly NodeResponse[],
+): string {
+  const holders = Map.groupBy(
+    nodes.filter(({ shards, clusterUuid }) => shards.length > 0 && clusterUuid !== ""),
+    ({ clusterUuid }) => clusterUuid,
+  );
+  const [only = ownUuid, second] = holders.keys();
+  if (state.adopted?.isPending || (state.indices.size > 0 && holders.has(ownUuid))) return ownUuid;
+  if (second === undefined) return only;
+  const clusters = [...holders].map(
+    ([uuid, members]) => `${uuid} (${listed(members.map(({ nodeId }) => nodeId))})`,
+  );
+  const text = `the data nodes have shards of several clusters: ${clusters.join(", ")}; stop the nodes of all but one cluster`;
+  throw new MasterError("wrong_state", text);
+}
+
+function highestNumberOf(nodes: readonly NodeResponse[]): number {
+  let highest = 0;
+  for (const { epoch, shards } of nodes) {
+    highest = Math.max(highest, epoch);
+    for (const { shardVersion, indexVersion = 0 } of shards) {
+      highest = Math.max(highest, shardVersion, indexVersion);
+    }
+  }
+  return highest;
+}
+
+function indicesOn(nodes: readonly NodeResponse[]): DanglingIndex[] {
+  const byIndex = new Map<string, (ShardHolding & { readonly indexName: string })[]>();
+  for (const { nodeId, shards } of nodes) {
+    for (const shard of shards) {
+      addToList(byIndex, shard.indexUuid || `/${shard.indexName}`, { ...shard, nodeId });
+    }
+  }
+  return [...byIndex.values()].map((copies) => {
+    const { indexName: name = "", indexUuid: uuid = "" } = copies[0] ?? {};
+    return { name, uuid, copies };
+  });
+}
+
+function nodeWarnings(silent: readonly string[], foreign: readonly string[]): string[] {
+  return [
+    ...(silent.length === 0
+      ? []
+      : [`no response from ${listed(silent)}: indices that are only there stay dangling`]),
+    ...(foreign.length === 0
+      ? []
+      : [`the data of ${listed(foreign)} belongs to another cluster, and is not used`]),
+  ];
+}

@@ -1,0 +1,83 @@
+/**
+ * The command that corrects an index after a restore of the masters, if a data node has stored a
+ * newer record of it. The index takes the newer mapping, because documents were indexed with it.
+ * Other changes are only recorded: they can depend on indices and settings that are lost, too.
+ */
+import { findIndex, type Draft } from "../draft.js";
+import { list, natural, object, optional, string } from "../encoding/codec.js";
+import { sharedMappings } from "../encoding/state-size.js";
+import { mappingJsonOf, type StoredIndex, storedVersionOf } from "../encoding/stored-index.js";
+import { lostChanges } from "../indices/index-properties.js";
+import { limits } from "../limits.js";
+import { type IndexProperty, type LossRecord, propertyFields } from "../model/loss-record.js";
+import { type IndexMetadata, type Mappings, mappingsCodec } from "../model/model.js";
+import { done, isRejection, rejected, type CommandResult } from "../outcome.js";
+import { firstProblem, indexTargetProblem, naturalProblem, textProblem } from "../validation.js";
+import { introducedBy } from "../versions.js";
+import type { CommandTable } from "./definition.js";
+import { mappingsProblem } from "./mappings.js";
+
+export interface IndexReconcile {
+  readonly kind: "index.reconcile";
+  readonly name: string;
+  readonly expectedUuid: string;
+  readonly expectedVersion: number;
+  /**
+   * Version of the record on the node. The index gets the next number, so that this record is
+   * replaced, and a still newer record on another node is not.
+   */
+  readonly storedVersion: number;
+  /** Omitted if the mapping is the same. */
+  readonly mappings?: Mappings;
+  readonly changes: readonly IndexProperty[];
+}
+
+export const reconcileCommands: CommandTable<IndexReconcile> = {
+  "index.reconcile": {
+    codec: {
+      name: string,
+      expectedUuid: string,
+      expectedVersion: natural,
+      storedVersion: natural,
+      mappings: optional(mappingsCodec),
+      changes: list(object(propertyFields)),
+    },
+    validate: (command) =>
+      indexTargetProblem(command) ??
+      naturalProblem("stored version", command.storedVersion) ??
+      (command.mappings === undefined ? undefined : mappingsProblem(command.mappings)) ??
+      firstProblem(command.changes, ({ key, value }) =>
+        textProblem("change", key + value, 2 * limits.lostPropertyLengthMax + 10),
+      ),
+    apply: reconcile,
+    since: introducedBy("losses", "recording the changes that a restore has lost"),
+  },
+};
+
+export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): IndexReconcile {
+  const isSameMapping = mappingJsonOf(index) === mappingJsonOf(stored.index);
+  return {
+    kind: "index.reconcile",
+    name: index.name,
+    expectedUuid: index.uuid,
+    expectedVersion: index.version,
+    storedVersion: storedVersionOf(stored),
+    ...(!isSameMapping && { mappings: stored.index.mappings }),
+    changes: lostChanges(index, stored),
+  };
+}
+
+export function lossRecordsOf(command: IndexReconcile, atMs: number): LossRecord[] {
+  const index = { indexName: command.name, indexUuid: command.expectedUuid, atMs };
+  return command.changes.map(({ key, value }) => ({ kind: "change", ...index, key, value }));
+}
+
+function reconcile(draft: Draft, command: IndexReconcile): CommandResult {
+  const index = findIndex(draft, command);
+  if (isRejection(index)) return rejected(index);
+  if (command.storedVersion <= index.version) return done(index.uuid);
+  const mappings = sharedMappings(draft.before, command.mappings ?? index.mappings);
+  draft.setMetadata(index.name, { mappings }, Math.min(command.storedVersion + 1, draft.version));
+  draft.addLosses(lossRecordsOf(command, draft.context.nowMs));
+  return done(index.uuid);
+}
