@@ -7,6 +7,7 @@ import { lostMastersMutants } from "./lost-masters-mutants.js";
 import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { raftMutants } from "./raft-mutants.js";
+import { recoveryMutants } from "./recovery-mutants.js";
 import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
 import { systemMutants } from "./system-mutants.js";
@@ -23,5 +24,6 @@ export const allMutants: readonly Mutant[] = [
   ...chartMutants,
   ...systemMutants,
   ...replicationMutants,
+  ...recoveryMutants,
   ...timelineMutants,
 ];

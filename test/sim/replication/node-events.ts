@@ -11,6 +11,8 @@ interface Observer {
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly traps: Traps;
+  /** True after a disk was reset to an old image. */
+  readonly hasOldDisk?: boolean;
   note(text: string): void;
 }
 
@@ -36,8 +38,11 @@ function loggerOf(scene: Observer, nodeId: string): Logger {
     scene.note(`  ${nodeId}: ${event} ${text}`);
     // The library reports the failed assertion of a copy like an error of its disk.
     const isExpected =
-      /no space left|checksum is wrong|copy was closed|disk has not responded/.test(text);
-    if (event === "shard-failed" && !isExpected) scene.findings.add("copies", text);
+      /no space left|checksum is wrong|copy was closed|disk has not responded|restarted copy/.test(
+        text,
+      );
+    const isReset = scene.hasOldDisk === true && text.includes("its own files have lost");
+    if (event === "shard-failed" && !isExpected && !isReset) scene.findings.add("copies", text);
     if (/assert/i.test(text)) scene.findings.add("crash", text);
   };
   const child = (fields: Readonly<Record<string, unknown>>): Logger =>

@@ -13,6 +13,7 @@ export const indexName = "books";
 export class Scene extends ControllerRun<DocumentsConfig> {
   readonly nodes: readonly LibraryNode[];
   faultsCount = 0;
+  hasOldDisk = false;
   /** No fault starts before this time. */
   quietUntilMs = 0;
   lastFaultEndMs = 0;

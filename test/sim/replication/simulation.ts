@@ -18,6 +18,12 @@ import {
   readerNumber,
 } from "./clients.js";
 import { type DocumentsConfig, drawDocuments } from "./config.js";
+import {
+  drawDisaster,
+  isDisasterStep,
+  requiredOfDisasters,
+  runDisaster,
+} from "./disasters/disaster.js";
 import { drills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
@@ -25,10 +31,11 @@ import { indexName, Scene } from "./scene.js";
 
 const clientsCount = 4;
 const settleMsMax = 600_000;
+const disasterMsMax = 6_000_000;
 
 export const documentsMode: SimMode = {
   name: "documents",
-  draw: (seed) => drawDocuments(seed, faultKinds),
+  draw,
   simulate,
   required: [
     ...[...faultKinds.all, "second restart"].map((kind) => `fault: ${kind}`),
@@ -48,12 +55,20 @@ export const documentsMode: SimMode = {
     "log: shard-failed",
     "log: replica-unreachable",
     "write with a new ID",
+    ...requiredOfDisasters,
   ],
   largeSeedsCount: 200,
 };
 
-async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
+function draw(seed: number): ReturnType<typeof drawDocuments> {
   const { config, plan } = drawDocuments(seed, faultKinds);
+  const faults = [...plan.faults, ...drawDisaster(seed, config.stormMs)];
+  return { config, plan: { ...plan, faults } };
+}
+
+async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
+  const { config, plan } = draw(seed);
+  const steps = plan.faults.filter(({ no }) => !dropped.has(no));
   const scene = await openScene(seed, config);
   const { findings } = scene;
   const history: History = [];
@@ -71,7 +86,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   };
   const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
   for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
-  for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
+  for (const fault of steps.filter((step) => !isDisasterStep(step))) {
     const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
     if (await scene.pass(waitMs)) break;
     runFault(scene, fault.kind, async () =>
@@ -86,6 +101,10 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     await finish(scene, clients, history);
   }
   checkHistory(findings, history);
+  let hasEnded = false;
+  const disaster = runDisaster(scene, seed, steps.filter(isDisasterStep));
+  scene.run("the disaster", () => disaster.finally(() => (hasEnded = true)));
+  await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
   return scene.outcome(history.length);
 }
 
@@ -146,8 +165,13 @@ async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> 
   return scene;
 }
 
-async function until(scene: Scene, what: string, holds: () => boolean): Promise<void> {
-  const hasEnded = await scene.pass(settleMsMax, holds);
+async function until(
+  scene: Scene,
+  what: string,
+  holds: () => boolean,
+  waitMsMax = settleMsMax,
+): Promise<void> {
+  const hasEnded = await scene.pass(waitMsMax, holds);
   scene.findings.expect(hasEnded, "liveness", () => `waited in vain until ${what}`);
 }
 

@@ -60,7 +60,8 @@ export interface LibraryNodeOptions {
 }
 
 export class LibraryNode {
-  readonly nodeId: string;
+  /** A new value takes effect at the next start. */
+  nodeId: string;
   readonly address: string;
   readonly files: MemoryFiles;
   /** The data of all shard copies that this node has ever had. It survives crashes. */

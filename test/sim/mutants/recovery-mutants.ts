@@ -1,0 +1,71 @@
+/** Bugs in restores, adoptions and advice, which the disasters of the mode `documents` must find. */
+import type { Mutant } from "./mutant.js";
+
+type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "foundBy">;
+
+const byDocuments = "toSorted((a, b) => b.docsCount - a.docsCount)";
+
+const bugs: readonly Bug[] = [
+  {
+    name: "adoption-takes-most-documents",
+    file: "api/operations/adoption-plan.ts",
+    find: "const [best, ...others] = choice.ranked;",
+    replace: `const [best, ...others] = choice.ranked.${byDocuments};`,
+    foundBy: "lost",
+  },
+  {
+    name: "suggested-discard-deletes-all-shards",
+    file: "cli/shards/explain-view.ts",
+    find: " --shard ${String(shard)} ",
+    replace: " ",
+    foundBy: "lost",
+  },
+  {
+    name: "advice-names-most-documents",
+    file: "placement/view/remaining-copies.ts",
+    find: "chooseCopy(copies).ranked",
+    replace: `chooseCopy(copies).ranked.${byDocuments}`,
+    foundBy: "advice",
+  },
+  {
+    name: "comparison-finds-no-documents",
+    file: "node-library/replication/record-calls.ts",
+    find: "if (position === end.position) return [];",
+    replace: "return [];",
+    foundBy: "lost",
+  },
+  {
+    name: "restore-overwrites-a-late-copy",
+    file: "placement/view/copy-choice.ts",
+    find: "return term - primaryTerm >= limits.restoredTermGapCount / 2;",
+    replace: "return false;",
+    foundBy: "lost",
+  },
+  {
+    name: "restarted-replica-is-not-checked",
+    file: "node-library/replication/restart-check.ts",
+    find: "if (isRunning) return;",
+    replace: "return;",
+    foundBy: "lost",
+  },
+  {
+    name: "restarted-replica-overwrites-a-longer-log",
+    file: "node-library/replication/replica-group.ts",
+    find: "this.copy.mayBeReset && position === this.#firstPosition",
+    replace: "false",
+    foundBy: "lost",
+  },
+  {
+    name: "restore-keeps-the-old-mapping",
+    file: "data-nodes/restore/newer-records.ts",
+    find: "{ ...index, mappings, version }",
+    replace: "{ ...index, version }",
+    foundBy: "mapping",
+  },
+];
+
+export const recoveryMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  mode: "documents",
+  seedsMax: 1000,
+}));

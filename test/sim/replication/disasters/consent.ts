@@ -1,0 +1,56 @@
+/** Excuses exactly the losses that the product has announced, and checks its choice of a copy. */
+import { limits } from "../../../../src/state/limits.js";
+import type { Assignment } from "../../../../src/state/commands/shard-assign.js";
+import type { DiskCopy } from "./disks.js";
+import { agrees, has, idsOf, lackedBy, type Write } from "./ledger.js";
+import type { Stage } from "./stage.js";
+
+export type Forced = Extract<Assignment, { readonly action: "stalePrimary" | "emptyPrimary" }>;
+
+/**
+ * Returns the writes that a text such as `the changes of 2 documents ("a", "b")` covers. A text
+ * without a complete list covers them all, if its number is high enough.
+ */
+export function announcedIn(text: string, writes: readonly Write[]): readonly Write[] {
+  const counts = [...text.matchAll(/(\d+) documents?/g)].map(([, count]) => Number(count));
+  const stored = writes.filter((write) => write.text !== undefined);
+  const isVague = /an unknown part|a failed copy|all later documents|that only it has/.test(text);
+  const isSummary = /, \.\.\.\)|the \d+ documents?/.test(text);
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  if (isVague || (isSummary && total >= stored.length)) return writes;
+  return writes.filter(({ id }) => text.includes(JSON.stringify(id)));
+}
+
+/**
+ * A forced primary loses the writes that only unreachable copies have. The command must name each
+ * other one. `before` has the reachable copies from before the command.
+ */
+export function excuseForced(
+  { scene, ledger }: Stage,
+  { indexUuid, shard, nodeId, action }: Forced,
+  { before, output }: { readonly before: readonly DiskCopy[]; readonly output: string },
+): void {
+  const copies = before.filter((copy) => copy.indexUuid === indexUuid && copy.shard === shard);
+  const chosen = copies.find(({ node }) => action === "stalePrimary" && node.nodeId === nodeId);
+  const writes = ledger.of(indexUuid, shard);
+  ledger.excuse(lackedBy(copies, writes), "only on lost nodes");
+  const lacking = lackedBy(chosen ? [chosen] : [], ledger.of(indexUuid, shard));
+  const better = copies.find((copy) => copy !== chosen && isBetter(copy, chosen, writes));
+  scene.findings.expect(
+    better === undefined,
+    "advice",
+    () => `${nodeId} is advised, but ${better?.node.nodeId} also has ${idsOf(lacking)}`,
+  );
+  // An empty primary agrees with each deletion.
+  const deletions = chosen ? [] : lacking.filter(({ text }) => text === undefined);
+  ledger.excuse([...deletions, ...announcedIn(output, lacking)], "named by a forced primary");
+}
+
+/** After a restore, copies can have different histories, and none is better. */
+function isBetter(copy: DiskCopy, chosen: DiskCopy | undefined, writes: readonly Write[]): boolean {
+  const termsApart = Math.abs(copy.primaryTerm - (chosen ?? copy).primaryTerm);
+  const hasAll = writes.every((write) => !agrees(chosen, write) || agrees(copy, write));
+  const hasMore = writes.some((write) => has(copy, write) && !agrees(chosen, write));
+  const isPartial = copy.store.progress.includes("snapshotAfterId");
+  return !isPartial && termsApart < limits.restoredTermGapCount / 2 && hasAll && hasMore;
+}

@@ -1,0 +1,133 @@
+/** The steps of a disaster in which the masters lose their data, or its newest part. */
+import { assertDefined } from "../../../../src/base/assert.js";
+import { splitAddress } from "../../../../src/base/host-port.js";
+import { firstNumberOf } from "../../../../src/base/unused-numbers.js";
+import type { ArrivedNode } from "../../../../src/data-nodes/restore/restored-cluster.js";
+import type { ClusterState } from "../../../../src/state/model/model.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
+import { chance, pick } from "../../seeded.js";
+import { runFault } from "../faults.js";
+import { mapField } from "./index-changes.js";
+import { returnNodes } from "./node-losses.js";
+import { admin, settle, type Stage } from "./stage.js";
+
+export function takeBackup({ scene, backups }: Stage): Promise<void> {
+  backups.push(scene.state);
+  return Promise.resolve();
+}
+
+export async function restoreBackup(stage: Stage): Promise<void> {
+  await settle(stage);
+  await restore(stage, pick(stage.random, stage.backups));
+}
+
+/** The only remaining master had fallen behind, and has missed the restart of a node. */
+export async function revive(stage: Stage): Promise<void> {
+  const { scene, random } = stage;
+  await settle(stage);
+  const { state } = scene;
+  const node = pick(random, scene.nodes);
+  node.crash("process");
+  await scene.wait(random.below(12_000));
+  if (chance(random, 0.7)) scene.start(node);
+  await scene.wait(random.below(8000));
+  await restore(stage, state);
+}
+
+/** All nodes that have a newer mapping return only after the restore. */
+export async function restoreBeforeNodes(stage: Stage): Promise<void> {
+  const { scene } = stage;
+  await settle(stage);
+  const { state } = scene;
+  await mapField(stage);
+  await settle(stage);
+  const fields = newestFields(stage);
+  const running = scene.nodes.filter(({ isUp }) => isUp);
+  for (const node of running) node.crash("power");
+  await restore(stage, state);
+  for (const node of running) scene.start(node);
+  await settle(stage);
+  checkFields(stage, fields);
+}
+
+async function restore(stage: Stage, saved: ClusterState): Promise<void> {
+  const { scene, disks, random } = stage;
+  const { cluster, nodes } = scene;
+  const model = assertDefined(stage.backups[0]?.nodes.sortedValues()[0], "a node had registered");
+  const arrived = (): ArrivedNode[] =>
+    nodes
+      .filter(({ isUp }) => isUp)
+      .map(({ nodeId, address }) => ({ ...model, nodeId, bindAddr: splitAddress(address).host }));
+  const stopped = nodes.filter(({ isUp }) => !isUp).map(({ nodeId }) => nodeId);
+  const lostNodeIds = chance(random, 0.9) ? [...disks.formerNodeIds, ...stopped] : [];
+  const wallMs = cluster.clock.wallMs();
+  const first = firstNumberOf({ highestKnown: saved.version, wallMs, random: random.uint32() });
+  const fields = newestFields(stage);
+  scene.note(`the masters continue with version ${saved.version}`);
+  await cluster.restore(saved, { epoch: first, version: first }, { arrived, lostNodeIds });
+  checkFields(stage, fields);
+}
+
+/** Returns the mapped fields of the newest record that a running node has, by index UUID. */
+function newestFields({ disks }: Stage): Map<string, readonly string[]> {
+  const versionOf = (text: string): number => Number(/"version":(\d+)/.exec(text)?.[1] ?? 0);
+  const oldestFirst = disks.reachableCopies.sort(
+    (a, b) => versionOf(a.indexText) - versionOf(b.indexText),
+  );
+  return new Map(
+    oldestFirst.map((one) => [one.indexUuid, one.indexText.match(/field\d+x/g) ?? []]),
+  );
+}
+
+function checkFields({ scene }: Stage, fields: ReadonlyMap<string, readonly string[]>): void {
+  for (const { name, uuid, mappings } of scene.state.indices.sortedValues()) {
+    const expected = fields.get(uuid) ?? [];
+    const lost = expected.filter((field) => !JSON.stringify(mappings).includes(field));
+    if (expected.length > 0) scene.coverage.count("mapping compared");
+    scene.findings.expect(lost.length === 0, "mapping", () => `${name} lacks ${lost.join(", ")}`);
+  }
+}
+
+/** New masters start without data. Their leader can change while they take over the cluster. */
+export async function eraseMasters(stage: Stage): Promise<void> {
+  const { scene, writer, random } = stage;
+  const { plane } = scene.cluster;
+  await settle(stage);
+  if (stage.disks.copies.length === 0) return;
+  plane.loseAllMembers();
+  await scene.wait(random.below(10_000));
+  const empty = new StateFixture();
+  empty.ok({ kind: "cluster.init", clusterUuid: `new-${random.uint32()}`, clusterName: "test" });
+  empty.upgrade();
+  plane.fixture.epoch = 0;
+  plane.restoreAsFollower(empty.state);
+  plane.setLeading(true);
+  await scene.wait(20_000);
+  const fields = newestFields(stage);
+  if (chance(random, 0.5)) interruptLeader(stage);
+  for (let attempt = 0; attempt < 6; attempt += 1) {
+    const { exit, output } = await admin(stage, "index adopt --all");
+    const isUncertain = exit !== 0 && output.includes("--accept-data-loss");
+    if (isUncertain && (attempt > 2 || chance(random, 0.5))) {
+      await admin(stage, "index adopt --all --accept-data-loss");
+    }
+    if (writer.followsMasters) {
+      if (attempt === 0) checkFields(stage, fields);
+      return;
+    }
+    if (attempt > 0) await returnNodes(stage);
+    await settle(stage);
+  }
+  scene.findings.add("takeover", "the masters stay in another cluster");
+}
+
+function interruptLeader({ scene, random }: Stage): void {
+  const { plane } = scene.cluster;
+  const delayMs = random.below(16 * scene.config.delayMsMax);
+  runFault(scene, "leader change in a takeover", async () => {
+    await scene.wait(delayMs);
+    plane.setLeading(false);
+    await scene.wait(1000);
+    plane.setLeading(true);
+  });
+}

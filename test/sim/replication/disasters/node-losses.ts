@@ -1,0 +1,87 @@
+/** The steps of a disaster in which data nodes leave, change their name, or get another disk. */
+import type { LibraryNode } from "../../../support/node-library/library-node.js";
+import { chance, pick } from "../../seeded.js";
+import type { Scene } from "../scene.js";
+import { settle, type Stage } from "./stage.js";
+
+export async function stopNode(stage: Stage): Promise<void> {
+  const node = await anyNode(stage);
+  stage.scene.note(`${node.nodeId} stops`);
+  node.crash(pick(stage.random, ["process", "power"]));
+}
+
+export async function returnNodes(stage: Stage): Promise<void> {
+  const { scene, disks } = stage;
+  scene.note("all nodes return");
+  for (const node of scene.nodes) {
+    if (disks.isMounted(node)) scene.start(node);
+    else
+      await destroy(stage, () => {
+        disks.mount(node);
+      });
+  }
+}
+
+export async function renameNode(stage: Stage): Promise<void> {
+  const node = await anyNode(stage);
+  stage.disks.rename(node, `${node.nodeId}r`);
+}
+
+export async function unmountDisk(stage: Stage): Promise<void> {
+  const node = await anyNode(stage);
+  if (stage.disks.isMounted(node)) stage.disks.unmount(node);
+}
+
+export async function emptyDisk(stage: Stage): Promise<void> {
+  const node = await anyNode(stage);
+  await destroy(stage, () => {
+    stage.disks.erase(node);
+  });
+}
+
+/**
+ * No node can know that a copy was reset if all other in-sync copies are away. So this step needs
+ * all nodes. Without a write in between, the old copies are promoted, or another node restarts.
+ */
+export async function oldDisk(stage: Stage): Promise<void> {
+  const { scene, disks, ledger, writer, random } = stage;
+  await settle(stage);
+  if (!disks.isWhole) return;
+  const node = pick(random, disks.imagedNodes);
+  scene.coverage.count("old disk");
+  scene.hasOldDisk = true;
+  await writer.paused(async () => {
+    ledger.destroy(() => {
+      disks.resetToImage(node);
+    });
+    if (chance(random, 0.5)) await promoteReplicasOn(scene, node);
+    await settle(stage);
+    const other = pick(random, scene.nodes);
+    other.crash("process");
+    await settle(stage);
+    scene.start(other);
+  });
+}
+
+async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise<void> {
+  for (const { name, shards } of scene.state.indices.sortedValues()) {
+    for (const { number, copies } of shards) {
+      const { slot, role } = copies.find((copy) => copy.nodeId === nodeId) ?? {};
+      if (slot === undefined || role !== "replica") continue;
+      const { fixture } = scene.cluster.plane;
+      await scene.propose(fixture.assignCommand(name, { action: "swapPrimary", slot }, number));
+    }
+  }
+}
+
+function destroy({ writer, ledger }: Stage, fault: () => void): Promise<void> {
+  return writer.paused(() => {
+    ledger.destroy(fault);
+  });
+}
+
+/** A fault in the background would start a stopped node again. */
+async function anyNode({ scene, random }: Stage): Promise<LibraryNode> {
+  while (scene.faultsCount > 0) await scene.wait(500);
+  return pick(random, scene.nodes);
+}
