@@ -104,6 +104,12 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "drill: replacedPrimary",
       "shard without a primary",
       "append: repaired",
+      "command: index adopt",
+      "command: index undelete",
+      "command: shard allocate-stale-primary",
+      "command: shard promote-remaining",
+      "fault: leader change in a takeover",
+      "loss: only on lost nodes",
     ],
   },
 };

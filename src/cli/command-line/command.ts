@@ -159,7 +159,7 @@ export const groupSummaries = {
   member: "Manage the masters",
   upgrade: "Upgrade the masters",
   node: "Manage the data nodes",
-  shard: "Manage shard copies (primaries and replicas)",
+  shard: "Manage shards",
   plan: "Preview a change with 'plan' alone, then apply it",
   settings: "Manage the cluster settings",
   index: "Manage the indices",
