@@ -236,7 +236,7 @@ function correctedShard(
   };
 }
 
-/** Returns the in-sync copy of the state, unless it lacks a write of its own term. */
+/** Returns the in-sync copy of the state, unless it lacks a write of the newest term. */
 function awaitedCopyOf(
   shard: ShardRecord,
   { ranked, term }: CopyChoice<NodeCopy>,

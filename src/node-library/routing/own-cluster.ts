@@ -1,6 +1,6 @@
 /**
  * Keeps a node from following the state of another cluster. Masters that were started without data
- * have a new cluster without indices. With that state, the node would find none of its own.
+ * have a new cluster without indices. With that state, the node would find no index.
  */
 import { messages } from "../../net/protocol/load.js";
 import type { Fence } from "../copies/fence.js";

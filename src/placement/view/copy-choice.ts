@@ -34,7 +34,7 @@ export function chooseCopy<Copy extends HeldCopy>(
   const [primary, rival] = usable.filter(
     (copy) => copy.isPrimary && copy.primaryTerm === term && copy.phase !== "initializing",
   );
-  // A primary syncs a write before it sends it. So if it lacks one of its own, its disk was reset.
+  // A primary syncs a write before it sends it. So if it lacks one, its disk was reset.
   const isReset =
     primary !== undefined &&
     usable.some((other) => other.logTerm === term && compareLogEnds(other, primary) > 0);

@@ -63,7 +63,7 @@ export interface AdoptedShard {
   readonly allocationId: string;
   /** Last primary term that the node has stored for the shard, or 0 if it has not stored one. */
   readonly primaryTerm: number;
-  /** Copies without documents of their own, from whose files the replicas recover. */
+  /** Copies that have no other documents than the primary. The replicas reuse their files. */
   readonly replicas?: readonly SupersededCopy[];
 }
 

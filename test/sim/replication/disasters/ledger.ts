@@ -1,6 +1,6 @@
 /**
  * The last acknowledged write of each document in a disaster. A write leaves this list only if a
- * fault has destroyed its last copy, or if the operator was told of its loss.
+ * fault has destroyed its last copy, or if the product has announced its loss.
  */
 import type { Scene } from "../scene.js";
 import type { DiskCopy, Disks } from "./disks.js";

@@ -1,4 +1,4 @@
-/** What the steps of a disaster share. */
+/** The objects and functions that all steps of a disaster use. */
 import type { Random } from "../../../../src/base/random.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";

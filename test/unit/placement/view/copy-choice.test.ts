@@ -62,7 +62,7 @@ describe("the choice among the copies of a shard", () => {
       undefined,
     ],
     [
-      "no primary that lacks one of its own writes",
+      "no primary that lacks a write of its term",
       [copy("a", { isPrimary: true }), copy("b", { logPosition: 11 })],
       undefined,
     ],
