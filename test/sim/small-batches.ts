@@ -110,6 +110,10 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "command: shard promote-remaining",
       "fault: leader change in a takeover",
       "loss: only on lost nodes",
+      "disaster: useNewIndex",
+      "finding: index_changes_lost",
+      "loss: copy discarded",
+      "old disk",
     ],
   },
 };
