@@ -36,7 +36,7 @@ export async function followAdvice(scene: Scene, { random }: Step, prefix = ""):
     .filter((line) => line !== "" && !/^(member|api) /.test(line) && line.startsWith(prefix))
     .filter((line) => !line.includes("NODE"));
   if (lines.length === 0 || !scene.isAt(state)) return;
-  const line = withValues(pick(random, lines));
+  const line = withValues(pick(random, lines), scene);
   const { isKnown: wasKnown } = scene.machines;
   let { exit, output } = await run(scene, line);
   if (exit !== 0 && output.includes(lossFlag) && !line.includes(lossFlag)) {
@@ -95,8 +95,10 @@ function commandsOf({ commands, advice, consequences }: Finding): string[] {
   return [...commands, ...[...quoted].map(([, line = ""]) => line)];
 }
 
-function withValues(line: string): string {
+function withValues(line: string, scene: Scene): string {
+  const adopted = scene.dangling.find(({ indexUuid }) => line.split(" ").includes(indexUuid));
   return line
+    .replace("--as NAME", `--as old${String(scene.state.version)}-${adopted?.indexName ?? ""}`)
     .replace(
       /(\S+) --shards N/,
       (_, name: string) => `${name} --shards ${String(shardsCountOf(name))}`,

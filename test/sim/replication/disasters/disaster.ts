@@ -13,6 +13,7 @@ import { idsOf, Ledger } from "./ledger.js";
 import {
   eraseMasters,
   restoreBackup,
+  restoreBeforeNewestNode,
   restoreBeforeNodes,
   revive,
   takeBackup,
@@ -23,6 +24,7 @@ import {
   renameNode,
   returnNodes,
   stopNode,
+  stopNodesInTurn,
   unmountDisk,
 } from "./node-losses.js";
 import { followAdvice } from "./operator.js";
@@ -39,9 +41,14 @@ const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>
   takeBackup,
   restoreBackup,
   restoreBeforeNodes,
+  restoreBeforeNewestNode,
   revive,
   eraseMasters,
   stopNode,
+  loseNewestNode: async (stage) => {
+    await stopNodesInTurn(stage);
+    await takeAdvice(stage);
+  },
   returnNodes,
   renameNode,
   unmountDisk,
@@ -51,10 +58,7 @@ const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>
   mapField,
   deleteIndex,
   trouble,
-  advice: async (stage) => {
-    await settle(stage);
-    for (let round = 0; round < 3; round += 1) await followAdvice(stage);
-  },
+  advice: takeAdvice,
 };
 
 const frequentKinds = ["stopNode", "stopNode", "advice", "advice", "trouble"];
@@ -131,6 +135,11 @@ export async function runDisaster(
   await checkReads(stage);
   const kinds = new Set(scene.cluster.plane.appliedCommands.map(({ kind }) => kind));
   for (const kind of kinds) scene.coverage.count(`applied: ${kind}`);
+}
+
+async function takeAdvice(stage: Stage): Promise<void> {
+  await settle(stage);
+  for (let round = 0; round < 3; round += 1) await followAdvice(stage);
 }
 
 /** Starts a fault that continues during the next steps. */

@@ -8,7 +8,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 import { chance, pick } from "../../seeded.js";
 import { runFault } from "../faults.js";
 import { mapField } from "./index-changes.js";
-import { returnNodes } from "./node-losses.js";
+import { returnNodes, stopNodesInTurn } from "./node-losses.js";
 import { admin, settle, type Stage } from "./stage.js";
 
 export function takeBackup({ scene, backups }: Stage): Promise<void> {
@@ -48,6 +48,17 @@ export async function restoreBeforeNodes(stage: Stage): Promise<void> {
   for (const node of running) scene.start(node);
   await settle(stage);
   checkFields(stage, fields);
+}
+
+/** One node has received the last writes alone, and returns only after the restore. */
+export async function restoreBeforeNewestNode(stage: Stage): Promise<void> {
+  const { scene } = stage;
+  await settle(stage);
+  const { state } = scene;
+  const last = await stopNodesInTurn(stage);
+  await restore(stage, state);
+  await settle(stage);
+  scene.start(last);
 }
 
 async function restore(stage: Stage, saved: ClusterState): Promise<void> {

@@ -10,6 +10,20 @@ export async function stopNode(stage: Stage): Promise<void> {
   node.crash(pick(stage.random, ["process", "power"]));
 }
 
+/** Leaves copies of different ages. Then all nodes start, except the last one, which is returned. */
+export async function stopNodesInTurn(stage: Stage): Promise<LibraryNode> {
+  const { scene, random } = stage;
+  const last = await anyNode(stage);
+  const others = scene.nodes.filter((node) => node !== last);
+  for (const node of [...others, last]) {
+    scene.note(`${node.nodeId} stops`);
+    node.crash("process");
+    await scene.wait(3000 + random.below(15_000));
+  }
+  for (const node of others) scene.start(node);
+  return last;
+}
+
 export async function returnNodes(stage: Stage): Promise<void> {
   const { scene, disks } = stage;
   scene.note("all nodes return");
