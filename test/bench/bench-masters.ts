@@ -6,7 +6,7 @@ import type { ServiceError } from "@grpc/grpc-js";
 
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually } from "../support/processes.js";
+import { devnodeProgram, eventually } from "../support/processes.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { IndexMetadataResponse__Output } from "../../src/generated/quidditch/master/IndexMetadataResponse.js";
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
@@ -59,6 +59,7 @@ export class BenchMasters implements Cluster<MasterClient> {
     { membership, flags, program, security }: MastersOptions = {},
   ): Promise<BenchMasters> {
     const cluster = await ProcessCluster.create(3, undefined, membership);
+    cluster.nodeProgram = devnodeProgram;
     if (build !== undefined) {
       cluster.nodeProgram = join(build, "dist/quidditch-devnode");
       for (const master of cluster.masters) master.program = join(build, "dist/quidditch-master");

@@ -82,6 +82,12 @@ export class Client {
     this.#documents = new Router(deps, `c${number}`, config.tuning.batchBytesTarget);
   }
 
+  /** An adoption can give the index another name. */
+  get #indexName(): string {
+    const { name, uuid } = this.#setup.index;
+    return this.#scene.state.indices.sortedValues().find((one) => one.uuid === uuid)?.name ?? name;
+  }
+
   act(): Promise<unknown> {
     const { random } = this;
     const all = this.#setup.ids();
@@ -105,7 +111,7 @@ export class Client {
   /** Returns false if a read has failed. */
   async read(ids: readonly string[]): Promise<boolean> {
     const calledAt = this.#scene.nowMs;
-    const results = await this.#documents.read(this.#setup.index.name, ids);
+    const results = await this.#documents.read(this.#indexName, ids);
     for (const [at, id] of ids.entries()) {
       const input = { action: "read", id, text: "", expected: undefined } as const;
       this.#record(input, calledAt, assertDefined(results[at], "each ID has a result"));
@@ -126,7 +132,7 @@ export class Client {
       return { action, id, source, hasNewId, ...(expected && { expected }) };
     });
     const calledAt = this.#scene.nowMs;
-    const outcomes = await this.#documents.write(this.#setup.index.name, operations);
+    const outcomes = await this.#documents.write(this.#indexName, operations);
     for (const [at, { action, id, source, expected }] of operations.entries()) {
       const input = {
         action: hasNewId ? "create" : action,
@@ -139,12 +145,12 @@ export class Client {
   }
 
   async #search(): Promise<void> {
-    const { index, routingAgeMsMax, onFound } = this.#setup;
+    const { routingAgeMsMax, onFound } = this.#setup;
     const routedAtMs = this.#scene.nowMs - routingAgeMsMax;
-    const results = await this.#documents.search(index.name, Buffer.from("all"));
+    const results = await this.#documents.search(this.#indexName, Buffer.from("all"));
     const isRejected = results.length === 1 && /no_index|closed/.test(results[0]?.result ?? "");
     this.#scene.findings.expect(
-      results.length === index.shards.length || isRejected,
+      results.length === this.#setup.index.shards.length || isRejected,
       "search",
       () => "a shard has neither a result nor a failure",
     );
