@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/raft.yaml
-# sha256 of the chart: 4870bec39cf778bd7a619b74b7214b351b3b4be7cd336f91e0ed26592f80cd39
+# sha256 of the chart: 3315624cd32ca8041697fbd275e0fc48ec129aed36bfc2473f2ebe47422d8990
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: policy/v1
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   # The others are a quorum from 3 masters on.
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: v1
@@ -39,7 +39,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 data:
   QUIDDITCH_PEERS: quidditch-master-0.quidditch-master-raft:9300,quidditch-master-1.quidditch-master-raft:9300,quidditch-master-2.quidditch-master-raft:9300
   QUIDDITCH_JOIN: "false"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 rules:
   # What people see and change with kubectl, and what happened to it.
   - apiGroups: [quidditch.io]
@@ -81,7 +81,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -99,7 +99,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -122,7 +122,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/component: api
 spec:
   selector:
@@ -145,7 +145,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   replicas: 3
   serviceName: quidditch-master-raft
@@ -198,7 +198,7 @@ spec:
               quidditch.io/control-plane: raft
       containers:
         - name: master
-          image: quidditch-master:0.6.0
+          image: quidditch-master:0.7.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: grpc
