@@ -59,3 +59,14 @@ export class DiskFullError extends CallError {
     super(status.RESOURCE_EXHAUSTED, message);
   }
 }
+
+const overloadText = "its node has too many reads and searches; wait, and repeat the request";
+
+export function overloadedNode(): CallError {
+  return new CallError(status.RESOURCE_EXHAUSTED, overloadText);
+}
+
+/** A response that is too large has the same status, but repeating its request is useless. */
+export function isOverload(thrown: unknown): boolean {
+  return statusOf(thrown) === status.RESOURCE_EXHAUSTED && textOf(thrown) === overloadText;
+}

@@ -57,7 +57,10 @@ export const callsPerConnectionMax = 10_000;
  * the client has not read.
  */
 export const connectionHeldBytesMax: number = 64 * 1024 * 1024;
-/** The same for all connections together. */
+/** Of these responses: the results of reads and searches, unless they are small. */
+export const unreadResultsBytesMax: number = 48 * 1024 * 1024;
+export const smallResponseBytesMax = 16_384;
+/** Maximum size of the unfinished requests and unread responses of all connections together. */
 export const serverHeldBytesMax: number = 128 * 1024 * 1024;
 /**
  * A node sends a PING on a connection that is silent for this time. Without a response, it closes

@@ -130,6 +130,11 @@ export const droppedStatementsLengthMax = 200_000;
 /** Sizes above which the write-ahead log of a copy, or the largest one of the node, is reset. */
 export const copyWalBytesMax: number = 24 * 2 ** 20;
 export const nodeWalBytesMax: number = 128 * 2 ** 20;
+/** Per thread: growth of its memory after which it collects its garbage. */
+export const threadGarbageBytesMax: number = 32 * 2 ** 20;
+/** The main thread has more objects, so it does that only above this resident memory. */
+export const relaxedResidentBytesMax: number = 448 * 2 ** 20;
+export const garbageCheckMs = 50;
 /** Calls that a thread has received and not answered. */
 export const sentCallsCountMax = 3;
 /** Per pool: threads that can be added while all others are stalled. */

@@ -124,6 +124,11 @@ export class Call implements StreamListener, ServedCall {
     return fieldOf(this.head, name);
   }
 
+  /** Size of the unfinished requests and the unread responses on the connection of this call. */
+  get bufferedBytes(): number {
+    return this.#stream.bufferedBytes;
+  }
+
   getPeer(): string {
     return this.#stream.peer;
   }

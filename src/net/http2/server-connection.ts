@@ -458,6 +458,11 @@ export class Http2Stream implements SendingStream {
     this.sendWindow = owner.sender.streamWindow;
   }
 
+  /** For the whole connection. */
+  get bufferedBytes(): number {
+    return this.#owner.bufferedBytes;
+  }
+
   get peer(): string {
     return this.#owner.peer;
   }

@@ -5,6 +5,7 @@ import type { Clock } from "../../base/clock.js";
 import { within } from "../async.js";
 import { CallError } from "../call-error.js";
 import {
+  bytesOf,
   type Method,
   methods,
   type ReplicationCalls,
@@ -82,10 +83,15 @@ export function addStateService(
   server.addService(stateService.service, { AwaitVersion: unaryHandler(gate, handler) });
 }
 
+const resultSizes: Partial<Record<Method, (response: object) => number>> = {
+  Read: (response) => bytesOf((response as Response<"Read">).documents),
+  Search: (response) => (response as Response<"Search">).result.length,
+};
+
 export function addReplicationService(server: Server, gate: Gate, calls: ReplicationCalls): void {
   const handlers = methods.map((method) => {
     const call = calls[method] as UnaryCall<object, object>;
-    return [method, unaryHandler(gate, call)] as const;
+    return [method, unaryHandler(gate, call, resultSizes[method])] as const;
   });
   server.addService(replicationService.service, Object.fromEntries(handlers));
 }

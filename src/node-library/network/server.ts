@@ -14,7 +14,7 @@ import type { DataServiceHandlers } from "../../generated/quidditch/data/DataSer
 import { wire } from "../../net/protocol/load.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
-import { statusOf, textOf } from "../call-error.js";
+import { overloadedNode, statusOf, textOf } from "../call-error.js";
 import {
   callsPerConnectionMax,
   connectionAgeGraceMs,
@@ -26,6 +26,8 @@ import {
   keepaliveTimeoutMs,
   requestBytesMax,
   serverHeldBytesMax,
+  smallResponseBytesMax,
+  unreadResultsBytesMax,
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
 import { openFilesMax } from "../open-files.js";
@@ -145,14 +147,27 @@ export function addDataService(
   server.addService(wire.DataService.service, dataHandlers);
 }
 
+/**
+ * @param bytesOf Returns the size of a response that may be dropped. If the client has not read
+ * enough, that is better than the closing of the connection, which would end all its calls.
+ */
 export function unaryHandler<Req, Res>(
   gate: Gate,
   handler: UnaryCall<Req, Res>,
+  bytesOf?: (response: Res) => number,
 ): handleUnaryCall<Req, Res> {
   return (call, reply: sendUnaryData<Res>) => {
     gate
       .pass()
-      .then(() => handler(call.request))
+      .then(async () => {
+        const response = await handler(call.request);
+        if (bytesOf === undefined) return response;
+        const { bufferedBytes } = call as unknown as { readonly bufferedBytes: number };
+        const bytes = bytesOf(response);
+        if (bytes <= smallResponseBytesMax || bufferedBytes + bytes <= unreadResultsBytesMax)
+          return response;
+        throw overloadedNode();
+      })
       .then(
         (value) => {
           reply(null, value);

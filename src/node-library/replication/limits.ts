@@ -43,6 +43,9 @@ export const queuedBytesMax: number = 12 * mebibyte;
 export const replicaBytesMax: number = 24 * mebibyte;
 /** Per node: size of the running queries, and of the results that wait for the replicas. */
 export const readBytesMax: number = 48 * mebibyte;
+/** Per primary: reads or searches in its engine, and the estimated results of those that wait. */
+export const runningReadsCountMax = 3;
+export const queuedReadBytesMax: number = 16 * mebibyte;
 export const smallWorkBytesMax = 16_384;
 /** Per request: size of the writes that are under way to primaries. */
 export const sentBytesMax: number = 8 * mebibyte;
@@ -52,6 +55,8 @@ export const workPausePercent = 5;
 
 /** Time for which a request is repeated. */
 export const requestMsMax = 30_000;
+/** Time for which a request waits for a busy primary. A later start might not end in time. */
+export const busyMsMax = 10_000;
 /** A call that has reached a primary gets this time beyond the time limit of its request. */
 export const callGraceMs = 3000;
 /** Time for which a node uses a committed position of a shard in its writes. */

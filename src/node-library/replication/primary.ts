@@ -5,8 +5,9 @@
 import { status } from "@grpc/grpc-js";
 
 import type { TimerHandle } from "../../base/clock.js";
-import { CallError, textOf } from "../call-error.js";
+import { CallError, overloadedNode, textOf } from "../call-error.js";
 import type { Authority } from "../copies/controlled-copy.js";
+import type { ShardStore } from "../engine.js";
 import { commitWaitMsMax, objectBytes, termAgeMsMax, trimIntervalMs } from "./limits.js";
 import {
   bufferOf,
@@ -16,6 +17,7 @@ import {
   wireDocument,
   wireHistory,
 } from "./messages.js";
+import { ReadQueue } from "./read-queue.js";
 import { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, ReplicaGroup } from "./replica-group.js";
 import type { ReplicationDeps } from "./replication-deps.js";
@@ -32,6 +34,8 @@ export class Primary {
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
   readonly #retention: Retention;
+  readonly #reads: ReadQueue;
+  readonly #searches: ReadQueue;
   /** Undefined until the changes that began before this primary have ended. */
   #writes: WriteQueue | undefined;
   readonly #started: Promise<void>;
@@ -46,6 +50,8 @@ export class Primary {
     this.#group = new ReplicaGroup(deps, copy, authority);
     this.#recovering = new RecoveringCopies(this.#group);
     this.#retention = new Retention(this.#group, this.#recovering);
+    this.#reads = new ReadQueue(deps.clock);
+    this.#searches = new ReadQueue(deps.clock);
     this.#started = this.#start(runId).catch((error: unknown) => {
       this.#group.onReplaced(textOf(error));
     });
@@ -72,10 +78,12 @@ export class Primary {
     // A newer primary's write need only be seen if it was acknowledged before this call began.
     const confirmation = this.#group.confirmed(0, commitWaitMsMax);
     confirmation.catch(() => undefined);
-    const results = await this.#reading(ids.length * objectBytes, () =>
+    const read = (): ReturnType<ShardStore["read"]> =>
       this.#deps.stats.timeSearch(this.#copy, () =>
         this.#log.use((store) => store.read(ids, this.#deps.tuning.batchBytesTarget)),
-      ),
+      );
+    const results = await this.#reading(ids.length * objectBytes, () =>
+      this.#reads.run(read, (found) => bytesOf(found.filter((one) => one !== undefined))),
     );
     const documents = results.flatMap((one) => (one?.body === undefined ? [] : wireDocument(one)));
     await this.#reading(bytesOf(documents), async () => {
@@ -92,7 +100,11 @@ export class Primary {
     const result = await this.#reading(objectBytes + query.length, async () => {
       // A primary that cannot reach the masters learns of its successor only from its replicas.
       if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
-      return this.#deps.stats.timeSearch(this.#copy, () => this.#log.search(query, { name, uuid }));
+      return this.#searches.run(
+        () =>
+          this.#deps.stats.timeSearch(this.#copy, () => this.#log.search(query, { name, uuid })),
+        ({ length }) => length,
+      );
     });
     return { result: bufferOf(result) };
   }
@@ -118,8 +130,7 @@ export class Primary {
   #reading<Result>(bytes: number, work: () => Promise<Result>): Promise<Result> {
     const { reads } = this.#deps.budgets;
     if (reads.hasSpaceFor(bytes)) return reads.holding(bytes, work);
-    const text = "its node has too many reads and searches; wait, and repeat the request";
-    throw new CallError(status.RESOURCE_EXHAUSTED, text);
+    throw overloadedNode();
   }
 
   async #partFor(request: Request<"Fetch">): Promise<Partial<Response<"Fetch">>> {

@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../base/assert.js";
 import { pause } from "../../host/pause.js";
-import { isRejection, statusOf, textOf } from "../call-error.js";
+import { isOverload, isRejection, statusOf, textOf } from "../call-error.js";
 import type {
   Documents,
   Failure,
@@ -124,9 +124,9 @@ export class Router implements Documents {
         calls.why = textOf(error);
         if (statusOf(error) === status.INVALID_ARGUMENT)
           return { result: "rejected", reason: calls.why };
-        if (statusOf(error) === status.RESOURCE_EXHAUSTED)
+        if (isOverload(error))
           return { result: "unavailable", reason: calls.failureText, isOverloaded: true };
-        if (isRejection(error)) break;
+        if (isRejection(error) || statusOf(error) === status.RESOURCE_EXHAUSTED) break;
       }
     }
     return { result: "unavailable", reason: calls.failureText };

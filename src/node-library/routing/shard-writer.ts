@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 
 import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
-import { positionAgeMsMax, unblockWaitMs } from "../replication/limits.js";
+import { busyMsMax, positionAgeMsMax, unblockWaitMs } from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
 import { memoryBytes, requestBytes } from "../replication/write-batch.js";
 import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
@@ -59,10 +59,12 @@ export class ShardWriter {
     const calls = new ShardCalls(this.#deps, name);
     const request = { request_id: this.#newId(), is_retry: false, operations };
     let position = this.#positionOf(name);
+    const isOverloaded = (): boolean =>
+      !request.is_retry && calls.why === refusalTexts.REFUSAL_BUSY;
     const failure = (result: Failure["result"]): Failure => ({
       result: request.is_retry ? "unknown" : result,
       reason: calls.failureText,
-      ...(!request.is_retry && calls.why === refusalTexts.REFUSAL_BUSY && { isOverloaded: true }),
+      ...(isOverloaded() && { isOverloaded: true }),
     });
     for (let primary; (primary = await calls.nextPrimary(onDelay)) !== undefined;) {
       try {
@@ -76,6 +78,7 @@ export class ShardWriter {
           return failure("blocked");
         }
         if (refusal === "REFUSAL_NOT_PRIMARY") onDelay();
+        if (isOverloaded() && calls.elapsedMs >= busyMsMax) break;
         if (refusal !== "REFUSAL_OLD_POSITION") continue;
         // With a newer position, the primary would apply the request even if it has done so before.
         if (request.is_retry) break;

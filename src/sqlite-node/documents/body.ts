@@ -6,7 +6,7 @@
 import type { JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { ownValue } from "../../base/own-value.js";
-import { fieldValuesOf, type FieldValue, type Treatment } from "./fields.js";
+import { type FieldValue, type OnValue, type Treatment, visitValues } from "./fields.js";
 import type { FieldType } from "./values.js";
 
 /** A rule without parameters is shortened to its type. */
@@ -31,14 +31,22 @@ export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 }
 
-export function fieldValuesOfBody(body: Uint8Array): FieldValue[] {
+export function visitValuesOfBody(body: Uint8Array, onValue: OnValue): void {
   const text = textOf(body);
   const headerEnd = text.indexOf("\n");
   const header = parseJson(text.slice(0, headerEnd)) as Header;
-  return fieldValuesOf(parseJson(text.slice(headerEnd + 1)) as JsonObject, (name) => {
+  const treatmentOf = (name: string): Treatment | undefined => {
     const treatment = ownValue(header, name);
     return typeof treatment === "string" && treatment !== "stored"
       ? { type: treatment }
       : treatment;
-  });
+  };
+  visitValues(parseJson(text.slice(headerEnd + 1)) as JsonObject, treatmentOf, onValue);
+}
+
+/** Only for small documents. */
+export function fieldValuesOfBody(body: Uint8Array): FieldValue[] {
+  const values: FieldValue[] = [];
+  visitValuesOfBody(body, (value) => values.push(value));
+  return values;
 }

@@ -27,9 +27,14 @@ const unmappedString: FieldRule = {
 const unmappedNumber: FieldRule = { type: "number" };
 const unmappedBoolean: FieldRule = { type: "boolean" };
 
-/** @throws RequestError for an invalid name or value */
-export function fieldValuesOf(source: JsonObject, treatmentOf: TreatmentOf): FieldValue[] {
-  const found: FieldValue[] = [];
+export type OnValue = (value: FieldValue) => void;
+
+/**
+ * Keeps no list of the values, because a document can have millions.
+ *
+ * @throws RequestError for an invalid name or value
+ */
+export function visitValues(source: JsonObject, treatmentOf: TreatmentOf, onValue: OnValue): void {
   const visit = (name: string, value: unknown): void => {
     if (Array.isArray(value)) {
       for (const element of value) visit(name, element);
@@ -37,15 +42,14 @@ export function fieldValuesOf(source: JsonObject, treatmentOf: TreatmentOf): Fie
     }
     const treatment = treatmentOf(name, value);
     if (treatment === "stored") return;
-    if (treatment !== undefined) addValue(found, name, value, treatment);
+    if (treatment !== undefined) addValue(onValue, name, value, treatment);
     else if (isJsonObject(value)) visitMembers(`${name}.`, value);
-    else if (isScalar(value)) addValue(found, name, value, unmappedRuleOf(value));
+    else if (isScalar(value)) addValue(onValue, name, value, unmappedRuleOf(value));
   };
   const visitMembers = (prefix: string, object: JsonObject): void => {
     for (const key of Object.keys(object)) visit(checkedName(prefix, key), object[key]);
   };
   visitMembers("", source);
-  return found;
 }
 
 function unmappedRuleOf(value: Scalar): FieldRule {
@@ -65,12 +69,12 @@ function checkedName(prefix: string, key: string): string {
   return name;
 }
 
-function addValue(found: FieldValue[], name: string, given: unknown, rule: FieldRule): void {
+function addValue(onValue: OnValue, name: string, given: unknown, rule: FieldRule): void {
   const value = indexedValueOf(name, given, rule);
-  if (value !== undefined) found.push({ name, kind: kindOfType[rule.type], value });
+  if (value !== undefined) onValue({ name, kind: kindOfType[rule.type], value });
   if (rule.fields === undefined) return;
   for (const [key, field] of Object.entries(rule.fields)) {
-    addValue(found, `${name}.${key}`, given, field);
+    addValue(onValue, `${name}.${key}`, given, field);
   }
 }
 

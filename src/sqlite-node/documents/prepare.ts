@@ -8,7 +8,7 @@ import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
 import { documentFieldsMax, sourceBytesMax, sourceLevelsMax } from "../limits.js";
 import { invalidValue, mapperError, RequestError } from "../request-error.js";
 import { bodyOf, sourceOf, textOf } from "./body.js";
-import { fieldValuesOf, type Treatment } from "./fields.js";
+import { type Treatment, visitValues } from "./fields.js";
 import type { Field, Mapping } from "./mapping.js";
 import { isScalar } from "./values.js";
 
@@ -92,15 +92,18 @@ function isSame(one: unknown, other: unknown): boolean {
 /** Validates all values, and returns the treatments of the mapped fields. */
 function treatmentsOf(source: JsonObject, mapping: Mapping): Map<string, Treatment> {
   const treatments = new Map<string, Treatment>();
-  const names = new Set<string>();
-  fieldValuesOf(source, (name, value) => {
-    if (names.add(name).size > documentFieldsMax) {
+  // Finding the field of a long name is slow, and an array can repeat the name a million times.
+  const fields = new Map<string, Field>();
+  const treat = (name: string, value: unknown): Treatment | undefined => {
+    const field = fields.get(name) ?? mapping.sourceField(name);
+    if (fields.set(name, field).size > documentFieldsMax) {
       throw invalidValue(`the document has more than ${documentFieldsMax} fields`);
     }
-    const treatment = treatmentOf(name, value, mapping.sourceField(name));
+    const treatment = treatmentOf(name, value, field);
     if (treatment !== undefined) treatments.set(name, treatment);
     return treatment;
-  });
+  };
+  visitValues(source, treat, () => undefined);
   return treatments;
 }
 

@@ -22,8 +22,12 @@ import { largeTurn } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { structOfSource } from "./struct.js";
 
-export async function count(request: CountRequest, deps: WriteDeps): Promise<CountResponse> {
-  const { total } = await run(request, { size: 0, includesSources: false }, deps);
+export async function count(
+  request: CountRequest,
+  deps: WriteDeps,
+  hold: Hold,
+): Promise<CountResponse> {
+  const { total } = await run(request, { size: 0, includesSources: false }, deps, hold);
   return { count: total };
 }
 
@@ -41,7 +45,7 @@ export async function search(
       ? { size: hitsMax, hitsBytesMax: coordinationMessageBytesMax }
       : { size: from + size };
   const options = { ...limits, sort: sortOfTexts(request.sort), includesSources: true };
-  const found = await run(request, options, deps);
+  const found = await run(request, options, deps, hold);
   const length = found.hits.reduce((sum, { source = "" }) => sum + source.length, 0);
   hold(textBytesPerCharacter * length + itemBytes * found.hits.length);
   if (length > largeTextLength) await largeTurn();
@@ -61,6 +65,7 @@ async function run(
   { index_name: name, shard_id: number, query: bytes, filter_expression: filter }: CountRequest,
   options: ShardRequest,
   deps: WriteDeps,
+  hold: Hold,
 ): Promise<{ readonly total: number; readonly hits: readonly Hit[] }> {
   if (filter.length > 0) throw unsupported("filter_expression", "use a query without [expr]");
   const body = requestOf(bytes);
@@ -70,7 +75,9 @@ async function run(
   if (number < 0 || number >= index.shardsCount) {
     throw illegalArgument(`[${name}] has no shard ${number}; use 0 to ${index.shardsCount - 1}`);
   }
-  const result = await searchShard(deps, { index, number }, encodeRequest({ ...options, query }));
+  const result = await searchShard(deps, { index, number }, encodeRequest({ ...options, query }), {
+    hold,
+  });
   if (result instanceof RestError) throw result;
   return result;
 }

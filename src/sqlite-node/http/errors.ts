@@ -32,7 +32,9 @@ export function respondToErrors(app: FastifyInstance, log: Logger): void {
         });
       }
       const fields = { event: "http-request-failed", path: request.url, error: thrown };
-      log.error(fields, "HTTP request failed: internal error");
+      // A response that is sent in pieces fails if its client has disconnected.
+      const isCutOff = (thrown as NodeJS.ErrnoException).code === "ERR_STREAM_PREMATURE_CLOSE";
+      if (!isCutOff) log.error(fields, "HTTP request failed: internal error");
       error = new RestError(500, "internal_exception", "internal error: see the log of this node");
     }
     const { statusCode: status, type, message } = error;

@@ -134,8 +134,7 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
 }
 
 function isLargeWork({ filter }: Wanted, result: ReadResult | undefined): boolean {
-  const isParsed = filter !== false && filter !== wholeSource;
-  return isParsed && result?.result === "found" && result.body.length > largeTextLength;
+  return filter !== false && result?.result === "found" && result.body.length > largeTextLength;
 }
 
 /** Also validates the other parameters. */

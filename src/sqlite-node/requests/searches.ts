@@ -10,6 +10,7 @@ import type { RequestLimits } from "../../node-library/routing/shard-calls.js";
 import {
   hitsMax,
   itemBytes,
+  largeTextLength,
   responseBytesMax,
   searchedShardsCountMax,
   searchWaitMs,
@@ -23,6 +24,7 @@ import { errorOfFailure } from "./errors.js";
 import { compareHits } from "./hit-order.js";
 import type { SearchedIndex } from "./index-names.js";
 import type { Hold } from "./memory-budget.js";
+import { largeTurn } from "./sliced.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -76,10 +78,14 @@ export async function search(
   let total = 0;
   await forEachLimited(shards.entries(), countMax, async ([shardRank, shard]) => {
     const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
-    const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope };
+    const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
     const result =
       windowErrorOf(shard.index, request.size) ?? (await searchShard(deps, shard, query, limits));
+    // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
+    hold(0);
     if (result instanceof RestError) {
+      // A partial result would hide from the client that it should wait and repeat the search.
+      if (result.statusCode === 429) throw result;
       failures[shardRank] = { ...shard, error: result };
       return;
     }
@@ -94,11 +100,17 @@ export async function searchShard(
   { router }: Pick<SearchDeps, "router">,
   { index, number }: Shard,
   query: Uint8Array,
-  limits?: RequestLimits,
+  { hold, ...limits }: RequestLimits & { readonly hold: Hold },
 ): Promise<ShardHits | RestError> {
   const name = { indexName: index.name, indexUuid: index.uuid, shard: number, ...limits };
   const response = await router.searchShard(name, query);
   if (response.result !== "found") return errorOfFailure(response, index);
+  const { length } = response.bytes;
+  if (length > largeTextLength) {
+    hold(length);
+    await largeTurn();
+    hold(-length);
+  }
   const result = decodeResult(response.bytes);
   if (result.kind === "hits") return result;
   return new RestError(result.type === "timeout_exception" ? 504 : 400, result.type, result.reason);

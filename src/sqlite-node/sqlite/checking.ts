@@ -3,7 +3,6 @@
  * because the write-ahead log grows while a transaction is open.
  */
 import { DamagedStoreError } from "../../node-library/engine.js";
-import { fieldValuesOfBody } from "../documents/body.js";
 import { lastIndexedNumber } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
@@ -49,7 +48,7 @@ function checkDocuments(connection: Connection, after: number): number {
   for (const row of connection.rows(select, after)) {
     const { id, body } = documentOf(row);
     last = documentNumberOf(row);
-    const tokens = body === undefined ? "" : fields.tokensOf(fieldValuesOfBody(body));
+    const tokens = body === undefined ? "" : fields.tokensOf(body);
     for (const token of new Set(tokens.match(/[^ ]+/g))) {
       const numbers = numbersByToken.get(token) ?? [];
       numbers.push(last);

@@ -1,5 +1,6 @@
 /** Translates fields to their numbers in one copy. An instance is valid for one transaction. */
-import type { FieldValue } from "../documents/fields.js";
+import { visitValuesOfBody } from "../documents/body.js";
+import type { OnValue } from "../documents/fields.js";
 import { tokensOf, wordsOf } from "../documents/words.js";
 import type { IndexedField } from "../queries/clause.js";
 import { DamagedStoreError } from "../../node-library/engine.js";
@@ -31,13 +32,19 @@ export class FieldNumbers {
     return this.find(field) ?? this.#connection.run(insert, Buffer.from(field.name), field.kind);
   }
 
-  /** Returns the row of the table `words` for a document whose fields all have numbers. */
-  tokensOf(values: readonly FieldValue[]): string {
-    const texts = values.filter(({ kind }) => kind === "text");
-    const parts = texts.map((text) => {
-      const number = this.find(text);
+  /**
+   * Returns the row of the table `words` for a document.
+   *
+   * @param onValue Called first for each value. After it, a text field must have a number.
+   */
+  tokensOf(body: Uint8Array, onValue?: OnValue): string {
+    const parts: string[] = [];
+    visitValuesOfBody(body, (field) => {
+      onValue?.(field);
+      if (field.kind !== "text") return;
+      const number = this.find(field);
       if (number === undefined) throw new DamagedStoreError("a field of a document is missing");
-      return tokensOf(number, wordsOf(String(text.value)));
+      parts.push(tokensOf(number, wordsOf(String(field.value))));
     });
     return parts.join(gap);
   }

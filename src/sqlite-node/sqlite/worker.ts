@@ -2,6 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "./failures.js";
+import { limitGarbage } from "./garbage.js";
 import { noteDamage } from "./notes.js";
 import { connections, operations } from "./operations.js";
 import { ownThreadId } from "./thread-activity.js";
@@ -20,10 +21,18 @@ function replyTo({ name, path, rest }: Call): Reply {
 const shared = workerData as Int32Array;
 Atomics.store(shared, sharedSlots.threadId, ownThreadId());
 
-parentPort?.on("message", (call: SentCall) => {
+function serve(call: SentCall): void {
   const { number, connectionsCountMax } = call;
   if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
   const reply = replyTo(call);
   const surplusPaths = connections.trim(connectionsCountMax);
-  parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths });
+  // The result of a search has its own buffer, so it needs no copy.
+  const result = "result" in reply ? reply.result : undefined;
+  const moved = result instanceof Uint8Array ? [result.buffer as ArrayBuffer] : [];
+  parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths }, moved);
+}
+
+parentPort?.on("message", (call: SentCall) => {
+  serve(call);
+  limitGarbage();
 });

@@ -7,7 +7,6 @@ import {
   type StoreBatch,
   type StoredDocument,
 } from "../../node-library/engine.js";
-import { fieldValuesOfBody } from "../documents/body.js";
 import { lastIndexedNumber, storedValueOf } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
@@ -191,10 +190,9 @@ function remove(
     const [number, { body }] = [documentNumberOf(row), documentWithId(row, id)];
     connection.run("DELETE FROM documents WHERE number = ?", number);
     if (body === undefined) continue;
-    const values = fieldValuesOfBody(body);
-    for (const value of values) fieldNumbers.add(fields.find(value) ?? 0);
+    const tokens = fields.tokensOf(body, (value) => fieldNumbers.add(fields.find(value) ?? 0));
     connection.run("DELETE FROM field_values WHERE document = ?", number);
-    texts.push([number, fields.tokensOf(values)]);
+    texts.push([number, tokens]);
   }
   // FTS5 writes a new segment whenever a row ID is lower than the one before it.
   for (const [number, tokens] of texts.sort(([a], [b]) => a - b)) {
@@ -224,15 +222,13 @@ function index(
   number: number,
   body: Uint8Array,
 ): void {
-  const values = fieldValuesOfBody(body);
-  for (const field of values) {
+  const tokens = fields.tokensOf(body, (field) => {
     const value = field.kind === "text" ? 0 : field.value;
     // SQLite stores an integer in fewer bytes than a floating-point number.
     const stored = Number.isSafeInteger(value) ? BigInt(value) : storedValueOf(value);
     const add = "INSERT OR IGNORE INTO field_values VALUES (?, ?, ?)";
     connection.run(add, number, fields.findOrAdd(field), stored);
-  }
-  const tokens = fields.tokensOf(values);
+  });
   if (tokens === "") return;
   connection.run("INSERT INTO words (rowid, tokens) VALUES (?, ?)", BigInt(number), tokens);
 }

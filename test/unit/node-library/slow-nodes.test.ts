@@ -3,9 +3,17 @@ import { status } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
+import { pause } from "../../../src/host/pause.js";
+import { isOverload } from "../../../src/node-library/call-error.js";
 import { withLocalCalls } from "../../../src/node-library/network/replication-links.js";
-import { primaryBytesMax, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
+import {
+  busyMsMax,
+  primaryBytesMax,
+  queuedReadBytesMax,
+  termAgeMsMax,
+} from "../../../src/node-library/replication/limits.js";
 import type { Response, Target } from "../../../src/node-library/replication/messages.js";
+import { ReadQueue } from "../../../src/node-library/replication/read-queue.js";
 import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
@@ -111,4 +119,23 @@ it("all primaries of a node share one limit for writes, with a reserve for small
   const refusals = await shard.resultOf(Promise.all(writes));
   expect(refusals.filter((refusal) => refusal === "REFUSAL_BUSY")).toHaveLength(3);
   expect(assertDefined(refusals[11], "each write has a response")).toBe("REFUSAL_NONE");
+});
+
+it.each([
+  ["serves all waiting reads with small results", 1000, 1, 0],
+  ["rejects most waiting reads with large results", queuedReadBytesMax / 2, 1, 44],
+  ["rejects the reads that have waited too long", 1000, busyMsMax / 2 + 1, 44],
+])("a primary %s", async (_, bytes, readMs, rejectedCount) => {
+  const clock = new VirtualClock();
+  const queue = new ReadQueue(clock);
+  const reads = Array.from({ length: 50 }, () =>
+    queue.run(
+      () => pause(clock, readMs),
+      () => bytes,
+    ),
+  );
+  const results = Promise.allSettled(reads);
+  await clock.advance(50 * readMs);
+  const rejected = (await results).filter((one) => one.status === "rejected");
+  expect(rejected.map(({ reason }) => isOverload(reason))).toEqual(Array(rejectedCount).fill(true));
 });

@@ -1,0 +1,33 @@
+/**
+ * Collects the garbage of the calling thread early. After large requests, V8 would let each thread
+ * keep hundreds of MiB of it.
+ */
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+
+import { threadGarbageBytesMax } from "../limits.js";
+
+type Collect = (options?: { readonly type: "minor" }) => void;
+
+let collect: Collect | undefined;
+/** The lowest use since the last collection. */
+let liveBytes = 0;
+
+function usedBytes(): number {
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  return heapBytes + bufferBytes;
+}
+
+export function limitGarbage(): void {
+  const bytes = usedBytes();
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes - liveBytes <= threadGarbageBytesMax) return;
+  if (collect === undefined) {
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("gc") as Collect;
+  }
+  collect();
+  // V8 frees the buffers of one collection at the latest when the next one starts.
+  collect({ type: "minor" });
+  liveBytes = usedBytes();
+}
