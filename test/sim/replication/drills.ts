@@ -95,7 +95,7 @@ async function replacedPrimary(scene: Scene): Promise<void> {
   scene.cluster.cuts.clear();
 }
 
-/** A node cannot call the masters. Another node or the leader tells it of a newer version. */
+/** A node cannot call the masters. Another node or the leader names a newer version. */
 async function oldState(scene: Scene, random: Random): Promise<void> {
   const watch = new StateWatch(scene.cluster.clock);
   const stopping = new AbortController();

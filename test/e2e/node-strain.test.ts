@@ -1,0 +1,125 @@
+/**
+ * Large and malformed requests to quidditch-node, directly and through another node. `--long` sends
+ * all of them at their full sizes, and other runs send a sample.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+
+import { unreadMsMax } from "../../src/sqlite-node/limits.js";
+import type { HttpRequest, Input } from "../bench/stalls/input.js";
+import { titleOf } from "../bench/stalls/inputs.js";
+import { largeIndex } from "../bench/stalls/large-state.js";
+import { formatQueries, generatedNodeInputs, largeDocuments } from "../bench/stalls/node-inputs.js";
+import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
+import { casesCount, isLongRun } from "../support/cases.js";
+import { metricOf } from "../support/node/cluster-requests.js";
+import { type Response, sendTo, sendWithoutReading } from "../support/node/strained-cluster.js";
+import { StrainedCluster } from "../support/node/strained-cluster.js";
+import { eventually } from "../support/processes.js";
+
+const patienceMs = 1_800_000;
+/** Undefined selects the number at the limit. */
+const largeCount = isLongRun ? undefined : 3;
+
+let cluster: StrainedCluster;
+
+beforeAll(async () => {
+  cluster = await StrainedCluster.start();
+}, patienceMs);
+
+afterEach(async () => {
+  expect(await cluster.problems()).toEqual([]);
+});
+
+afterAll(() => cluster.close());
+
+const requestsOf = (input: Input): readonly HttpRequest[] => input.requests() as HttpRequest[];
+
+function problemOf({ status, start, hasFailedPart }: Response): string[] {
+  return (status >= 200 && status < 300 && !hasFailedPart) || status === 429
+    ? []
+    : [`${status} ${start}`];
+}
+
+describe("a data node", { timeout: patienceMs }, () => {
+  it("responds to each large or malformed request without an internal error", async () => {
+    const stride = casesCount({ all: 23, long: 1 });
+    const inputs = generatedNodeInputs().filter((_, at) => at % stride === 0);
+    const problems: string[] = [];
+    for (const input of inputs) {
+      for (const request of requestsOf(input)) {
+        for (const node of cluster.nodes) {
+          const { status, start } = await sendTo(node, request);
+          if ((status >= 200 && status < 500) || status === 501) continue;
+          problems.push(`${node.nodeId} ${titleOf(input)}: ${status} ${start}`);
+        }
+      }
+    }
+    expect(inputs.length * stride).toBeGreaterThan(1000);
+    expect(problems).toEqual([]);
+  });
+});
+
+describe("a data node with documents of the maximum size", { timeout: patienceMs }, () => {
+  beforeAll(async () => {
+    const response = await sendTo(
+      cluster.nodes[0] ?? expect.unreachable(),
+      largeDocuments(largeCount),
+    );
+    expect(problemOf(response)).toEqual([]);
+  }, patienceMs);
+
+  const isShort = ({ name }: Input): boolean => /most (hits|IDs|fields)/.test(name);
+  const atLimits = nodeLimitInputs().filter((input) => isLongRun || isShort(input));
+
+  it.each(atLimits)("serves $name alone", async (input) => {
+    for (const [at, request] of requestsOf(input).entries()) {
+      // Each request goes to one node, and the next request to the other one.
+      for (const node of cluster.nodes.filter((_, position) => position === at % 2)) {
+        const response = await sendTo(node, request);
+        expect([request.path, response.status, problemOf(response)]).toEqual([
+          request.path,
+          expect.toBeOneOf([200, 201]),
+          [],
+        ]);
+      }
+    }
+  });
+
+  it.each(atLimits)("serves $name, or responds with 429, for six clients", async (input) => {
+    const request = requestsOf(input)[0] ?? expect.unreachable();
+    const clients = cluster.nodes.flatMap((node) => [node, node, node]);
+    const responses = await Promise.all(clients.map((node) => sendTo(node, request)));
+    expect(responses.flatMap(problemOf)).toEqual([]);
+    expect(responses.filter(({ status }) => status !== 429)).not.toEqual([]);
+  });
+
+  it("frees the responses that clients never read, and stays usable meanwhile", async () => {
+    const requests = Object.values(largeReads(largeCount)).flatMap((build) => {
+      const { path, ...rest } = build();
+      return ["", ...formatQueries].map((query) => ({ ...rest, path: `${path}?${query}` }));
+    });
+    const repeatsCount = casesCount({ all: 4, long: 40 });
+    const sockets = cluster.nodes.flatMap((node) =>
+      requests.map((request) => sendWithoutReading(node, request, repeatsCount)),
+    );
+    try {
+      await sleep(1000);
+      for (const node of cluster.nodes) {
+        expect(await metricOf(node, "http_body_bytes")).toBeGreaterThan(0);
+        const small = { method: "PUT", path: `/${largeIndex}/_doc/small`, body: {} };
+        expect(problemOf(await sendTo(node, small))).toEqual([]);
+      }
+      // Only the long run waits until the nodes close these connections themselves.
+      if (!isLongRun) for (const socket of sockets) socket.destroy();
+      for (const node of cluster.nodes) {
+        const isFree = async (): Promise<true | undefined> =>
+          (await metricOf(node, "http_body_bytes")) === 0 || undefined;
+        await eventually(`${node.nodeId} has freed the responses`, isFree, 20 * unreadMsMax);
+      }
+    } finally {
+      for (const socket of sockets) socket.destroy();
+    }
+  });
+});

@@ -1,0 +1,151 @@
+/**
+ * Two data nodes for large and malformed requests. The first has all primaries, and the second has
+ * all replicas, so a request to the second one passes through both.
+ */
+import { request as httpRequest } from "node:http";
+import { connect, type Socket } from "node:net";
+
+import { mediaTypes } from "../../../src/api/rest/response-format.js";
+import { limitedProgram } from "../../bench/cgroups.js";
+import { Lifetime } from "../../bench/lifetime.js";
+import { residentOf } from "../../bench/memory.js";
+import { EncodedBody, type HttpRequest } from "../../bench/stalls/input.js";
+import { largeIndex, scratch } from "../../bench/stalls/large-state.js";
+import { largeIndexShardsCount } from "../../bench/stalls/node-inputs.js";
+import { untilGreen } from "./cluster-requests.js";
+import { NodeCluster, nodeProgram, send, type StartedNode, untilReady } from "./node-cluster.js";
+
+const capMib = 1024;
+const responseMsMax = 600_000;
+
+export interface Response {
+  /** 0 if the connection has failed. */
+  readonly status: number;
+  readonly start: string;
+  /** True if an item or a shard in the response has failed with a status of 500 or more. */
+  readonly hasFailedPart: boolean;
+}
+
+export class StrainedCluster {
+  readonly nodes: readonly StartedNode[];
+  readonly #cluster: NodeCluster;
+  readonly #lifetime: Lifetime;
+  readonly #history: string;
+
+  /** Only root can enforce the cap. {@link problems} also compares the peak memory with it. */
+  static async start(): Promise<StrainedCluster> {
+    const lifetime = new Lifetime();
+    try {
+      const isRoot = process.getuid?.() === 0;
+      const program = isRoot ? limitedProgram(lifetime, capMib, nodeProgram) : nodeProgram;
+      const cluster = await NodeCluster.start(1, 0);
+      lifetime.add({ close: () => cluster.close() });
+      cluster.masters.nodeProgram = program;
+      await untilReady(await cluster.launch("n1"));
+      const persistent = { "cluster.routing.rebalance.enable": "none" };
+      await send(cluster.master(), "PUT /_cluster/settings", { persistent });
+      for (const name of [largeIndex, scratch]) {
+        const settings = { number_of_shards: largeIndexShardsCount, number_of_replicas: 0 };
+        await cluster.createIndex(name, { settings });
+      }
+      await untilReady(await cluster.launch("n2"));
+      await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: 1 });
+      for (const name of [largeIndex, scratch]) await untilGreen(cluster, name);
+      return new StrainedCluster(cluster, lifetime, await historyOf(cluster));
+    } catch (error) {
+      await lifetime.close();
+      throw error;
+    }
+  }
+
+  private constructor(cluster: NodeCluster, lifetime: Lifetime, history: string) {
+    this.nodes = cluster.nodes;
+    this.#cluster = cluster;
+    this.#lifetime = lifetime;
+    this.#history = history;
+  }
+
+  get peaksMib(): number[] {
+    return this.nodes.map(({ process }) => Math.round(residentOf(process.pid).peakMib));
+  }
+
+  /** Lists the nodes that have exited, turned offline, lost a copy, or exceeded the cap. */
+  async problems(): Promise<string[]> {
+    const exited = this.nodes.filter(({ process }) => !process.isRunning);
+    if (exited.length > 0) return exited.map((node) => `exited: ${node.process.log().slice(-900)}`);
+    const failures = /^.*(replica-unreachable|shard-failed|request-failed|call-failed).*$/gm;
+    const isSame = (await historyOf(this.#cluster)) === this.#history;
+    return [
+      ...this.nodes.flatMap(({ process }) => process.log().match(failures) ?? []),
+      ...this.peaksMib.filter((mib) => mib >= capMib).map((mib) => `a node has used ${mib} MiB`),
+      ...(isSame
+        ? []
+        : [`copies have changed: ${this.#cluster.masters.master(0).log().slice(-2000)}`]),
+    ];
+  }
+
+  close(): Promise<void> {
+    return this.#lifetime.close();
+  }
+}
+
+/** Changes if a node was offline, or a copy was replaced, even if all copies have started again. */
+async function historyOf(cluster: NodeCluster): Promise<string> {
+  const filter = "filter_path=**.primary_terms,**.in_sync_allocations,routing_table";
+  const route = `GET /_cluster/state/metadata,routing_table/${largeIndex},${scratch}?${filter}`;
+  return JSON.stringify((await send(cluster.master(), route)).body);
+}
+
+function encodedBodyOf({ body }: HttpRequest): EncodedBody | undefined {
+  if (body === undefined || body instanceof EncodedBody) return body;
+  return new EncodedBody("json", Buffer.from(JSON.stringify(body)));
+}
+
+/** Reads the whole response, but keeps only its start. */
+export function sendTo({ url }: StartedNode, request: HttpRequest): Promise<Response> {
+  const body = encodedBodyOf(request);
+  const headers = body && {
+    "content-type": mediaTypes[body.format],
+    "content-length": body.bytes.length,
+  };
+  const { hostname: host, port } = new URL(url);
+  const { method, path } = request;
+  const signal = AbortSignal.timeout(responseMsMax);
+  return new Promise((resolve) => {
+    const fail = ({ message }: Error): void => {
+      resolve({ status: 0, start: message, hasFailedPart: false });
+    };
+    const sent = httpRequest({ host, port, method, path, headers, signal }, (response) => {
+      const result = { status: response.statusCode ?? 0, start: "", hasFailedPart: false };
+      response.on("data", (chunk: Buffer) => {
+        const at = Math.max(
+          chunk.indexOf("unavailable_shards"),
+          chunk.indexOf("timeout_exception"),
+        );
+        if (at >= 0) result.start = chunk.toString("utf8", at, at + 300);
+        result.start ||= chunk.toString("utf8", 0, 300);
+        result.hasFailedPart ||= at >= 0;
+      });
+      response.on("error", fail).on("end", () => {
+        resolve(result);
+      });
+    });
+    sent.on("error", fail).end(body?.bytes);
+  });
+}
+
+/** Sends a request `count` times on one connection, and never reads from it. */
+export function sendWithoutReading({ url }: StartedNode, request: HttpRequest, count = 1): Socket {
+  const { hostname, port, host } = new URL(url);
+  const bytes = encodedBodyOf(request)?.bytes ?? Buffer.alloc(0);
+  const head = [
+    `${request.method} ${request.path} HTTP/1.1`,
+    `host: ${host}`,
+    "content-type: application/json",
+    `content-length: ${bytes.length}`,
+  ];
+  const socket = connect(Number(port), hostname).pause();
+  socket.on("error", () => undefined);
+  socket.write(`${head.join("\r\n")}\r\n\r\n${bytes.toString()}`.repeat(count));
+  return socket;
+}
