@@ -12,6 +12,8 @@ export const clientAddressField = "quidditch-client";
 export const clientChainField = "quidditch-client-certificates";
 /** Header with the cluster of a forwarding data node. Other clusters reject its changes. */
 export const nodeClusterField = "quidditch-cluster";
+/** Header with the version of the cluster state that the forwarding data node has. */
+export const nodeVersionField = "quidditch-state-version";
 
 /**
  * Describes the client for logs and histories by its name and address, or only by its address if it

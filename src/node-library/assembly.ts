@@ -111,7 +111,14 @@ export async function assembleNode(
   const { view } = watch;
   const localCalls = withCurrentIndex(behaviour.replication, watch, behaviour.copies);
   const links = withLocalCalls(peers, { nodeId, clock: nodeClock }, localCalls);
-  const barrier = new StateBarrier({ nodeId, watch, masters, peers, stopping });
+  const barrier = new StateBarrier({
+    nodeId,
+    watch,
+    fence: behaviour.fence,
+    masters,
+    peers,
+    stopping,
+  });
   const untilCurrent = (): Promise<boolean> => barrier.untilCurrent();
   const routerDeps = { ...parts, routing: view, untilCurrent, links, stopping };
   return {

@@ -176,6 +176,14 @@ describe("index adopt --all", () => {
     await eraseMasters();
     cluster.masters.startAll();
     await untilStatusHas(/n1 and n2 .*wrong_cluster/);
+    for (let count = 0; count < 30; count += 1) {
+      await send(cluster.master(), `PUT /_index_template/t${count}`, {
+        index_patterns: [`t${count}`],
+      });
+    }
+    // The masters' version is now higher than that of the nodes, which must ignore it.
+    expect((await send(cluster.node(), "GET /missing/_doc/1")).status).toBe(404);
+    expect(await idsOf("books")).toEqual(["books/1"]);
     await succeed("index create other");
     const refused = await admin("index adopt --all");
     expect(refused.stderr).toContain("only masters without indices");

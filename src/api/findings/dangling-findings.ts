@@ -6,6 +6,7 @@ import { type Finding, newFinding } from "../../base/finding.js";
 import { commandLine } from "../../base/text.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import { type ClusterState, hasCapability } from "../../state/model/model.js";
+import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
 import { counted, listed } from "../words.js";
 
@@ -103,7 +104,10 @@ function remedyFor(
   }
   if (hasRecords) {
     const advice = `To use its documents again, adopt the index. Otherwise, ${removal}`;
-    return { advice, commands: [commandLine`index adopt ${name}`, ...discards] };
+    const adoption = mayBeReplacement(state)
+      ? "index adopt --all"
+      : commandLine`index adopt ${name}`;
+    return { advice, commands: [adoption, ...discards] };
   }
   if (isNameInUse) {
     const advice = `Another index or an alias is named ${name} now. To adopt the dangling index, first free the name. Otherwise, ${removal}`;

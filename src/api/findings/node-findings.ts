@@ -26,6 +26,7 @@ import { unreachableAdvice } from "./node-access.js";
 import { counted, listed, timeText } from "../words.js";
 import { dataNodesOf } from "../data-node-records.js";
 import { activePrimary } from "../../state/indices/shard-copies.js";
+import { isOfOtherCluster } from "../../state/nodes/awaited-takeover.js";
 
 type Condition = Pick<Finding, "kind" | "text" | "advice">;
 
@@ -171,10 +172,6 @@ function lostNodesFinding(facts: ClusterFacts, nodes: readonly NodeRecord[]): Fi
     ],
     ...(Number.isFinite(startedMs) && { startedMs }),
   };
-}
-
-function isOfOtherCluster({ statusReason }: Pick<NodeRecord, "statusReason">): boolean {
-  return statusReason.includes("wrong_cluster");
 }
 
 /** A copy acts as primary only after an order, so the green state of its index proves nothing. */

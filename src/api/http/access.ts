@@ -13,9 +13,15 @@ import { type Caller, connectionCaller } from "../../security/access/callers.js"
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
-import { clientAddressField, nodeClusterField, trustedOriginalClient } from "../request-origin.js";
+import {
+  clientAddressField,
+  nodeClusterField,
+  nodeVersionField,
+  trustedOriginalClient,
+} from "../request-origin.js";
 import { RestError } from "../rest/errors.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
+import { awaitsTakeover } from "../../state/nodes/awaited-takeover.js";
 import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 declare module "fastify" {
@@ -111,26 +117,29 @@ export function checkPermissions(
 }
 
 /**
- * Rejects a change that a data node of another cluster forwards. After all masters were replaced
- * by empty ones, a write would otherwise create an index, and `index adopt --all` would be refused.
+ * Rejects a change that a data node forwards to masters that are not its own. After all masters
+ * were replaced by empty ones, a write would otherwise create an index, and `index adopt --all`
+ * would be refused.
  */
 export function rejectOtherClusters(
   app: FastifyInstance,
   controlPlane: Pick<ControlPlane, "local">,
 ): void {
   app.addHook("onRequest", (request, _reply, done) => {
-    const uuid = request.headers[nodeClusterField]?.toString();
-    if (
-      uuid === undefined ||
-      !isChange(request) ||
-      uuid === publicUuidOf(controlPlane.local().state)
-    ) {
+    const { [nodeClusterField]: uuid, [nodeVersionField]: version } = request.headers;
+    if (version === undefined || !isChange(request)) {
+      done();
+      return;
+    }
+    const { state } = controlPlane.local();
+    const isForeign = uuid !== undefined && uuid !== publicUuidOf(state);
+    if (!isForeign && !awaitsTakeover(state, Number(version))) {
       done();
       return;
     }
     const text =
-      `this data node belongs to cluster ${uuid.slice(0, 64)}, which its masters do not serve at ` +
-      "present, so nothing was changed; `quidditch-admin status` shows what to do";
+      "data nodes have the data of a cluster that these masters do not serve at present, so " +
+      "nothing was changed; `quidditch-admin status` shows what to do";
     done(new MasterError("no_leader", text));
   });
 }

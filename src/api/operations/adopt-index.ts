@@ -10,7 +10,8 @@ import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeReportedCopy } from "../../placement/view/leader-stats.js";
 import type { AdoptedShard, IndexAdopt } from "../../state/commands/adoption.js";
-import type { StoredIndex } from "../../state/encoding/stored-index.js";
+import type { ClusterAdopt } from "../../state/commands/cluster-adoption.js";
+import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
 import { limits } from "../../state/limits.js";
 import {
   type ClusterState,
@@ -19,7 +20,8 @@ import {
   type NodeRecord,
 } from "../../state/model/model.js";
 import { hasReplicas, newIndexSettings } from "../../state/settings/requested-settings.js";
-import { upgradeNeeded } from "../../state/versions.js";
+import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
+import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type { CallContext } from "../call-context.js";
 import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
 import { runInSlicesIfLong } from "../slicer.js";
@@ -92,10 +94,28 @@ export async function adoptIndex(
     requireDryRunSucceeds(command, state, deps);
     return { ...response, cluster_version: state.version };
   }
+  const takeover = takeoverFor(found, state);
+  if (takeover !== undefined) await deps.writer.write(takeover, writeOptions(context));
   const { version } = await deps.writer.write(command, writeOptions(context));
+  if (takeover !== undefined)
+    await deps.writer.write({ kind: "cluster.adopted" }, writeOptions(context));
   const logFields = { index: command.name, shards: found.shards.length, origin: context.origin };
   deps.log.info({ event: "index-adopted", ...logFields }, "adopted an index with its documents");
   return { ...response, cluster_version: version };
+}
+
+/**
+ * New masters that were configured with the UUID of the lost ones have lower versions than the data
+ * nodes. The nodes would keep their old state, and their records would count as newer.
+ */
+function takeoverFor({ stored }: FoundIndex, state: ClusterState): ClusterAdopt | undefined {
+  if (stored === undefined || !mayBeReplacement(state) || !isEnabled(state, "clusterAdoption"))
+    return undefined;
+  return {
+    kind: "cluster.adopt",
+    clusterUuid: state.clusterUuid,
+    highestKnown: storedVersionOf(stored),
+  };
 }
 
 /** `index_name` can also be the UUID of a dangling index. */

@@ -56,7 +56,9 @@ export function planShards(found: FoundCopies, { state, newId }: PlanDeps): Plan
     const choice = chooseCopy(copies);
     const [best, ...others] = choice.ranked;
     const doubt =
-      best === undefined ? missingDoubt(found, shard, copies) : doubtOf(found, best, choice);
+      best === undefined
+        ? missingDoubt(found, shard, copies)
+        : doubtOf({ ...found, copies }, best, choice);
     if (doubt !== undefined) doubts.push(doubt);
     if (best === undefined)
       return { nodeId: "", allocationId: newId(), primaryTerm: afterGap(highestTerm) };
@@ -111,6 +113,7 @@ function missingDoubt(found: FoundCopies, shard: number, [failed]: readonly Shar
   return { shard, nodeId, problem, remedy: "start a node that has one", result };
 }
 
+/** `found` has only the copies of this shard. */
 function doubtOf(
   found: FoundCopies,
   best: ShardHolding,
@@ -124,6 +127,12 @@ function doubtOf(
   if (nodeId !== undefined) {
     const problem = `is also on node [${nodeId}], which does not answer and may have the latest documents`;
     return { shard, nodeId, problem, remedy: "start it", result };
+  }
+  const holders = found.copies.map((copy) => copy.nodeId);
+  const former = found.peersOf(best).find((peer) => !holders.includes(peer));
+  if (former !== undefined) {
+    const problem = `is no longer on node [${former}], so its latest documents may have moved to another node`;
+    return { shard, nodeId: former, problem, remedy: "start all data nodes", result };
   }
   // A Go node has no terms, and no other node can have a copy of its shard.
   if (complete !== undefined || (term === 0 && ranked.length === 1)) return undefined;

@@ -10,6 +10,7 @@ import { addToList } from "../../placement/view/intent-index.js";
 import type { ClusterAdopt } from "../../state/commands/cluster-adoption.js";
 import { leadershipOf } from "../../state/model/adopted-cluster.js";
 import type { ClusterState } from "../../state/model/model.js";
+import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
 import { isEnabled } from "../../state/versions.js";
 import { dataNodesOf } from "../data-node-records.js";
 import { parallelCallsCountMax } from "../limits.js";
@@ -46,7 +47,7 @@ export async function surveyNodes(
 ): Promise<Survey> {
   const own = leadershipOf(state, controlPlane.leader().epoch);
   // Before a takeover, that would bind an empty node to the wrong cluster.
-  const mayFence = isFencing && (state.indices.size > 0 || isFromClock(state.version));
+  const mayFence = isFencing && !mayBeReplacement(state);
   const uuids = new Set([...state.indices.values()].map(({ uuid }) => uuid));
   const isDangling = ({ indexName, indexUuid }: NodeResponse["shards"][number]): boolean =>
     indexUuid === ""
@@ -73,11 +74,9 @@ export async function surveyNodes(
   const highestKnown = highestNumberOf(members);
   const hasShards = members.some(({ shards }) => shards.length > 0);
   // Masters that were configured with the old UUID still have lower numbers than the lost ones.
+  const isLower = members.some(({ epoch }) => epoch > own.epoch) && !isFromClock(state.version);
   const isBehind =
-    hasShards &&
-    state.indices.size === 0 &&
-    !isFromClock(state.version) &&
-    isEnabled(state, "clusterAdoption");
+    hasShards && (mayBeReplacement(state) || isLower) && isEnabled(state, "clusterAdoption");
   const needsTakeover = clusterUuid !== own.clusterUuid || isBehind;
   return {
     takeover: needsTakeover ? { kind: "cluster.adopt", clusterUuid, highestKnown } : undefined,

@@ -318,10 +318,7 @@ async function applyUpdate(
   const hasServed = hasServedInTerm(copy, order.primary_term);
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
-  if (copy.indexFile !== undefined && request.keeps_role !== true) {
-    const peerNodeIds = request.peers.map((peer) => peer.node_id);
-    copy.changeWithNextDocument({ indexName: request.index_name, peerNodeIds });
-  }
+  if (copy.indexFile !== undefined && request.keeps_role !== true) await notePeers(copy, request);
   await changeRecord(
     copy,
     { role: storedRole, primaryTerm: order.primary_term },
@@ -352,6 +349,19 @@ async function applyUpdate(
   } else {
     copy.authorityWhenStarted = newAuthority(order.primary_term, peers, []);
   }
+}
+
+/**
+ * A new peer of a primary can be promoted, even if no write follows. An adoption must then know
+ * that it exists, so it is stored at once.
+ */
+async function notePeers(copy: ControlledCopy, request: UpdateShardRequest__Output): Promise<void> {
+  const known = copy.record.peerNodeIds ?? [];
+  const peerNodeIds = request.peers.map((peer) => peer.node_id);
+  const patch = { indexName: request.index_name, peerNodeIds };
+  if (request.is_primary && peerNodeIds.some((nodeId) => !known.includes(nodeId)))
+    await copy.change(patch);
+  else copy.changeWithNextDocument(patch);
 }
 
 async function changeRecord(

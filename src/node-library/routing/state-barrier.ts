@@ -1,5 +1,6 @@
 /** Waits until this node, or all nodes, have the changes that the masters have acknowledged. */
 import { ended, Mutex } from "../async.js";
+import type { Fence } from "../copies/fence.js";
 import type { GrpcMasterLink } from "../network/connections.js";
 import type { Masters } from "../network/masters.js";
 import type { GrpcReplicationLinks } from "../network/replication-links.js";
@@ -10,6 +11,7 @@ import type { StateWatch } from "./state-watch.js";
 export interface BarrierDeps {
   readonly nodeId: string;
   readonly watch: StateWatch;
+  readonly fence: Pick<Fence, "record">;
   readonly masters: Masters<GrpcMasterLink>;
   readonly peers: GrpcReplicationLinks;
   readonly stopping: AbortSignal;
@@ -25,6 +27,11 @@ export class StateBarrier {
 
   constructor(deps: BarrierDeps) {
     this.#deps = deps;
+  }
+
+  /** Version of the state that this node has. */
+  get version(): number {
+    return this.#deps.watch.version;
   }
 
   /** True if this node has lacked a version for some seconds. */
@@ -73,13 +80,14 @@ export class StateBarrier {
   }
 
   async #fetchVersion(): Promise<number> {
-    const { masters, watch, stopping } = this.#deps;
+    const { masters, watch, fence, stopping } = this.#deps;
     const limits = { deadlineMs: catchUpMsMax, signal: stopping };
     const { newestVersion } = watch;
     const state = await masters
       .tryEach((link) => link.call("GetClusterState", {}, limits))
       .catch(() => undefined);
-    if (state === undefined) return 0;
+    const own = fence.record.clusterUuid;
+    if (state === undefined || (own !== "" && state.cluster_uuid !== own)) return 0;
     if (state.stale !== true && state.version < newestVersion) watch.forget(newestVersion);
     return state.version;
   }

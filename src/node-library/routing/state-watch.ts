@@ -29,6 +29,10 @@ export class StateWatch {
     this.#clock = clock;
   }
 
+  get version(): number {
+    return this.#version;
+  }
+
   get newestVersion(): number {
     return Math.max(this.#version, this.#newestVersion);
   }

@@ -17,6 +17,7 @@ import {
   clientAddressField,
   clientChainField,
   nodeClusterField,
+  nodeVersionField,
 } from "../../api/request-origin.js";
 import { RestError } from "../../api/rest/errors.js";
 import { MasterError } from "../../base/errors.js";
@@ -53,12 +54,14 @@ interface HttpPort {
 const agentOptions = { keepAlive: true, timeout: 5000, maxFreeSockets: 8 };
 
 export class Forwarder {
-  readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence">;
+  readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence" | "barrier">;
   readonly #plainAgent = new Agent(agentOptions);
   readonly #tlsAgent: Agent | undefined;
   #runningCount = 0;
 
-  constructor(node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence">) {
+  constructor(
+    node: Pick<AssembledNode, "masters" | "security" | "stopping" | "fence" | "barrier">,
+  ) {
     this.#node = node;
     const dialer = node.security?.masters;
     if (dialer === undefined) return;
@@ -81,7 +84,10 @@ export class Forwarder {
     }
     const address = hostPortText(master);
     const { clusterUuid } = this.#node.fence.record;
-    const cluster = clusterUuid === "" ? {} : { [nodeClusterField]: clusterUuid };
+    const cluster = {
+      [nodeVersionField]: String(this.#node.barrier.version),
+      ...(clusterUuid !== "" && { [nodeClusterField]: clusterUuid }),
+    };
     const headers = { ...forwarded.headers, ...identityOf(client), ...cluster, host: address };
     const { host, port, hasTls } = master;
     const agent = (hasTls ? this.#tlsAgent : undefined) ?? this.#plainAgent;

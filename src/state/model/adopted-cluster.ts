@@ -27,9 +27,11 @@ interface Identity {
   readonly adopted?: AdoptedCluster | undefined;
 }
 
-/** The UUID that clients see. */
+/** The UUID that clients see. While a takeover is pending, it is never that of the data nodes. */
 export function publicUuidOf({ clusterUuid, adopted }: Identity): string {
-  return adopted === undefined || adopted.isPending === true ? clusterUuid : adopted.clusterUuid;
+  if (adopted === undefined) return clusterUuid;
+  if (adopted.isPending !== true) return adopted.clusterUuid;
+  return clusterUuid === adopted.clusterUuid ? `${clusterUuid}-adopting` : clusterUuid;
 }
 
 /** The cluster and the epoch that data nodes receive from the leader of `epoch`. */

@@ -57,6 +57,8 @@ function hold(nodeId: string, records: readonly StoredIndex[], holdings: Holding
   const value = { nodeId, clusterUuid, epoch: 70, shards };
   const getNodeStats = (): Promise<object> => Promise.resolve({ ok: true, value });
   const fake: unknown = { getNodeStats, records: { describeIndex } };
+  const byKey = shards.map((shard) => [`${shard.indexName}/0`, [shard]] as const);
+  harness.deps.leaderQueries.copiesByNode.set(nodeId, Object.fromEntries(byKey) as never);
   harness.deps.leaderQueries.clients.set(nodeId, fake as DataNodeClient);
 }
 
@@ -93,6 +95,18 @@ it("new masters skip a deleted index and one without a record, and name the comm
   ]);
 });
 
+it("new masters with the old UUID also take over the cluster to adopt one index", async () => {
+  const { clusterUuid } = harness.controlPlane.state;
+  const index = { ...lost.index("books"), version: 500 };
+  hold("n1", [{ index }], { clusterUuid });
+  const dangling = [{ indexName: "books", indexUuid: index.uuid, shard: 0 }];
+  scene.commit({ kind: "node.dangling", epoch: 1, nodeId: "n1", dangling });
+  await client.ok("AdoptIndex", { index_name: "books" });
+  const { state } = harness.controlPlane;
+  expect(state.indices.get("books")?.version).toBeGreaterThan(index.version);
+  expect(publicUuidOf(state)).toBe(clusterUuid);
+});
+
 it.each<readonly [string, () => void, RegExp]>([
   ["no node responds", () => undefined, /no data node responds/],
   [
@@ -101,6 +115,22 @@ it.each<readonly [string, () => void, RegExp]>([
       hold("n1", [recordOf("books")], { peerNodeIds: ["n2"] });
     },
     /also on node \[n2\].*--accept-data-loss/,
+  ],
+  [
+    "a node no longer has the copy that the chosen one names",
+    () => {
+      hold("n1", [recordOf("books")], { peerNodeIds: ["n2"] });
+      hold("n2", []);
+    },
+    /no longer on node \[n2\].*--accept-data-loss/,
+  ],
+  [
+    "they have an index, and the UUID but not the epoch of the lost masters",
+    () => {
+      scene.commit(indexCreate("own"));
+      hold("n1", [recordOf("books")], { clusterUuid: harness.controlPlane.state.clusterUuid });
+    },
+    /only masters without indices/,
   ],
   [
     "the nodes belong to two clusters",

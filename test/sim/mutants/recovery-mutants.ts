@@ -11,7 +11,6 @@ const bugs: readonly Bug[] = [
     file: "api/operations/adoption-plan.ts",
     find: "const [best, ...others] = choice.ranked;",
     replace: `const [best, ...others] = choice.ranked.${byDocuments};`,
-    foundBy: "lost",
   },
   {
     name: "suggested-discard-deletes-all-shards",

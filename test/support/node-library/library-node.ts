@@ -29,7 +29,7 @@ import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.
 import { joinCluster } from "../devnode/simulated-membership.js";
 import { dataDirectory, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
-import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
+import { copyOfStore, createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
 
 /** The simulated disk and network of a machine. */
@@ -114,6 +114,16 @@ export class LibraryNode {
     const path = join(copy.folder, "store", storeFile);
     const storeNumber = this.files.peek(path)?.toString();
     return this.stores[Number(storeNumber)];
+  }
+
+  /** Saves the disk, like a snapshot of a virtual machine. Returns a function that resets it. */
+  takeImage(): () => void {
+    const resetFiles = this.files.takeImage();
+    const stores = this.stores.map(copyOfStore);
+    return () => {
+      resetFiles();
+      for (const [at, store] of stores.entries()) this.stores[at] = copyOfStore(store);
+    };
   }
 
   /** Runs the process until it is stopped. Does nothing if it is already running. */

@@ -64,6 +64,10 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
   };
 }
 
+export function copyOfStore(store: MemoryStore): MemoryStore {
+  return { ...store, documents: new Map(store.documents), log: [...store.log] };
+}
+
 /** Formats each document as a line, sorted by ID. Omits deletion markers, which have no body. */
 export function documentLinesOf(documents: Iterable<StoredDocument>): string[] {
   const lines = [...documents].flatMap(({ id, term, sequence, version, body }) => {

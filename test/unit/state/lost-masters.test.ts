@@ -44,6 +44,14 @@ describe("a takeover of another cluster", () => {
     cluster.unchanged({ kind: "cluster.adopted" });
   });
 
+  it("hides the state from the nodes until its end, even if the masters had their UUID", () => {
+    const cluster = begin();
+    cluster.ok({ ...takeover, clusterUuid: "new" });
+    expect(publicUuidOf(cluster.state)).not.toBe("new");
+    cluster.ok({ kind: "cluster.adopted" });
+    expect(publicUuidOf(cluster.state)).toBe("new");
+  });
+
   it("is rejected by masters that have an index", () => {
     const cluster = begin();
     cluster.startedIndex("logs", 0);

@@ -12,6 +12,7 @@ import { deleteIndex, mapField, useNewIndex } from "./index-changes.js";
 import { idsOf, Ledger } from "./ledger.js";
 import {
   eraseMasters,
+  eraseMastersAndStopNewestNode,
   restoreBackup,
   restoreBeforeNewestNode,
   restoreBeforeNodes,
@@ -44,6 +45,7 @@ const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>
   restoreBeforeNewestNode,
   revive,
   eraseMasters,
+  eraseMastersAndStopNewestNode,
   stopNode,
   loseNewestNode: async (stage) => {
     await stopNodesInTurn(stage);

@@ -78,14 +78,8 @@ export class Disks {
     });
   }
 
-  /** Saves the disk, like a snapshot of a virtual machine. */
   takeImage(node: LibraryNode): void {
-    const resetFiles = node.files.takeImage();
-    const stores = node.stores.map(copyOfStore);
-    this.#images.set(node, () => {
-      resetFiles();
-      for (const [at, store] of stores.entries()) node.stores[at] = copyOfStore(store);
-    });
+    this.#images.set(node, node.takeImage());
   }
 
   /** The nodes of which an image exists. */
@@ -117,8 +111,4 @@ function copiesOn(node: LibraryNode): DiskCopy[] {
     const indexText = textOf("index.json") ?? "";
     return store === undefined ? [] : [{ node, indexUuid, shard, primaryTerm, store, indexText }];
   });
-}
-
-function copyOfStore(store: MemoryStore): MemoryStore {
-  return { ...store, documents: new Map(store.documents), log: [...store.log] };
 }

@@ -3,11 +3,14 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { splitAddress } from "../../../../src/base/host-port.js";
 import { firstNumberOf } from "../../../../src/base/unused-numbers.js";
 import type { ArrivedNode } from "../../../../src/data-nodes/restore/restored-cluster.js";
-import type { ClusterState } from "../../../../src/state/model/model.js";
+import { publicUuidOf } from "../../../../src/state/model/adopted-cluster.js";
+import { type ClusterState, primaryOf } from "../../../../src/state/model/model.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import { chance, pick } from "../../seeded.js";
 import { runFault } from "../faults.js";
+import type { DiskCopy } from "./disks.js";
 import { mapField } from "./index-changes.js";
+import { agrees, has, idsOf } from "./ledger.js";
 import { returnNodes, stopNodesInTurn } from "./node-losses.js";
 import { admin, settle, type Stage } from "./stage.js";
 
@@ -99,16 +102,25 @@ function checkFields({ scene }: Stage, fields: ReadonlyMap<string, readonly stri
   }
 }
 
+/** The masters are lost together with the node that has the newest copies. */
+export async function eraseMastersAndStopNewestNode(stage: Stage): Promise<void> {
+  await stopNodesInTurn(stage);
+  await eraseMasters(stage);
+}
+
 /** New masters start without data. Their leader can change while they take over the cluster. */
 export async function eraseMasters(stage: Stage): Promise<void> {
   const { scene, writer, random } = stage;
   const { plane } = scene.cluster;
   await settle(stage);
   if (stage.disks.copies.length === 0) return;
+  const lost = scene.state;
   plane.loseAllMembers();
   await scene.wait(random.below(10_000));
+  const clusterUuid = chance(random, 0.3) ? publicUuidOf(lost) : `new-${random.uint32()}`;
   const empty = new StateFixture();
-  empty.ok({ kind: "cluster.init", clusterUuid: `new-${random.uint32()}`, clusterName: "test" });
+  writer.hasNewMasters = true;
+  empty.ok({ kind: "cluster.init", clusterUuid, clusterName: "test" });
   empty.upgrade();
   plane.fixture.epoch = 0;
   plane.restoreAsFollower(empty.state);
@@ -124,12 +136,36 @@ export async function eraseMasters(stage: Stage): Promise<void> {
     }
     if (writer.followsMasters) {
       if (attempt === 0) checkFields(stage, fields);
+      if (attempt === 0 && exit === 0)
+        await writer.paused(() => {
+          checkPrimaries(stage, lost);
+        });
       return;
     }
     if (attempt > 0) await returnNodes(stage);
     await settle(stage);
   }
   scene.findings.add("takeover", "the masters stay in another cluster");
+}
+
+/** Without consent, an adopted primary has each write of the primary that the lost masters knew. */
+function checkPrimaries({ scene, disks, ledger }: Stage, lost: ClusterState): void {
+  const { copies } = disks;
+  const primaryIn = ({ indices }: ClusterState, uuid: string, shard: number): DiskCopy[] => {
+    const record = indices.sortedValues().find((one) => one.uuid === uuid)?.shards[shard];
+    const nodeId = record && primaryOf(record)?.nodeId;
+    return copies.filter(
+      (one) => one.indexUuid === uuid && one.shard === shard && one.node.nodeId === nodeId,
+    );
+  };
+  const lacking = ledger.writes.filter((write) => {
+    const [before] = primaryIn(lost, write.indexUuid, write.shard);
+    const [after] = primaryIn(scene.state, write.indexUuid, write.shard);
+    return (
+      before !== undefined && after !== undefined && has(before, write) && !agrees(after, write)
+    );
+  });
+  scene.findings.expect(lacking.length === 0, "adoption", () => `it lacks ${idsOf(lacking)}`);
 }
 
 function interruptLeader({ scene, random }: Stage): void {

@@ -3,6 +3,7 @@ import { ShardAdvisor } from "../../../../src/api/findings/shard-advice.js";
 import { primaryOf } from "../../../../src/state/model/model.js";
 import { serviceOf } from "../../../support/cli/simulated-admin.js";
 import { findingsMonitorOf } from "../../../support/devnode/simulated-findings.js";
+import { copyOfStore } from "../../../support/node-library/memory-engine.js";
 import { drawText, pick } from "../../seeded.js";
 import { announcedIn, excuseForced, type Forced } from "./consent.js";
 import { onlyIn, type Write } from "./ledger.js";
@@ -75,10 +76,7 @@ async function follow(stage: Stage, suggestion: Suggestion): Promise<string> {
   const { appliedCommands } = scene.cluster.plane;
   const appliedCount = appliedCommands.length;
   const excuse = announcedLoss(stage, suggestion);
-  const before = disks.reachableCopies.map((copy) => ({
-    ...copy,
-    store: { ...copy.store, documents: new Map(copy.store.documents) },
-  }));
+  const before = disks.reachableCopies.map((copy) => ({ ...copy, store: copyOfStore(copy.store) }));
   let { exit, output } = await admin(stage, line);
   if (exit !== 0 && output.includes(lossFlag) && !line.includes(lossFlag)) {
     ({ exit, output } = await admin(stage, `${line} ${lossFlag}`));

@@ -1,5 +1,6 @@
 /** A client that writes during a disaster, and creates each missing index, as a node does. */
 import type { Random } from "../../../../src/base/random.js";
+import { isFromClock } from "../../../../src/base/unused-numbers.js";
 import { Router } from "../../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../../src/node-library/routing/routing.js";
 import { publicUuidOf } from "../../../../src/state/model/adopted-cluster.js";
@@ -15,6 +16,8 @@ const waitMs = 2000;
 export class Writer {
   /** The names to which it writes. */
   readonly indexNames: string[] = [indexName, "logs"];
+  /** Set when masters start without data. They can have the UUID of the lost ones. */
+  hasNewMasters = false;
   readonly #scene: Scene;
   readonly #ledger: Ledger;
   readonly #random: Random;
@@ -35,7 +38,8 @@ export class Writer {
   /** False while the masters are those of another cluster, or have not finished their takeover. */
   get followsMasters(): boolean {
     const { state } = this.#scene;
-    return publicUuidOf(state) === this.#clusterUuid && state.adopted?.isPending !== true;
+    const isContinued = !this.hasNewMasters || isFromClock(state.version);
+    return isContinued && publicUuidOf(state) === this.#clusterUuid;
   }
 
   async runWhile(holds: () => boolean): Promise<void> {
