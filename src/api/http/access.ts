@@ -127,13 +127,14 @@ export function rejectOtherClusters(
 ): void {
   app.addHook("onRequest", (request, _reply, done) => {
     const { [nodeClusterField]: uuid, [nodeVersionField]: version } = request.headers;
-    if (version === undefined || !isChange(request)) {
+    // Nodes of release 0.6 send only the address of their client.
+    if (request.headers[clientAddressField] === undefined || !isChange(request)) {
       done();
       return;
     }
     const { state } = controlPlane.local();
     const isForeign = uuid !== undefined && uuid !== publicUuidOf(state);
-    if (!isForeign && !awaitsTakeover(state, Number(version))) {
+    if (!isForeign && !awaitsTakeover(state, Number(version ?? 0))) {
       done();
       return;
     }

@@ -89,7 +89,7 @@ export async function surveyNodes(
   };
 }
 
-/** Masters with indices keep their cluster if it has dangling shards, or else the takeover fails. */
+/** Masters with indices keep their cluster if it has dangling shards. No takeover succeeds. */
 function chooseCluster(
   state: ClusterState,
   ownUuid: string,

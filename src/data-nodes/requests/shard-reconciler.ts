@@ -350,6 +350,7 @@ function updateIfNeeded(
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
   const isCurrent =
     isBlockCurrent &&
+    !needsFirstUpdate(copy, entry) &&
     // Only a primary needs the list of its peers, which can change with each shard version.
     (!primary || entry.shardVersion === shard.version) &&
     entry.primaryTerm === shard.primaryTerm &&
@@ -366,6 +367,11 @@ function updateIfNeeded(
     writeBlocked,
     shardVersion: shard.version,
   };
+}
+
+/** A restarted replica with a log needs its peers, to compare that log with the primary's. */
+function needsFirstUpdate(copy: ShardCopy, { shardVersion, logPosition }: ReportedShard): boolean {
+  return copy.state !== "INITIALIZING" && shardVersion === 0 && logPosition !== undefined;
 }
 
 function isAssigned(copy: ShardCopy): boolean {

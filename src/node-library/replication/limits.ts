@@ -59,6 +59,8 @@ export const requestMsMax = 30_000;
 export const busyMsMax = 10_000;
 /** A call that has reached a primary gets this time beyond the time limit of its request. */
 export const callGraceMs = 3000;
+/** A large write gets more time, as if its nodes were this slow. */
+export const writeBytesPerSecMin = 100_000;
 /** Time for which a node uses a committed position of a shard in its writes. */
 export const positionAgeMsMax = 30_000;
 /** The log keeps younger entries regardless of its size, so that it recognizes each repetition. */
@@ -95,7 +97,7 @@ export const leaderLagMsMax = 2000;
 
 /** Pause before a copy is opened again after an error such as a full disk. */
 export const reopenPauseMs = 10_000;
-/** Deadline of the call with which a restarted replica finds its primary, and the pause after it. */
+/** Deadline of a restarted replica's call to its primary, and the pause after it. */
 export const restartCheckMs = 5_000;
 export const openingCopiesCountMax = 8;
 export const watchRetryMs = 200;

@@ -30,7 +30,7 @@ export interface RouterDeps {
 export interface RequestLimits {
   /** Time for which the request is repeated, at most `requestMsMax`. */
   readonly waitMs?: number | undefined;
-  /** Further time for a call while its shard has a primary. Default: `callGraceMs`. */
+  /** Further time for a call while its shard has a primary. The default grows with the writes. */
   readonly runMs?: number | undefined;
   readonly scope?: RequestScope | undefined;
 }
@@ -107,7 +107,7 @@ export class ShardCalls {
       else cancelled.abort();
     };
     timer = clock.after(attemptPauseMsMax, check);
-    const { indexName, runMs = callGraceMs, scope } = this.#name;
+    const { indexName, scope, runMs = callGraceMs + (scope?.workMs ?? 0) } = this.#name;
     const { version } = this.#deps.routing.find(indexName) ?? {};
     const target = {
       ...targetOf(this.#deps, this.#name, primary.nodeId),

@@ -29,7 +29,7 @@ import {
   type ShardRecord,
 } from "../../state/model/model.js";
 import { bestOf } from "./placement.js";
-import { nodesWithRemainingCopy } from "../view/remaining-copies.js";
+import { knownTermField, nodesWithRemainingCopy } from "../view/remaining-copies.js";
 
 export type OperatorRequest = {
   readonly indexName: string;
@@ -202,7 +202,7 @@ export class OperatorRequestChecker {
     if (rejection !== undefined) return refused(request, rejection.text, answers);
     loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
-    const assignment = { ...versionedRefOf(context), ...target };
+    const assignment = { ...versionedRefOf(context), ...target, ...knownTermField(context) };
     const result = accepted(
       request,
       replacesActive

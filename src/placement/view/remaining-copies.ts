@@ -1,6 +1,7 @@
 /** Finds the copies from which an operator can force the lost primary of a shard. */
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { hasCapability, type IndexRecord, type ShardRecord } from "../../state/model/model.js";
+import { isEnabled } from "../../state/versions.js";
 import type { ClusterView } from "./cluster-view.js";
 import { chooseCopy } from "./copy-choice.js";
 import type { LeaderStats } from "./leader-stats.js";
@@ -32,4 +33,14 @@ export function nodesWithRemainingCopy({ view, leaderStats, index, shard }: Ques
     ...shard.superseded.toReversed(),
   ].filter(({ nodeId }) => reports.has(nodeId) && reports.get(nodeId) === undefined);
   return [...new Set([...chooseCopy(copies).ranked, ...unreported].map(({ nodeId }) => nodeId))];
+}
+
+/** Returns the field for a forced primary, which must outrank each copy that a node reports. */
+export function knownTermField({ view, leaderStats, index, shard }: Question): {
+  readonly knownTerm?: number;
+} {
+  const ref = shardRefOf(index, shard);
+  const copies = view.dataNodes.flatMap(({ nodeId }) => leaderStats.copiesOn?.(nodeId, ref) ?? []);
+  const knownTerm = Math.max(0, ...copies.map(({ primaryTerm }) => primaryTerm));
+  return knownTerm > shard.primaryTerm && isEnabled(view.state, "forcedTerms") ? { knownTerm } : {};
 }

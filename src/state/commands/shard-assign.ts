@@ -75,6 +75,7 @@ import {
 import {
   allocationIdProblem,
   batchProblem,
+  integerProblem,
   naturalProblem,
   nodeIdProblem,
   shardRefProblem,
@@ -101,6 +102,8 @@ interface PlaceDecision extends CopyDecision {
 }
 interface ForceDecision extends PlaceDecision {
   readonly acceptDataLoss: boolean;
+  /** Set if a copy has a higher term than the state, which is possible after several restores. */
+  readonly knownTerm?: number;
 }
 
 export type Assignment =
@@ -151,7 +154,11 @@ const decision: Fields<CopyDecision> = {
   slot: natural,
 };
 const placeDecision: Fields<PlaceDecision> = { ...decision, nodeId: string, allocationId: string };
-const forceDecision: Fields<ForceDecision> = { ...placeDecision, acceptDataLoss: boolean };
+const forceDecision: Fields<ForceDecision> = {
+  ...placeDecision,
+  acceptDataLoss: boolean,
+  knownTerm: optional(natural),
+};
 const assignmentCodec = union<Assignment, "action">("action", {
   assign: { action: oneOf("assign"), ...placeDecision, source: recoverySourceCodec },
   resume: { action: oneOf("resume"), ...decision },
@@ -185,6 +192,9 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
       return doneItems(assignments.map((item) => applyAssignment(draft, item, cause)));
     }),
     since: (state, { assignments }) => {
+      if (assignments.some((item) => "knownTerm" in item)) {
+        return upgradeNeeded(state, "forcedTerms", "forcing a copy that has a higher term");
+      }
       const isReplacing = assignments.some(
         (item) => item.action === "stalePrimary" && item.replacesActive !== undefined,
       );
@@ -194,11 +204,17 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
   },
 };
 
+/** Leaves enough safe integers for later terms. */
+const knownTermMax = 8e15;
+
 function assignmentProblem(item: Assignment): Rejection | undefined {
   return (
     shardRefProblem(item) ??
     naturalProblem("slot", item.slot) ??
     naturalProblem("expected shard version", item.expectedShardVersion) ??
+    ("knownTerm" in item
+      ? integerProblem("known term", item.knownTerm, { min: 0, max: knownTermMax })
+      : undefined) ??
     ("nodeId" in item ? nodeIdProblem(item.nodeId) : undefined) ??
     ("allocationId" in item ? allocationIdProblem(item.allocationId) : undefined)
   );
@@ -450,7 +466,11 @@ function decideForced(
   if (!shard.everStarted) return { shard: assignCopy(shard, copy, to), steps: [step] };
   const lost = [...activeReplicas(before), ...initializingReplicas(shard)];
   const cancelled = lost.map((other) => stepFrom("cancelled", other));
-  return { shard: forcePrimary(shard, copy, to), steps: [step, ...cancelled] };
+  return { shard: forcePrimary(withKnownTerm(shard, item), copy, to), steps: [step, ...cancelled] };
+}
+
+function withKnownTerm(shard: ShardRecord, { knownTerm = 0 }: ForceDecision): ShardRecord {
+  return { ...shard, primaryTerm: Math.max(shard.primaryTerm, knownTerm) };
 }
 
 function consentMissing({ index, shard }: Subject): Rejection {

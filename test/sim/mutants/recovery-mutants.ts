@@ -1,4 +1,4 @@
-/** Bugs in restores, adoptions and advice, which the disasters of the mode `documents` must find. */
+/** Bugs in restores, adoptions and advice, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
 type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "foundBy">;

@@ -98,7 +98,10 @@ const assignment: Arbitrary<Assignment> = fc.oneof(
   fc.record({ action: literal("relocate"), ...copyOnNode }),
   fc.record({ action: literal("swapPrimary"), ...slotRef }),
   fc.record({ action: literal("cancel"), ...slotRef }),
-  fields({ action: literal("stalePrimary"), ...forcedCopy }, { replacesActive: flag }),
+  fields(
+    { action: literal("stalePrimary"), ...forcedCopy },
+    { replacesActive: flag, knownTerm: count },
+  ),
   fc.record({ action: literal("emptyPrimary"), ...forcedCopy }),
 );
 

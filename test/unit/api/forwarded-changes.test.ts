@@ -1,7 +1,7 @@
 /** Changes that a data node forwards to masters that may have replaced its own. */
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 
-import { nodeClusterField, nodeVersionField } from "../../../src/api/request-origin.js";
+import { clientAddressField, nodeClusterField, nodeVersionField } from "../../../src/api/request-origin.js";
 import { HttpHarness } from "../../support/api/http-harness.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 
@@ -14,8 +14,9 @@ beforeEach(async () => {
   harness.controlPlane.accept(nodeRegister("e1", { engineKind: "sqlite-1" }));
 });
 
-const own = { [nodeClusterField]: "cluster-uuid", [nodeVersionField]: "1" };
-const unbound = { [nodeVersionField]: "0" };
+const older = { [clientAddressField]: "127.0.0.1:1" };
+const own = { ...older, [nodeClusterField]: "cluster-uuid", [nodeVersionField]: "1" };
+const unbound = { ...older, [nodeVersionField]: "0" };
 const nothing = (): void => undefined;
 
 function reportDangling(): void {
@@ -29,6 +30,7 @@ it.each<readonly [string, number, Record<string, string>, () => void]>([
   ["a node of another cluster", 503, { ...own, [nodeClusterField]: "other" }, nothing],
   ["a node with a newer state", 503, { ...own, [nodeVersionField]: "500" }, nothing],
   ["a node, while only dangling indices exist", 503, own, reportDangling],
+  ["a node of release 0.6, while only dangling indices exist", 503, older, reportDangling],
   ["a client, while only dangling indices exist", 200, {}, reportDangling],
   [
     "a node, while dangling and other indices exist",

@@ -15,6 +15,7 @@ import {
 import type { Response, Target } from "../../../src/node-library/replication/messages.js";
 import { ReadQueue } from "../../../src/node-library/replication/read-queue.js";
 import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
+import type { Router } from "../../../src/node-library/routing/router.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 import { settledProbe, VirtualClock } from "../../support/virtual-clock.js";
@@ -25,6 +26,17 @@ const query = Buffer.from("all");
 function targetsOn({ copies, nodeId }: LibraryNode): Target[] {
   return copies.map(({ record }) => targetOf({ engine: { kind: "memory-1" } }, record, nodeId));
 }
+
+it("a large write on a slow disk outlasts its time limit, and a small one does not", async () => {
+  const shard = await ScriptedShard.open(1);
+  shard.primary.diskMsMin = 3000;
+  const resultOf = async (bytes: number): Promise<unknown> => {
+    const operation = { action: "index", id: `${bytes}`, source: Buffer.alloc(bytes) } as const;
+    const router = shard.client as Router;
+    return (await shard.resultOf(router.write("books", [operation], 1000)))[0]?.result;
+  };
+  expect([await resultOf(1_000_000), await resultOf(1)]).toEqual(["created", "unknown"]);
+});
 
 describe("a primary whose disk hangs", () => {
   it.each([

@@ -382,3 +382,15 @@ describe("the command that retries failed shard allocations", () => {
     expect(cluster.copy("logs", 0)).toMatchObject({ failedAttempts: 0 });
   });
 });
+
+it.each(["stalePrimary", "emptyPrimary"] as const)(
+  "the action %s outranks a reported copy with a higher term, only after the upgrade",
+  (action) => {
+    const cluster = lost();
+    const command = cluster.assignCommand("logs", force(action, { knownTerm: 3_000_000 }));
+    expect(cluster.apply(command).result.ok).toBe(false);
+    cluster.upgrade();
+    cluster.ok(command);
+    expect(cluster.shard("logs").primaryTerm).toBe(3_000_001);
+  },
+);

@@ -5,6 +5,7 @@ import { firstNumberOf } from "../../../../src/base/unused-numbers.js";
 import type { ArrivedNode } from "../../../../src/data-nodes/restore/restored-cluster.js";
 import { publicUuidOf } from "../../../../src/state/model/adopted-cluster.js";
 import { type ClusterState, primaryOf } from "../../../../src/state/model/model.js";
+import type { LibraryNode } from "../../../support/node-library/library-node.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import { chance, pick } from "../../seeded.js";
 import { runFault } from "../faults.js";
@@ -53,15 +54,25 @@ export async function restoreBeforeNodes(stage: Stage): Promise<void> {
   checkFields(stage, fields);
 }
 
-/** One node has received the last writes alone, and returns only after the restore. */
+/**
+ * The node with the most replicas receives the last writes alone, and returns only after the
+ * restore. A second restore must keep its copies, too.
+ */
 export async function restoreBeforeNewestNode(stage: Stage): Promise<void> {
-  const { scene } = stage;
+  const { scene, random } = stage;
   await settle(stage);
   const { state } = scene;
-  const last = await stopNodesInTurn(stage);
+  const replicasOn = ({ copies }: LibraryNode): number =>
+    copies.filter(({ record }) => record.role === "replica").length;
+  const [last, ...others] = scene.nodes.toSorted((a, b) => replicasOn(b) - replicasOn(a));
+  for (const node of others) node.crash("process");
+  await scene.wait(30_000);
+  last?.crash("process");
+  for (const node of others) scene.start(node);
   await restore(stage, state);
   await settle(stage);
-  scene.start(last);
+  if (last !== undefined) scene.start(last);
+  if (chance(random, 0.4)) await restoreBackup(stage);
 }
 
 async function restore(stage: Stage, saved: ClusterState): Promise<void> {
