@@ -58,6 +58,8 @@ export function mayHaveOwnWrites(
 ): boolean {
   if (best === undefined) return true;
   if (copy === best || copy.logPosition === 0) return false;
+  // Two adoptions that know nothing of each other can choose the same term.
+  if (copy.isPrimary && best.isPrimary && copy.primaryTerm === best.primaryTerm) return true;
   const isPrefix =
     copy.logTerm !== undefined && copy.logTerm === best.logTerm && compareLogEnds(copy, best) <= 0;
   return !isPrefix && (complete === undefined || isFromBeforeRestore(copy, best.primaryTerm));

@@ -42,6 +42,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "index close a", output: /^closed index a/ },
   { line: "index open a", output: /^opened index a/ },
   { line: "index adopt c --shards 1", output: /no data node reports a dangling/, exit: refused },
+  { line: "index adopt --all --dry-run", output: /They have no dangling index/ },
   {
     line: "index discard c --accept-data-loss",
     output: /no data node holds dangling shards/,
@@ -71,6 +72,7 @@ export const liveCommands: readonly LiveCommand[] = [
     output: /primary is not unassigned/,
     exit: refused,
   })),
+  { line: "shard promote-remaining n9 --dry-run", output: /^no shard waits for a primary/ },
   { line: "shard retry", output: /^retrying the failed copies of 0 shards/ },
   {
     line: "plan --set cluster.routing.allocation.enable=all",

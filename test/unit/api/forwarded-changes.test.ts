@@ -1,7 +1,11 @@
 /** Changes that a data node forwards to masters that may have replaced its own. */
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 
-import { clientAddressField, nodeClusterField, nodeVersionField } from "../../../src/api/request-origin.js";
+import {
+  clientAddressField,
+  nodeClusterField,
+  nodeVersionField,
+} from "../../../src/api/request-origin.js";
 import { HttpHarness } from "../../support/api/http-harness.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 

@@ -72,6 +72,7 @@ describe("the choice among the copies of a shard", () => {
 
   it.each<readonly [string, number, Partial<HeldCopy>, boolean]>([
     ["lags behind the primary", 1, { logPosition: 5 }, false],
+    ["is another primary of the same term", 1, { isPrimary: true, logPosition: 5 }, true],
     ["has missed a promotion", 2, { logPosition: 20 }, false],
     ["has missed a restore", limits.restoredTermGapCount + 1, { logPosition: 20 }, true],
     ["has missed a restore, but is empty", limits.restoredTermGapCount, { logPosition: 0 }, false],
