@@ -2,8 +2,7 @@
  * All simulated data nodes: those with all capabilities, and those like the Go node. Checks that in
  * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
-import type { CallResult, DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
-import type { NodeResponse } from "../../src/data-nodes/requests/data-node.js";
+import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
 import type { StoredDocument } from "../../src/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
@@ -132,15 +131,10 @@ export class DataNodes {
     const client = createNetworkDataNodeClient(address, { network, clock: loop.clock });
     const { coverage } = this.#deps;
     return {
-      getNodeStats: (options, limits): Promise<CallResult<NodeResponse>> =>
-        client.getNodeStats(options, limits),
-      getShardPhase: (shard, limits) => client.getShardPhase(shard, limits),
+      ...client,
       send: (order, authority, limits) => {
         coverage.count(`order: ${order.kind}`);
         return client.send(order, authority, limits);
-      },
-      close: () => {
-        client.close();
       },
     };
   }

@@ -69,7 +69,8 @@ export class ThreadPool {
   #addThread(): Thread {
     const { connectionsCountMax, onClosed } = this.#options;
     const deps: ThreadDeps = {
-      connectionsCountMax: () => Math.ceil(connectionsCountMax() / this.#threads.length),
+      connectionsCountMax: () =>
+        Math.max(1, Math.floor(connectionsCountMax() / this.#threads.length)),
       onSurplus: (thread, path) => {
         const report = (): void => {
           onClosed(path);

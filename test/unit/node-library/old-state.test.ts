@@ -29,7 +29,11 @@ class Node {
     });
     const tryEach = (): Promise<object> =>
       this.isCut ? Promise.reject(new Error("no master")) : Promise.resolve(this.plane.state);
-    this.barrier = new StateBarrier({ watch: this.watch, masters: { tryEach } } as never);
+    this.barrier = new StateBarrier({
+      watch: this.watch,
+      fence: { record: { clusterUuid: "" } },
+      masters: { tryEach },
+    } as never);
     this.names = new IndexNames({ view: this.watch.view, barrier: this.barrier });
     this.plane.accept(indexCreate("books"));
     this.watch.follow(this.#snapshots, silentLogger, stopping.signal).catch(expect.unreachable);
