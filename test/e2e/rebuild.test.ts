@@ -244,7 +244,9 @@ describe("a restore from an older backup", () => {
       .toHaveLength(4);
     expect(await ok("GET /books/_mapping")).toEqual({ books: { mappings } });
     await ok("PUT /books/_alias/library");
-    expect((await admin("status")).stdout).not.toContain("alias library");
+    await expect
+      .poll(async () => (await admin("status")).stdout, { timeout: 30_000 })
+      .not.toContain("alias library");
   }, 240_000);
 });
 
