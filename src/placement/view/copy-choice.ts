@@ -34,9 +34,11 @@ export function chooseCopy<Copy extends HeldCopy>(
   const [primary, rival] = usable.filter(
     (copy) => copy.isPrimary && copy.primaryTerm === term && copy.phase !== "initializing",
   );
-  // A primary syncs a write before it sends it. So if it lacks one, its disk was reset.
+  // A primary syncs a write before it sends it. So if it lacks one after a restart, its disk was
+  // reset. While it accepts writes, its report can be older than that of a replica.
   const isReset =
     primary !== undefined &&
+    (primary.shardVersion ?? 0) === 0 &&
     usable.some((other) => other.logTerm === term && compareLogEnds(other, primary) > 0);
   if (primary === undefined || rival !== undefined || isReset) {
     return { ranked: usable, term, complete: undefined };

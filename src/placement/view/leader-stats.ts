@@ -97,6 +97,8 @@ export interface NodeReportedCopy {
   readonly docsCount: number;
   /** Reason why the copy cannot be used, or empty if it can. */
   readonly failure: string;
+  /** 0 from a restart of the node until the leader updates the copy. */
+  readonly shardVersion?: number;
 }
 
 /** A master or data node that a data node cannot call. */

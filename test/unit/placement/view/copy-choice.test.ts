@@ -62,7 +62,12 @@ describe("the choice among the copies of a shard", () => {
       undefined,
     ],
     [
-      "no primary that lacks a write of its term",
+      "a running primary whose replica has reported later",
+      [copy("a", { isPrimary: true, shardVersion: 9 }), copy("b", { logPosition: 11 })],
+      "a",
+    ],
+    [
+      "no restarted primary that lacks a write of its term",
       [copy("a", { isPrimary: true }), copy("b", { logPosition: 11 })],
       undefined,
     ],
