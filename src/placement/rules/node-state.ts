@@ -137,14 +137,21 @@ export function decideCapabilities({ copy, shard, node, view }: NodeQuestion): D
 export function decideNodeVersion({ copy, shard, node, view }: NodeQuestion): Decision {
   if (copy.role === "primary" && copy.state === "UNASSIGNED") return yes;
   const source = view.state.nodes.get(primaryOf(shard)?.nodeId ?? "");
-  if (source === undefined || !isOlder(node.attributes, source.attributes)) return yes;
+  if (source === undefined || !mayBeUnreadable(source, node)) return yes;
   const from = `${source.nodeId} has the primary and version ${source.attributes.version}`;
   const to = `${node.nodeId} has the older version ${node.attributes.version}`;
   return { verdict: "no", code: "node_version", text: `${from}, but ${to}` };
 }
 
 export function canSendTo(sender: NodeRecord, receiver: NodeRecord): boolean {
-  return hasCapability(sender, "peer_recovery") && !isOlder(receiver.attributes, sender.attributes);
+  return hasCapability(sender, "peer_recovery") && !mayBeUnreadable(sender, receiver);
+}
+
+/** All releases of `quidditch-node` with this engine exchange copies, so a node can go back. */
+const stableEngineKind = "sqlite-1";
+
+function mayBeUnreadable(sender: NodeRecord, receiver: NodeRecord): boolean {
+  return sender.engineKind !== stableEngineKind && isOlder(receiver.attributes, sender.attributes);
 }
 
 /** True if `a` has an older version than `b`, and both are semantic versions. */
