@@ -4,6 +4,7 @@
  * copies. After the adoption, its documents count as acknowledged.
  */
 import type { ShardRecord } from "../../src/node-library/copies/controlled-copy.js";
+import { limits as stateLimits } from "../../src/state/limits.js";
 import type { NodeRecord } from "../../src/state/model/model.js";
 import type { AdoptIndexRequest } from "../../src/generated/quidditch/master/AdoptIndexRequest.js";
 import type { DiscardIndexRequest } from "../../src/generated/quidditch/master/DiscardIndexRequest.js";
@@ -106,7 +107,9 @@ export class LostIndices {
   #leave(shard: number): void {
     const { nodes } = this.#deps;
     const first = this.#random.below(nodes.capableCount);
-    const newest = copyOf(shard, { term: 4, count: documentsCount });
+    // The older copy of shard 0 has missed a restore, so it stays dangling after the adoption.
+    const term = shard === 0 ? 4 + stateLimits.restoredTermGapCount : 4;
+    const newest = copyOf(shard, { term, count: documentsCount });
     this.#put(nodes.capableIds[first] ?? "", newest);
     if (nodes.capableCount === 1 || this.#random.below(3) === 0) return;
     const other = nodes.capableIds[(first + 1) % nodes.capableCount] ?? "";

@@ -1,5 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
+import {
+  canSendTo,
+  decideNodeVersion,
+  isOlder,
+} from "../../../../src/placement/rules/node-state.js";
+import type { NodeRecord } from "../../../../src/state/model/model.js";
 import {
   nodeQuestion,
   registerCommand,
@@ -82,4 +87,18 @@ describe("the placement rule for software versions", () => {
     expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 0 })))).toBe("yes");
     expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
   });
+});
+
+function engineNode(version: string, engineKind: string | undefined): NodeRecord {
+  const node: unknown = { capabilities: ["peer_recovery"], attributes: { version }, engineKind };
+  return node as NodeRecord;
+}
+
+it.each([
+  ["sqlite-1", true],
+  ["other-1", false],
+  [undefined, false],
+])("a node with the engine %s sends a copy to an older node: %s", (kind, expected) => {
+  const [older, newer] = [engineNode("0.6.0", kind), engineNode("0.7.0", kind)];
+  expect([canSendTo(older, newer), canSendTo(newer, older)]).toEqual([true, expected]);
 });
