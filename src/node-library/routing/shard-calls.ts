@@ -90,7 +90,7 @@ export class ShardCalls {
 
   /**
    * The primary may never respond. So the call is cancelled if another copy becomes primary, or if
-   * the time is over and the shard has no primary.
+   * the time limit has passed and the shard has no primary.
    */
   async call<Name extends Method>(
     primary: PrimaryPlace,
