@@ -34,6 +34,12 @@ export interface PlannedStats {
   readonly stage: DiskStage | undefined;
 }
 
+export interface UnreadRecord {
+  readonly indexName: string;
+  readonly shardsCount: number;
+  readonly version: number;
+}
+
 export interface AppliedReport {
   readonly held: HeldShards;
   /** Keys of shards that need a check. */
@@ -58,6 +64,8 @@ export class NodeTracker {
   heldEpoch = 0;
   /** True if the last report was requested without the cluster and the epoch of this leader. */
   isUnbound = false;
+  /** By index UUID: the records that can have changes which a restore has lost (late-records.ts). */
+  readonly unreadRecords: Map<string, UnreadRecord> = new Map<string, UnreadRecord>();
   /** Latest CPU usage and request rates, or undefined if the node reports none. */
   lastCpuLoad: NodeCpuLoad | undefined;
   lastSeenWallMs: number | undefined;

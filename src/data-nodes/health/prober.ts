@@ -22,7 +22,7 @@ import { limits } from "../limits.js";
 import { observe, type Sign } from "./liveness.js";
 import type { NodeChecks } from "./node-checks.js";
 import type { NodeTracker } from "./node-tracker.js";
-import { NewerRecords } from "../restore/newer-records.js";
+import { LateRecords } from "../restore/late-records.js";
 import type { Session } from "../session.js";
 import { TimeQueue } from "../../placement/view/time-queue.js";
 
@@ -35,7 +35,7 @@ export class Prober {
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
   readonly #times: ProbeTimes;
   readonly #coordinationCalls: CoordinationCalls;
-  readonly #newerRecords: NewerRecords;
+  readonly #lateRecords: LateRecords;
   #timer: TimerHandle | undefined;
   #timerAtMs = Infinity;
   #ranAtMs: number;
@@ -50,7 +50,7 @@ export class Prober {
     this.#session = session;
     this.#checks = checks;
     this.#coordinationCalls = new CoordinationCalls(session);
-    this.#newerRecords = new NewerRecords(session);
+    this.#lateRecords = new LateRecords(session);
     this.#times = new ProbeTimes(session.trackers);
     this.#ranAtMs = session.clock.monotonicMs();
     this.#rotateAtMs = this.#ranAtMs + limits.rotationMs;
@@ -65,7 +65,7 @@ export class Prober {
     this.#lateMs = Math.max(lateMs, 0.9 * this.#lateMs);
     this.#times.pollGapMs = this.#pollGapMs();
     this.#rotateReports(nowMs);
-    this.#newerRecords.tick();
+    this.#lateRecords.tick();
   }
 
   note(tracker: NodeTracker): void {
@@ -276,9 +276,16 @@ export class Prober {
       hasCapability(tracker.record, "peer_recovery") &&
       epoch >= this.#leadership.epoch;
     const report = { shards, requestedAtVersion, isBinding };
+    const hasReturned = tracker.held === undefined;
     const { held, changed, resized } = tracker.applyReport(report, epoch, nowMs);
     for (const key of changed) internNames(view, held.of(key));
-    for (const key of hasEngine ? changed : []) this.#newerRecords.note(tracker, held.of(key));
+    if (hasEngine) {
+      this.#lateRecords.note(
+        tracker,
+        changed.flatMap((key) => held.of(key)),
+        hasReturned,
+      );
+    }
     this.#checks.noteReport(held, [...changed, ...resized]);
   }
 

@@ -51,6 +51,8 @@ export interface NodeContext {
   readonly isFullOfDeleted: () => boolean;
   /** Returns true if this leader has requested the copy, and it ended before it started. */
   readonly wasAbandoned: (allocationId: string) => boolean;
+  /** Returns true if the node must keep its record of the index until the leader has read it. */
+  readonly hasUnreadRecord: (indexUuid: string) => boolean;
 }
 
 export type ShardDisposition =

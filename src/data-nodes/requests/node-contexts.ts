@@ -70,6 +70,7 @@ export class NodeContexts {
         ),
       isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
       wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
+      hasUnreadRecord: (indexUuid) => tracker.unreadRecords.has(indexUuid),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
     };
   }

@@ -300,6 +300,8 @@ function createIfPossible(
   // Copies of deleted indices keep the node at its shard limit, so the request waits until a newer
   // report shows that they are gone.
   if (context.isFullOfDeleted()) return { stale: true };
+  const storesRecord =
+    context.node.engineKind !== undefined && !context.hasUnreadRecord(index.uuid);
   const shardRequest: CreateCopyRequest = {
     kind: "create",
     nodeId: copy.nodeId,
@@ -316,20 +318,21 @@ function createIfPossible(
     settings: index.settings.custom,
     from,
     shardVersion: shard.version,
-    storedIndex: context.node.engineKind === undefined ? undefined : { index },
+    storedIndex: storesRecord ? { index } : undefined,
   };
   return { shardRequest };
 }
 
-/** A copy keeps a record that is newer than the state. See restore/newer-records.ts. */
+/** A copy keeps a record that is newer than the state. See restore/late-records.ts. */
 function recordIfNeeded(
-  { node }: NodeContext,
+  { node, hasUnreadRecord }: NodeContext,
   entry: ReportedShard,
   { index, deletedAtMs }: StoredIndex,
 ): StoreIndexRequest | undefined {
   if (entry.indexVersion === undefined || entry.failure !== "") return undefined;
   const storedIndex = { index, deletedAtMs };
   if (entry.indexVersion >= storedVersionOf(storedIndex)) return undefined;
+  if (hasUnreadRecord(index.uuid)) return undefined;
   const { shard, allocationId, primaryTerm } = entry;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard };
   return { kind: "record", nodeId: node.nodeId, ...ref, allocationId, primaryTerm, storedIndex };

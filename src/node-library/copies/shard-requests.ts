@@ -316,6 +316,8 @@ async function applyUpdate(
 ): Promise<void> {
   const role = request.is_primary ? "primary" : "replica";
   const hasServed = hasServedInTerm(copy, order.primary_term);
+  // The version 0 shows that the log has not grown since a restart, so a longer one means a reset.
+  const isIdle = copy.obeyedVersion === 0 && copy.logEnd !== undefined;
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
   if (copy.indexFile !== undefined && request.keeps_role !== true) await notePeers(copy, request);
@@ -324,7 +326,7 @@ async function applyUpdate(
     { role: storedRole, primaryTerm: order.primary_term },
     request.shard_version,
   );
-  copy.obeyedVersion = request.shard_version;
+  copy.obeyedVersion = isIdle && request.keeps_role === true ? 0 : request.shard_version;
   copy.writeBlocked = request.write_block ?? copy.writeBlocked;
   if (role === "replica") return;
   // A copy that has finished its recovery may still wait for the masters to accept its start.

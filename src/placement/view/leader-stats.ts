@@ -97,7 +97,7 @@ export interface NodeReportedCopy {
   readonly docsCount: number;
   /** Reason why the copy cannot be used, or empty if it can. */
   readonly failure: string;
-  /** 0 from a restart of the node until the leader updates the copy. */
+  /** 0 from a restart of the node until the leader gives the copy a role. */
   readonly shardVersion?: number;
 }
 

@@ -61,6 +61,20 @@ const bugs: readonly Bug[] = [
     replace: "{ ...index, version }",
     foundBy: "mapping",
   },
+  {
+    name: "changed-index-loses-late-fields",
+    file: "data-nodes/restore/late-records.ts",
+    find: "hasReturned && mayPrecedeRestore(version, index)",
+    replace: "false",
+    foundBy: "mapping",
+  },
+  {
+    name: "block-hides-a-reset-primary",
+    file: "node-library/copies/shard-requests.ts",
+    find: "isIdle && request.keeps_role === true",
+    replace: "false",
+    foundBy: "lost",
+  },
 ];
 
 export const recoveryMutants: readonly Mutant[] = bugs.map((bug) => ({

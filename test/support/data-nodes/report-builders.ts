@@ -125,5 +125,6 @@ export function nodeContextOf(
     isIdle: (allocationId) => options.idleIds?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
     wasAbandoned: () => false,
+    hasUnreadRecord: () => false,
   };
 }

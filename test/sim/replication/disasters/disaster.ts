@@ -13,6 +13,7 @@ import { idsOf, Ledger } from "./ledger.js";
 import {
   eraseMasters,
   eraseMastersAndStopNewestNode,
+  oldDiskWithoutMasters,
   restoreBackup,
   restoreBeforeNewestNode,
   restoreBeforeNodes,
@@ -56,6 +57,7 @@ const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>
   unmountDisk,
   emptyDisk,
   oldDisk,
+  oldDiskWithoutMasters,
   useNewIndex,
   mapField,
   deleteIndex,

@@ -9,9 +9,11 @@ export function useNewIndex({ writer }: Stage): Promise<void> {
 }
 
 export async function mapField(stage: Stage): Promise<void> {
-  const { scene, random } = stage;
-  const { name } = anyIndex(stage) ?? {};
-  if (name === undefined) return;
+  const index = anyIndex(stage);
+  if (index !== undefined) await mapFieldOf(stage, index.name);
+}
+
+export async function mapFieldOf({ scene, random }: Stage, name: string): Promise<void> {
   const field = `field${random.uint32()}x`;
   const mapping = JSON.stringify({ properties: { [field]: { type: "long" } } });
   scene.note(`${name} gets ${field}`);

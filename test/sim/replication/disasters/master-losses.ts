@@ -10,9 +10,9 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 import { chance, pick } from "../../seeded.js";
 import { runFault } from "../faults.js";
 import type { DiskCopy } from "./disks.js";
-import { mapField } from "./index-changes.js";
+import { mapField, mapFieldOf } from "./index-changes.js";
 import { agrees, has, idsOf } from "./ledger.js";
-import { returnNodes, stopNodesInTurn } from "./node-losses.js";
+import { resetDisk, returnNodes, stopNodesInTurn } from "./node-losses.js";
 import { admin, settle, type Stage } from "./stage.js";
 
 export function takeBackup({ scene, backups }: Stage): Promise<void> {
@@ -38,9 +38,9 @@ export async function revive(stage: Stage): Promise<void> {
   await restore(stage, state);
 }
 
-/** All nodes that have a newer mapping return only after the restore. */
+/** All nodes that have a newer mapping return only after the restore, and after other changes. */
 export async function restoreBeforeNodes(stage: Stage): Promise<void> {
-  const { scene } = stage;
+  const { scene, random } = stage;
   await settle(stage);
   const { state } = scene;
   await mapField(stage);
@@ -49,6 +49,9 @@ export async function restoreBeforeNodes(stage: Stage): Promise<void> {
   const running = scene.nodes.filter(({ isUp }) => isUp);
   for (const node of running) node.crash("power");
   await restore(stage, state);
+  for (const name of chance(random, 0.5) ? [...scene.state.indices.keys()].sort() : []) {
+    await mapFieldOf(stage, name);
+  }
   for (const node of running) scene.start(node);
   await settle(stage);
   checkFields(stage, fields);
@@ -119,11 +122,27 @@ export async function eraseMastersAndStopNewestNode(stage: Stage): Promise<void>
   await eraseMasters(stage);
 }
 
-/** New masters start without data. Their leader can change while they take over the cluster. */
+/** The machine of a data node returns to an old image at the moment when the masters lose data. */
+export async function oldDiskWithoutMasters(stage: Stage): Promise<void> {
+  const { writer, disks, random, backups } = stage;
+  await settle(stage);
+  if (!disks.isWhole) return;
+  await writer.paused(async () => {
+    resetDisk(stage);
+    await (chance(random, 0.5) ? restore(stage, pick(random, backups)) : replaceMasters(stage));
+    await settle(stage);
+  });
+}
+
 export async function eraseMasters(stage: Stage): Promise<void> {
+  await settle(stage);
+  await replaceMasters(stage);
+}
+
+/** New masters start without data. Their leader can change while they take over the cluster. */
+async function replaceMasters(stage: Stage): Promise<void> {
   const { scene, writer, random } = stage;
   const { plane } = scene.cluster;
-  await settle(stage);
   if (stage.disks.copies.length === 0) return;
   const lost = scene.state;
   plane.loseAllMembers();

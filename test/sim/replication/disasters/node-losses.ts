@@ -58,16 +58,11 @@ export async function emptyDisk(stage: Stage): Promise<void> {
  * all nodes. Without a write in between, the old copies are promoted, or another node restarts.
  */
 export async function oldDisk(stage: Stage): Promise<void> {
-  const { scene, disks, ledger, writer, random } = stage;
+  const { scene, disks, writer, random } = stage;
   await settle(stage);
   if (!disks.isWhole) return;
-  const node = pick(random, disks.imagedNodes);
-  scene.coverage.count("old disk");
-  scene.hasOldDisk = true;
   await writer.paused(async () => {
-    ledger.destroy(() => {
-      disks.resetToImage(node);
-    });
+    const node = resetDisk(stage);
     if (chance(random, 0.5)) await promoteReplicasOn(scene, node);
     await settle(stage);
     const other = pick(random, scene.nodes);
@@ -75,6 +70,17 @@ export async function oldDisk(stage: Stage): Promise<void> {
     await settle(stage);
     scene.start(other);
   });
+}
+
+/** Returns the node. No write may be in progress. */
+export function resetDisk({ scene, disks, ledger, random }: Stage): LibraryNode {
+  const node = pick(random, disks.imagedNodes);
+  scene.coverage.count("old disk");
+  scene.hasOldDisk = true;
+  ledger.destroy(() => {
+    disks.resetToImage(node);
+  });
+  return node;
 }
 
 async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise<void> {

@@ -24,7 +24,7 @@ export class Writer {
   readonly #clusterUuid: string;
   #view: ClusterState;
   #writing: Promise<void> = Promise.resolve();
-  #isPaused = false;
+  #pausesCount = 0;
   #requestsCount = 0;
 
   constructor(scene: Scene, ledger: Ledger, random: Random) {
@@ -44,17 +44,17 @@ export class Writer {
 
   async runWhile(holds: () => boolean): Promise<void> {
     while (holds()) {
-      if (!this.#isPaused) await (this.#writing = this.#write());
+      if (this.#pausesCount === 0) await (this.#writing = this.#write());
       await this.#scene.wait(exponential(this.#random, writeEveryMs));
     }
   }
 
   /** No write is acknowledged during the work. */
   async paused<Result>(work: () => Promise<Result> | Result): Promise<Result> {
-    this.#isPaused = true;
+    this.#pausesCount += 1;
     await this.#writing;
     const result = await work();
-    this.#isPaused = false;
+    this.#pausesCount -= 1;
     return result;
   }
 
