@@ -54,9 +54,11 @@ export function commandLine(
   return parts.map((part, at) => `${part}${words[at] ?? ""}`).join("");
 }
 
-/** Appends a name to a command. Node IDs and UUIDs can begin with a hyphen, like a flag. */
-export function commandFor(command: string, name: string): string {
-  return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
+/** Appends a name and flags to a command. Node IDs and UUIDs can begin with a hyphen, like a flag. */
+export function commandFor(command: string, name: string, flags = ""): string {
+  const word = shellWord(name);
+  const rest = name.startsWith("-") ? [flags, "--", word] : [word, flags];
+  return [command, ...rest.filter((part) => part !== "")].join(" ");
 }
 
 /** Encloses a command in single quotes, or in backticks if one of its words is quoted. */

@@ -3,7 +3,7 @@
  * for example after an old backup was restored.
  */
 import { type Finding, newFinding } from "../../base/finding.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import { type ClusterState, hasCapability } from "../../state/model/model.js";
 import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
@@ -131,15 +131,10 @@ function storesRecords({ nodes }: ClusterState, name: string): boolean {
   );
 }
 
-/** A UUID can begin with a hyphen, like a flag. */
 function discardCommand(index: string): string {
-  return index.startsWith("-")
-    ? commandLine`index discard --accept-data-loss -- ${index}`
-    : commandLine`index discard ${index} --accept-data-loss`;
+  return commandFor("index discard", index, "--accept-data-loss");
 }
 
 function renamingCommand(uuid: string): string {
-  return uuid.startsWith("-")
-    ? commandLine`index adopt --as NAME -- ${uuid}`
-    : commandLine`index adopt ${uuid} --as NAME`;
+  return commandFor("index adopt", uuid, "--as NAME");
 }

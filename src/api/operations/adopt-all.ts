@@ -12,7 +12,7 @@
  */
 import { MasterError, rejectionError, throwIfRejected } from "../../base/errors.js";
 import { compareStrings } from "../../base/sorted.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor } from "../../base/text.js";
 import type { FoundIndex__Output as FoundIndex } from "../../generated/quidditch/master/FoundIndex.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
@@ -23,7 +23,7 @@ import type { ClusterState } from "../../state/model/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
 import { adoptedIndicesPerPageCount, parallelCallsCountMax } from "../limits.js";
 import { Slicer } from "../slicer.js";
-import { listed, timeText } from "../words.js";
+import { timeText } from "../words.js";
 import { doubtError, doubtWarning, planShards, restoredFields } from "./adoption-plan.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { absentHoldersOf, preview } from "./dangling-indices.js";
@@ -110,7 +110,7 @@ async function planPage(request: Request, deps: AllocationDeps): Promise<Plan> {
   const page = remaining.slice(0, adoptedIndicesPerPageCount);
   const facts = new Map<DanglingIndex, IndexFacts>();
   await forEachLimited(page, parallelCallsCountMax, async ({ index }) => {
-    facts.set(index, await indexFactsOf(index.copies, deps.leaderQueries));
+    facts.set(index, await indexFactsOf(index, deps.leaderQueries));
   });
   const slicer = new Slicer(deps.clock);
   const planner = new IndexPlanner({ request, survey, before, deps });
@@ -149,18 +149,14 @@ class IndexPlanner {
 
   plan({ name: reportedName, uuid, copies }: DanglingIndex, facts: IndexFacts): Entry {
     const { request, survey, before, deps } = this.#input;
-    const { stored, silentNodeIds } = facts;
+    const { stored } = facts;
     const name = stored?.index.name ?? reportedName;
     const other = (outcome: FoundIndex["outcome"], warnings: string[]): Entry => ({
       found: { ...noIndex, index_name: name, index_uuid: uuid, outcome, warnings },
     });
     const skipped = (why: string, remedy: string): Entry =>
       other("OUTCOME_SKIPPED", [`${why}; to adopt it: \`quidditch-admin ${remedy}\``]);
-    if (silentNodeIds.length > 0) {
-      const text = `${listed(silentNodeIds)} stopped responding; repeat the command`;
-      throw new MasterError("wrong_state", text, { index: name });
-    }
-    const adopt = adoptCommand(uuid === "" ? name : uuid);
+    const adopt = (flags: string): string => commandFor("index adopt", uuid || name, flags);
     if (stored === undefined) {
       return skipped(`no copy of [${name}] has the record of the index`, adopt("--shards N"));
     }
@@ -221,16 +217,3 @@ class IndexPlanner {
 }
 
 const noIndex = { shards_count: 0, replicas_count: 0, docs_count: 0, aliases: [] };
-
-/** A UUID can begin with a hyphen, like a flag. */
-function adoptCommand(index: string): (flags: string) => string {
-  return (flags) =>
-    [
-      "index adopt",
-      ...(index.startsWith("-")
-        ? [flags, commandLine`-- ${index}`]
-        : [commandLine`${index}`, flags]),
-    ]
-      .filter(Boolean)
-      .join(" ");
-}

@@ -25,7 +25,7 @@ import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type { CallContext } from "../call-context.js";
 import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
 import { runInSlicesIfLong } from "../slicer.js";
-import { listed, shardText, timeText } from "../words.js";
+import { shardText, timeText } from "../words.js";
 import {
   afterGap,
   doubtError,
@@ -231,11 +231,7 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
   }
   const requested = { ...given, uuid: given.uuid || uuidOf(given, sources) };
   const copies = reportedCopiesOf(requested, sources);
-  const { stored, peersOf, silentNodeIds } = await indexFactsOf(copies, sources.leaderQueries);
-  if (silentNodeIds.length > 0) {
-    const text = `${listed(silentNodeIds)} stopped responding; repeat the command`;
-    throw new MasterError("wrong_state", text, { index: name });
-  }
+  const { stored, peersOf } = await indexFactsOf({ name, copies }, sources.leaderQueries);
   if (newName !== name) requireRenamable(name, copies, sources.state);
   const uuid = requested.uuid || sources.newId();
   const warnings = recordWarnings(name, stored, copies);

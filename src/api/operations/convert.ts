@@ -7,6 +7,7 @@ import {
   type Capability,
   type ClusterState,
   type FieldMapping,
+  capabilityNames,
   type IndexRecord,
   isActive,
   type NodeRecord,
@@ -328,15 +329,6 @@ export function toAttributes(attributes: NodeAttributes__Output | null): NodeAtt
     labels: attributes?.labels ?? {},
   };
 }
-
-export const capabilityNames: readonly Capability[] = [
-  "peer_recovery",
-  "fencing",
-  "tls",
-  "empty_replicas",
-  "index_uuids",
-  "index_records",
-];
 
 export function toCapabilities(names: readonly string[]): Capability[] {
   return capabilityNames.filter((known) => names.includes(known)).sort();

@@ -1,5 +1,6 @@
 /** Reads from data nodes, for the handlers that adopt, compare and delete copies. */
 import { counted } from "../../base/counted.js";
+import { MasterError } from "../../base/errors.js";
 import { shortened } from "../../base/text.js";
 import type { CopyComparison, LeaderQueries } from "../../data-nodes/controller.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
@@ -9,6 +10,7 @@ import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import { activePrimary } from "../../state/indices/shard-copies.js";
 import type { ClusterState, ShardRef } from "../../state/model/model.js";
 import { nodeCallMs, parallelCallsCountMax } from "../limits.js";
+import { listed } from "../words.js";
 
 type Queries = Pick<LeaderQueries, "clientOf">;
 
@@ -51,12 +53,11 @@ export interface IndexFacts {
   readonly stored: StoredIndex | undefined;
   /** The nodes that had the other copies of the shard, as far as this copy knows. */
   readonly peersOf: (copy: ShardHolding) => readonly string[];
-  /** Nodes that store records, but have not responded. */
-  readonly silentNodeIds: readonly string[];
 }
 
+/** @throws MasterError if a node that stores records does not respond. */
 export async function indexFactsOf(
-  copies: readonly ShardHolding[],
+  { name, copies }: { readonly name: string; readonly copies: readonly ShardHolding[] },
   queries: Queries,
 ): Promise<IndexFacts> {
   const newestFirst = copies
@@ -83,11 +84,12 @@ export async function indexFactsOf(
   await forEachLimited(others, parallelCallsCountMax, async (nodeId) => {
     await describe(nodeId, false);
   });
-  return {
-    stored,
-    peersOf: ({ nodeId, shard }) => peers.get(nodeId)?.get(shard) ?? [],
-    silentNodeIds: nodeIds.filter((nodeId) => !peers.has(nodeId)),
-  };
+  const silentIds = nodeIds.filter((nodeId) => !peers.has(nodeId));
+  if (silentIds.length > 0) {
+    const text = `${listed(silentIds)} stopped responding; repeat the command`;
+    throw new MasterError("wrong_state", text, { index: name });
+  }
+  return { stored, peersOf: ({ nodeId, shard }) => peers.get(nodeId)?.get(shard) ?? [] };
 }
 
 const namedIdLengthMax = 64;

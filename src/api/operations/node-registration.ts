@@ -11,7 +11,7 @@ import { bareHost } from "../../base/host-port.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
-import type { ClusterState, NodeRecord } from "../../state/model/model.js";
+import { capabilityNames, type ClusterState, type NodeRecord } from "../../state/model/model.js";
 import { requireValid } from "../../state/commands.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
@@ -21,7 +21,6 @@ import { type CallContext, withLimits } from "../call-context.js";
 import type { HeartbeatForwarder, LeaderCalls } from "./leader-calls.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import {
-  capabilityNames,
   requireCount,
   requireText,
   toAttributes,

@@ -6,7 +6,7 @@
 import type { JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { ownValue } from "../../base/own-value.js";
-import { type FieldValue, type OnValue, type Treatment, visitValues } from "./fields.js";
+import { type OnValue, type Treatment, visitValues } from "./fields.js";
 import type { FieldType } from "./values.js";
 
 /** A rule without parameters is shortened to its type. */
@@ -42,11 +42,4 @@ export function visitValuesOfBody(body: Uint8Array, onValue: OnValue): void {
       : treatment;
   };
   visitValues(parseJson(text.slice(headerEnd + 1)) as JsonObject, treatmentOf, onValue);
-}
-
-/** Only for small documents. */
-export function fieldValuesOfBody(body: Uint8Array): FieldValue[] {
-  const values: FieldValue[] = [];
-  visitValuesOfBody(body, (value) => values.push(value));
-  return values;
 }

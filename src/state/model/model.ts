@@ -64,7 +64,7 @@ const nodeStatuses = ["healthy", "degraded", "unhealthy", "offline"] as const;
 export type NodeStatus = (typeof nodeStatuses)[number];
 export const nodeStatusCodec: Codec<NodeStatus> = oneOf(...nodeStatuses);
 
-const capabilities = [
+export const capabilityNames = [
   "peer_recovery",
   "fencing",
   "tls",
@@ -84,8 +84,8 @@ const capabilities = [
  * - `index_uuids`: can store copies of several indices that have the same name but different UUIDs.
  * - `index_records`: stores the record of its index with each copy, and accepts a new name for it.
  */
-export type Capability = (typeof capabilities)[number];
-export const capabilityCodec: Codec<Capability> = oneOf(...capabilities);
+export type Capability = (typeof capabilityNames)[number];
+export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);
 
 export { type DanglingShard, type ShardRef, shardRefCodec, shardRefFields } from "./shard-ref.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import type { Prepared } from "../../../src/node-library/engine.js";
-import { fieldValuesOfBody, sourceOf, textOf } from "../../../src/sqlite-node/documents/body.js";
+import { sourceOf, textOf, visitValuesOfBody } from "../../../src/sqlite-node/documents/body.js";
 import { Mapping } from "../../../src/sqlite-node/documents/mapping.js";
 import { preparerFor } from "../../../src/sqlite-node/documents/prepare.js";
 import { sourceBytesMax } from "../../../src/sqlite-node/limits.js";
@@ -38,7 +38,9 @@ describe("preparing a document for storage", () => {
     expect(textOf(body)).toBe(
       `{"a":"long","b":${JSON.stringify(properties.b)},"c":"stored"}\n${source}`,
     );
-    expect(fieldValuesOfBody(body)).toEqual([
+    const values: unknown[] = [];
+    visitValuesOfBody(body, (value) => values.push(value));
+    expect(values).toEqual([
       { name: "a", kind: "number", value: 7 },
       { name: "b", kind: "text", value: "1" },
       { name: "b.raw", kind: "keyword", value: "1" },
