@@ -2,6 +2,7 @@
 import { counted } from "../../base/counted.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import { commandLine } from "../../base/text.js";
+import type { ClusterStateResponse__Output as ClusterState } from "../../generated/quidditch/master/ClusterStateResponse.js";
 import type { RerouteAnswer__Output as Answer } from "../../generated/quidditch/master/RerouteAnswer.js";
 import {
   callBudgetMs,
@@ -9,6 +10,7 @@ import {
   type CommandContext,
   confirmed,
   show,
+  warn,
 } from "../context.js";
 import { promotedPerCallCount } from "../limits.js";
 import { orDash, renderTable, shardText, type WireShard } from "../output/table.js";
@@ -23,7 +25,15 @@ export async function promoteRemaining(
   options: PromotionOptions,
   given: CommandContext,
 ): Promise<void> {
-  const shards = await lostShards(options.nodeIds, given);
+  const request = {
+    include_nodes: true,
+    include_routing: true,
+    include_copies: true,
+    consistency: "CONSISTENCY_LINEARIZABLE",
+  } as const;
+  const state = await given.client.read("GetClusterState", request, callBudgetMs(given));
+  warn(nameWarnings(options.nodeIds, state), given);
+  const shards = lostShards(options.nodeIds, state);
   const plan = await promote(shards, { ...options, isDryRun: true }, given);
   const possible = plan.flatMap(({ is_accepted: isAccepted, shard }) =>
     isAccepted && shard ? [shard] : [],
@@ -54,17 +64,22 @@ export async function promoteRemaining(
   throw new FatalError(refusedExit, text);
 }
 
+/** An unknown name is no error, because the node can have joined after the backup. */
+function nameWarnings(nodeIds: readonly string[], state: ClusterState): string[] {
+  const holders = Object.values(state.routing_table?.indices ?? {})
+    .flatMap(({ shards }) => Object.values(shards))
+    .flatMap(({ copies }) => copies);
+  const known = new Set([...state.nodes, ...holders].map((one) => one.node_id));
+  return nodeIds
+    .filter((nodeId) => !known.has(nodeId))
+    .map(
+      (nodeId) =>
+        `the cluster knows no node ${nodeId}; check the name with 'quidditch-admin node list'`,
+    );
+}
+
 /** After a restore, the state may not know the node of a lost primary. Such a shard counts, too. */
-async function lostShards(
-  nodeIds: readonly string[],
-  context: CommandContext,
-): Promise<WireShard[]> {
-  const request = {
-    include_routing: true,
-    include_copies: true,
-    consistency: "CONSISTENCY_LINEARIZABLE",
-  } as const;
-  const state = await context.client.read("GetClusterState", request, callBudgetMs(context));
+function lostShards(nodeIds: readonly string[], state: ClusterState): WireShard[] {
   return Object.entries(state.routing_table?.indices ?? {}).flatMap(([name, { shards }]) =>
     Object.values(shards).flatMap(({ shard_id, copies }) => {
       const primary = copies.find(

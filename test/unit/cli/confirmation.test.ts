@@ -123,6 +123,14 @@ describe("irreversible commands", () => {
     },
   );
 
+  it("'shard promote-remaining' warns of each name that the cluster does not know", async () => {
+    scene.loseNode("n1");
+    const terminal = new RecordedTerminal();
+    const line = `shard promote-remaining n1 n2 m1x --dry-run --endpoint 127.0.0.1:${harness.port}`;
+    await runCommandLine(line.split(" "), terminal);
+    expect(terminal.stderr).toEqual([expect.stringContaining("knows no node m1x; check the name")]);
+  });
+
   it("the list of tested commands includes every command that prompts, except 'cluster revive'", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
