@@ -87,13 +87,12 @@ function lostPrimaryOf({
 
 /** The advice for a primary whose node is away is only to start that node. */
 function lostNodeLines(response: ExplainShardResponse__Output): string[] {
-  const { node_id: nodeId = "", waiting, is_in_sync: isInSync } = lostPrimaryOf(response) ?? {};
-  if (
-    isInSync !== true ||
-    waiting?.reason !== "node_left" ||
-    response.advice?.kind === "KIND_WILL_BE_ASSIGNED"
-  )
-    return [];
+  const { node_id: nodeId = "" } = lostPrimaryOf(response) ?? {};
+  const { missing_nodes: missing = [], changes = [] } = response.advice ?? {};
+  const isAwaited =
+    missing.includes(nodeId) ||
+    changes.some(({ kind, details }) => kind === "return_node" && details["node_id"] === nodeId);
+  if (!isAwaited) return [];
   return [
     "",
     `If ${nodeId} is lost for good, this lists the older copies of its shards that remain:`,

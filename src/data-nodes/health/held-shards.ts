@@ -75,6 +75,8 @@ export class HeldShards implements HeldView {
   #first: ShardEntries | undefined;
   #reportNo = 0;
   #count = 0;
+  /** By index UUID, or "" if the copies have several names. Built on demand. */
+  #names: Map<string, string> | undefined;
 
   get requestedAtVersion(): number {
     return this.#requestedAtVersion;
@@ -97,11 +99,25 @@ export class HeldShards implements HeldView {
     return (this.#isBinding || this.#requestedAtVersion >= version) && !this.#uncertain.has(key);
   }
 
+  /** True if the node has reported a copy of this index under another name. */
+  hasOtherName(uuid: string, name: string): boolean {
+    if (this.#names === undefined) {
+      const names = (this.#names = new Map<string, string>());
+      for (const { entries } of this.#byKey.values()) {
+        for (const { indexUuid, indexName } of entries) {
+          names.set(indexUuid, (names.get(indexUuid) ?? indexName) === indexName ? indexName : "");
+        }
+      }
+    }
+    return (this.#names.get(uuid) ?? name) !== name;
+  }
+
   /** Replaces the stored copies with those of a full report, and returns the differences. */
   applyReport({ shards, requestedAtVersion, isBinding }: Report): ReportChanges {
     this.#requestedAtVersion = requestedAtVersion;
     this.#isBinding = isBinding;
     this.#uncertain.clear();
+    this.#names = undefined;
     this.#reportNo += 1;
     const changed: string[] = [];
     const resized: string[] = [];
@@ -139,6 +155,7 @@ export class HeldShards implements HeldView {
     const others = this.of(key).filter((entry) => !isTargetOf(entry, shardRequest));
     switch (shardRequest.kind) {
       case "create": {
+        this.#names = undefined;
         // A new copy reuses the files of an earlier copy of the shard, so only the next report
         // shows whether the earlier copy is gone.
         const ofOtherIndices = others.filter((entry) => entry.indexUuid !== shardRequest.indexUuid);

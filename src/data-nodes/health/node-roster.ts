@@ -71,16 +71,16 @@ export class NodeRoster {
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
   }
 
-  /** The known report of a node lists the copies of a renamed index under their former name. */
+  /**
+   * The known report of a node lists the copies of a renamed index under their former name. Until
+   * its next report, the node gets no copy, which could overwrite a dangling one.
+   */
   #forgetOtherNames({ name, uuid, shards }: IndexRecord): void {
     const { trackers, clock } = this.#session;
-    for (const { number, everStarted, copies } of shards) {
-      for (const { nodeId } of everStarted ? copies : []) {
-        const tracker = trackers.get(nodeId);
-        const entries = tracker?.held?.of(shardKey(name, number));
-        if (entries?.every(({ indexUuid }) => indexUuid !== uuid) !== true) continue;
-        tracker?.forgetReport(clock.monotonicMs());
-      }
+    const started = shards.filter(({ everStarted }) => everStarted);
+    for (const tracker of started.length === 0 ? [] : trackers.values()) {
+      if (tracker.held?.hasOtherName(uuid, name) === true)
+        tracker.forgetReport(clock.monotonicMs());
     }
   }
 

@@ -222,6 +222,11 @@ function reconcileUncreated(
     const detail = "the primary was lost before the recovery";
     return failed(place, copy, "allocation_failed", detail);
   }
+  // The list in the state keeps replicas away from such a node, but it can be incomplete.
+  if (copy.source === "peer" && hasDanglingCopy(context, place)) {
+    const detail = "the node has a dangling copy of this shard, which a recovery would overwrite";
+    return failed(place, copy, "allocation_failed", detail);
+  }
   if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
   // The copy fails only after the state lists the old files as dangling, so that these files are
   // never mistaken for the new copy.
@@ -229,6 +234,13 @@ function reconcileUncreated(
   return isNameListed(context.node, index.name)
     ? failed(place, copy, "allocation_failed", detail)
     : {};
+}
+
+function hasDanglingCopy(context: NodeContext, { index, shard }: IndexAndShard): boolean {
+  return context.held
+    .of(shardKey(index.name, shard.number))
+    .filter(({ indexUuid }) => indexUuid === index.uuid)
+    .some((entry) => shardDispositionOf(context, entry).kind === "dangling");
 }
 
 function hasLostPrimary(shard: ShardRecord): boolean {

@@ -16,7 +16,7 @@ import {
   shardReport,
   createIndexOn,
 } from "../../support/data-nodes/report-builders.js";
-import type { StateFixture } from "../../support/state/state-fixture.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const listedMax = limits.danglingShardsPerNodeMax;
 const others = Array.from({ length: listedMax + 1 }, (_, shard) => shardReport("archive", shard));
@@ -96,4 +96,16 @@ it("a new index does not overwrite an untracked dangling shard", async () => {
   await harness.clock.advance(60_000);
   expect(node.loadedShardKeys).toHaveLength(listedMax + 2);
   expect(node.loadedShardKeys).toContain("logs/0");
+});
+
+it("a replica does not overwrite a dangling copy that the state does not list", () => {
+  const cluster = StateFixture.withNodes(2);
+  createIndex(cluster, "logs", { numberOfReplicas: 1 });
+  cluster.assign("logs", 0, "n1");
+  cluster.start("logs", 0);
+  cluster.assign("logs", 1, "n2");
+  const late = shardReport("logs", 0, { ...cluster.ref("logs"), allocationId: "late" });
+  const found = reconcileShard(nodeContextOf(cluster, "n2", [late]), "logs/0");
+  expect(found.shardRequest).toBeUndefined();
+  expect(found.failed?.detail).toMatch(/dangling copy of this shard/);
 });
