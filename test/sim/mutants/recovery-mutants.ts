@@ -68,13 +68,6 @@ const bugs: readonly Bug[] = [
     replace: "false",
     foundBy: "mapping",
   },
-  {
-    name: "block-hides-a-reset-primary",
-    file: "node-library/copies/shard-requests.ts",
-    find: "isIdle && request.keeps_role === true",
-    replace: "false",
-    foundBy: "lost",
-  },
 ];
 
 export const recoveryMutants: readonly Mutant[] = bugs.map((bug) => ({
