@@ -33,7 +33,9 @@ const clusterFolders = "test/{e2e,dashboard,kubernetes,packaging}";
 const clusters = `${clusterFolders}/**/*.test.ts`;
 const isolated = [withSuffix("isolated"), "test/unit/sim/*.test.ts"];
 const omittedSuffixes = { fast: ["slow", "long", "alone"], all: ["long"] }[part] ?? [];
-const omitted = omittedSuffixes.map(withSuffix);
+/** `.ci/run` names a file here that has its own long part. Projects ignore the flag `--exclude`. */
+const omittedFiles = process.env.TEST_OMITTED === undefined ? [] : [process.env.TEST_OMITTED];
+const omitted = [...omittedSuffixes.map(withSuffix), ...omittedFiles];
 
 /**
  * Keeps the files of each project together, and starts the slow ones and the simulations first.

@@ -70,7 +70,7 @@ describe("a data node with documents of the maximum size", { timeout: patienceMs
     expect(problemOf(response)).toEqual([]);
   }, patienceMs);
 
-  const isShort = ({ name }: Input): boolean => /most (hits|IDs|fields)/.test(name);
+  const isShort = ({ name }: Input): boolean => /most (hits|IDs|fields|values)/.test(name);
   const atLimits = nodeLimitInputs().filter((input) => isLongRun || isShort(input));
 
   it.each(atLimits)("serves $name alone", async (input) => {

@@ -59,7 +59,10 @@ export class WriteQueue {
     const { deps, globalCheckpoint } = this.#group;
     const bytes = requestBytes(request.operations);
     const heldBytes = memoryBytes(request.operations);
-    if (this.#heldBytes >= queuedBytesMax || !deps.budgets.writes.hasSpaceFor(heldBytes)) {
+    // Two of the largest documents in a row can need more time than the second request has.
+    const isFull =
+      this.#heldBytes >= queuedBytesMax / 2 && this.#heldBytes + heldBytes > queuedBytesMax;
+    if (isFull || !deps.budgets.writes.hasSpaceFor(heldBytes)) {
       return refusalOf("REFUSAL_BUSY", globalCheckpoint);
     }
     this.#heldBytes += heldBytes;

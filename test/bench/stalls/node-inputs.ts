@@ -71,6 +71,8 @@ const indexed = (id: string, source: string): string => `{"index":{"_id":"${id}"
 const post = (path: string, body: object): HttpRequest => ({ method: "POST", path, body });
 
 export const largeIndexShardsCount = 12;
+/** The indices must map this field as a number. */
+export const numberField = "mapped_number";
 
 /** Stores `count` documents of the maximum size. The reads at the limits need them. */
 export function largeDocuments(count: number = largeCount): HttpRequest {
@@ -127,9 +129,10 @@ const searches: Readonly<Record<string, () => HttpRequest>> = {
   "the most hits": () => post(`/${scratch}/_search`, { size: limits.hitsMax, sort: "_id" }),
   "the most IDs": () => post(`/${scratch}/_mget`, { ids: listOf(limits.multiGetItemsMax, word) }),
   "the most values in a query": () =>
-    post("/_search", {
+    post(`/${largeIndex},${scratch}/_search`, {
       size: 0,
-      query: { terms: { n: listOf(limits.queryValuesMax - 100, (at) => at) } },
+      // In a field without a mapping, each value would also count as a word.
+      query: { terms: { [numberField]: listOf(limits.queryValuesMax - 100, (at) => at) } },
     }),
   "the most clauses": () => {
     // One `bool` combines at most 500 clauses.
@@ -163,10 +166,11 @@ export function nodeLimitInputs(): readonly Input[] {
     ),
     ...Object.entries(documents).map(([name, build]) =>
       inputOf(`a document with the most ${name}`, () => {
-        const path = `/${scratch}/_doc/${name}`;
+        const id = encodeURIComponent(name);
+        const path = `/${scratch}/_doc/${id}`;
         return [
           { method: "PUT", path, body: build() },
-          post(`/${scratch}/_update/${name}`, { doc: { a: undefined, k0: 1 } }),
+          post(`/${scratch}/_update/${id}`, { doc: { a: undefined, k0: 1 } }),
           ...formatted({ method: "GET", path }),
           { method: "GET", path: `${path}?_source_excludes=*.b` },
           { method: "DELETE", path },

@@ -11,7 +11,7 @@ import { Lifetime } from "../../bench/lifetime.js";
 import { residentOf } from "../../bench/memory.js";
 import { EncodedBody, type HttpRequest } from "../../bench/stalls/input.js";
 import { largeIndex, scratch } from "../../bench/stalls/large-state.js";
-import { largeIndexShardsCount } from "../../bench/stalls/node-inputs.js";
+import { largeIndexShardsCount, numberField } from "../../bench/stalls/node-inputs.js";
 import { untilGreen } from "./cluster-requests.js";
 import { NodeCluster, nodeProgram, send, type StartedNode, untilReady } from "./node-cluster.js";
 
@@ -46,7 +46,8 @@ export class StrainedCluster {
       await send(cluster.master(), "PUT /_cluster/settings", { persistent });
       for (const name of [largeIndex, scratch]) {
         const settings = { number_of_shards: largeIndexShardsCount, number_of_replicas: 0 };
-        await cluster.createIndex(name, { settings });
+        const mappings = { properties: { [numberField]: { type: "long" } } };
+        await cluster.createIndex(name, { settings, mappings });
       }
       await untilReady(await cluster.launch("n2"));
       await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: 1 });

@@ -9,6 +9,7 @@ import { withLocalCalls } from "../../../src/node-library/network/replication-li
 import {
   busyMsMax,
   primaryBytesMax,
+  queuedBytesMax,
   queuedReadBytesMax,
   termAgeMsMax,
 } from "../../../src/node-library/replication/limits.js";
@@ -150,4 +151,18 @@ it.each([
   await clock.advance(50 * readMs);
   const rejected = (await results).filter((one) => one.status === "rejected");
   expect(rejected.map(({ reason }) => isOverload(reason))).toEqual(Array(rejectedCount).fill(true));
+});
+
+it("a primary refuses a large write behind another one, but accepts a small one", async () => {
+  const shard = await ScriptedShard.open(1);
+  const { primary } = shard;
+  const [target] = targetsOn(primary);
+  const large = Buffer.alloc(0.6 * queuedBytesMax);
+  const writes = [large, large, source].map(async (bytes, at) => {
+    const operations = [{ action: "index", id: "a", source: bytes }];
+    const request = { target, request_id: `r${at}`, after_position: 0, operations };
+    return ((await primary.handle("Write", request)) as Response<"Write">).refusal;
+  });
+  const refusals = await shard.resultOf(Promise.all(writes));
+  expect(refusals).toEqual(["REFUSAL_NONE", "REFUSAL_BUSY", "REFUSAL_NONE"]);
 });
