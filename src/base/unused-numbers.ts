@@ -26,6 +26,15 @@ export function isFromClock(number: number): boolean {
   return number >= plausibleClockMsMin * 1000;
 }
 
+/** Returns the time in microseconds, or 0 if the clock is wrong. */
+export function numberOfClock(wallMs: number): number {
+  return isPlausible(wallMs) ? Math.floor(wallMs) * 1000 : 0;
+}
+
+function isPlausible(wallMs: number): boolean {
+  return wallMs >= plausibleClockMsMin && wallMs <= plausibleClockMsMax;
+}
+
 export interface IncarnationSeed {
   /** Highest term, log position or version that an earlier incarnation is known to have used. */
   readonly highestKnown: number;
@@ -36,9 +45,8 @@ export interface IncarnationSeed {
 
 /** Returns the term, log position and version with which a new incarnation begins. */
 export function firstNumberOf({ highestKnown, wallMs, random }: IncarnationSeed): number {
-  const micros = Math.floor(wallMs) * 1000;
-  const isPlausible = wallMs >= plausibleClockMsMin && wallMs <= plausibleClockMsMax;
-  if (isPlausible && micros + 2 * incarnationGapCountMin >= highestKnown) {
+  const micros = numberOfClock(wallMs);
+  if (isPlausible(wallMs) && micros + 2 * incarnationGapCountMin >= highestKnown) {
     const first = Math.max(micros, highestKnown + 2 * incarnationGapCountMin);
     return first + (random % incarnationJitterCount);
   }

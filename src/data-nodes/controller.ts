@@ -27,6 +27,7 @@ import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
 import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
 
 export type { CopyComparison } from "./requests/data-node-calls.js";
+export { withLaterPrimaries } from "./restore/later-primaries.js";
 export type { NodeResponse };
 
 export interface NodeAddress {

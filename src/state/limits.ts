@@ -116,6 +116,6 @@ export const limits = {
   lostPropertyLengthMax: 300,
   /** A larger record of an index would not fit into a request to a data node. */
   storedIndexLengthMax: 4_000_000,
-  /** Added to primary terms by a restore or adoption: a missing node may know a higher term. */
+  /** Minimum jump of primary terms in a restore or adoption: a missing node may know a higher term. */
   restoredTermGapCount: 1_000_000,
 } as const;

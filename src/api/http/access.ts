@@ -21,7 +21,7 @@ import {
 } from "../request-origin.js";
 import { RestError } from "../rest/errors.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
-import { awaitsTakeover } from "../../state/nodes/awaited-takeover.js";
+import { awaitsTakeover, mayNeedTakeover } from "../../state/nodes/awaited-takeover.js";
 import { publicUuidOf } from "../../state/model/adopted-cluster.js";
 
 declare module "fastify" {
@@ -134,14 +134,17 @@ export function rejectOtherClusters(
     }
     const { state } = controlPlane.local();
     const isForeign = uuid !== undefined && uuid !== publicUuidOf(state);
-    if (!isForeign && !awaitsTakeover(state, Number(version ?? 0))) {
-      done();
-      return;
-    }
-    const text =
-      "data nodes have the data of a cluster that these masters do not serve at present, so " +
-      "nothing was changed; `quidditch-admin status` shows what to do";
-    done(new MasterError("no_leader", text));
+    if (isForeign || awaitsTakeover(state, Number(version ?? 0))) {
+      const text =
+        "data nodes have the data of a cluster that these masters do not serve at present, so " +
+        "nothing was changed; `quidditch-admin status` shows what to do";
+      done(new MasterError("no_leader", text));
+    } else if (createsIndex(request) && mayNeedTakeover(state)) {
+      const text =
+        "data nodes have indices that these masters do not know, and a new index would prevent " +
+        "`quidditch-admin index adopt --all`. To create it anyway, send this request to a master";
+      done(new MasterError("no_leader", text));
+    } else done();
   });
 }
 
@@ -196,6 +199,10 @@ function forwardedClientOf({ raw, caller, headers }: FastifyRequest): string | u
   const address = headers[clientAddressField]?.toString().slice(0, 100);
   const isFromNode = connectionCaller(raw.socket)?.nodeId !== undefined;
   return isFromNode ? address : trustedOriginalClient(caller, address);
+}
+
+function createsIndex({ method, routeOptions }: FastifyRequest): boolean {
+  return method === "PUT" && routeOptions.url === "/:index";
 }
 
 function isChange({ routeOptions: { config } }: FastifyRequest): boolean {

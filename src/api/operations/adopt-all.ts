@@ -24,9 +24,15 @@ import { upgradeNeeded } from "../../state/versions.js";
 import { adoptedIndicesPerPageCount, parallelCallsCountMax } from "../limits.js";
 import { Slicer } from "../slicer.js";
 import { timeText } from "../words.js";
-import { doubtError, doubtWarning, planShards, restoredFields } from "./adoption-plan.js";
+import {
+  doubtError,
+  doubtWarning,
+  fittedCommand,
+  planShards,
+  restoredFields,
+} from "./adoption-plan.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import { absentHoldersOf, preview } from "./dangling-indices.js";
+import { absentHoldersOf, nowMsOf, preview } from "./dangling-indices.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { type IndexFacts, indexFactsOf } from "./node-queries.js";
@@ -154,8 +160,12 @@ class IndexPlanner {
     const other = (outcome: FoundIndex["outcome"], warnings: string[]): Entry => ({
       found: { ...noIndex, index_name: name, index_uuid: uuid, outcome, warnings },
     });
+    const discard = commandFor("index discard", uuid || name, "--accept-data-loss");
     const skipped = (why: string, remedy: string): Entry =>
-      other("OUTCOME_SKIPPED", [`${why}; to adopt it: \`quidditch-admin ${remedy}\``]);
+      other("OUTCOME_SKIPPED", [
+        `${why}; its name stays reserved until you adopt it (\`quidditch-admin ${remedy}\`) ` +
+          `or delete its documents (\`quidditch-admin ${discard}\`)`,
+      ]);
     const adopt = (flags: string): string => commandFor("index adopt", uuid || name, flags);
     if (stored === undefined) {
       return skipped(`no copy of [${name}] has the record of the index`, adopt("--shards N"));
@@ -176,7 +186,7 @@ class IndexPlanner {
         hasReported,
         absentHoldersOf: absentHoldersOf(state, { name: reportedName, uuid }, hasReported),
       },
-      { state, newId: deps.newId },
+      { state, newId: deps.newId, nowMs: nowMsOf(deps) },
     );
     if (planned.doubts.length > 0 && !request.accept_data_loss) {
       return other(
@@ -185,7 +195,8 @@ class IndexPlanner {
       );
     }
     const { fields, warnings } = restoredFields(stored.index, { state, before });
-    const command = { kind: "index.adopt", name, uuid, ...fields, shards: planned.shards } as const;
+    const whole = { kind: "index.adopt", name, uuid, ...fields, shards: planned.shards } as const;
+    const { command, warnings: omissions } = fittedCommand(whole);
     const problem = this.#add(command);
     if (problem !== undefined) return other("OUTCOME_SKIPPED", [`index [${name}]: ${problem}`]);
     const found: FoundIndex = {
@@ -195,11 +206,12 @@ class IndexPlanner {
       shards_count: planned.shards.length,
       replicas_count: fields.settings.numberOfReplicas,
       docs_count: planned.docsCount,
-      aliases: Object.keys(fields.aliases),
+      aliases: Object.keys(command.aliases),
       warnings: [
         ...planned.doubts.map((doubt) => doubtWarning(name, doubt)),
         ...planned.warnings,
         ...warnings,
+        ...omissions,
       ],
     };
     return { found, command };
@@ -208,7 +220,7 @@ class IndexPlanner {
   /** Returns the reason why the command would be rejected. */
   #add(command: IndexAdopt): string | undefined {
     if (Buffer.byteLength(encodeCommand(command)) > limits.commandBytesMax) {
-      return "its mapping, settings and aliases are too large for one change of the cluster";
+      return "its settings are too large for one change of the cluster";
     }
     const { state, result } = preview(command, this.#state, this.#input.deps);
     this.#state = state;

@@ -4,6 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { MasterError, throwIfRejected } from "../../base/errors.js";
+import { isFromClock } from "../../base/unused-numbers.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import { pause } from "../../host/pause.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
@@ -30,6 +31,7 @@ import {
   afterGap,
   doubtError,
   doubtWarning,
+  fittedCommand,
   type FoundCopies,
   planShards,
   restoredFields,
@@ -44,7 +46,7 @@ import {
 } from "./dangling-indices.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
-import { indexFactsOf, type ShardHolding } from "./node-queries.js";
+import { indexFactsOf, type ShardHolding, withCurrentPrimaries } from "./node-queries.js";
 
 type Request = HandlerRequest<"AdoptIndex">;
 
@@ -66,11 +68,16 @@ export async function adoptIndex(
     shardsCount: request.settings?.number_of_shards ?? 0,
     acceptDataLoss: request.accept_data_loss,
   };
-  const found = await findIndex(requested, { ...deps, state: view.state, reportedCopies });
+  const found = await findIndex(requested, {
+    ...deps,
+    state: view.state,
+    reportedCopies,
+    nowMs: nowMsOf(deps),
+  });
   const { state } = view;
   const restored = found.stored && restoredFields(found.stored.index, { state, before: state });
   const fields = restored === undefined ? given : withGiven(restored.fields, given, request);
-  const command: IndexAdopt = {
+  const whole: IndexAdopt = {
     kind: "index.adopt",
     name: requested.newName,
     uuid: found.uuid,
@@ -78,6 +85,9 @@ export async function adoptIndex(
     settings: { ...fields.settings, numberOfShards: found.shards.length },
     shards: found.shards,
   };
+  const { command, warnings: omissions } =
+    restored === undefined ? { command: whole, warnings: [] } : fittedCommand(whole);
+  const takeover = takeoverFor(found, state);
   const response = {
     index_name: command.name,
     index_uuid: found.uuid,
@@ -88,13 +98,18 @@ export async function adoptIndex(
         is_away: nodeId !== "" && reportedCopies(nodeId, "") === undefined,
       };
     }),
-    warnings: [...found.warnings, ...(restored?.warnings ?? [])],
+    warnings: [
+      ...found.warnings,
+      ...(restored?.warnings ?? []),
+      ...omissions,
+      ...(takeover === undefined ? [] : takeoverWarnings(found, state)),
+    ],
   };
   if (request.dry_run) {
+    if (takeover !== undefined) requireDryRunSucceeds(takeover, state, deps);
     requireDryRunSucceeds(command, state, deps);
     return { ...response, cluster_version: state.version };
   }
-  const takeover = takeoverFor(found, state);
   if (takeover !== undefined) await deps.writer.write(takeover, writeOptions(context));
   const { version } = await deps.writer.write(command, writeOptions(context));
   if (takeover !== undefined)
@@ -109,13 +124,22 @@ export async function adoptIndex(
  * nodes. The nodes would keep their old state, and their records would count as newer.
  */
 function takeoverFor({ stored }: FoundIndex, state: ClusterState): ClusterAdopt | undefined {
-  if (stored === undefined || !mayBeReplacement(state) || !isEnabled(state, "clusterAdoption"))
-    return undefined;
-  return {
-    kind: "cluster.adopt",
-    clusterUuid: state.clusterUuid,
-    highestKnown: storedVersionOf(stored),
-  };
+  if (stored === undefined || !isEnabled(state, "clusterAdoption")) return undefined;
+  const highestKnown = storedVersionOf(stored);
+  const isLower = highestKnown > state.version && !isFromClock(state.version);
+  if (!isLower && !mayBeReplacement(state)) return undefined;
+  return { kind: "cluster.adopt", clusterUuid: state.clusterUuid, highestKnown };
+}
+
+function takeoverWarnings({ uuid }: FoundIndex, { nodes }: ClusterState): string[] {
+  const hasOthers = [...nodes.values()].some(({ dangling }) =>
+    dangling.some(({ indexUuid }) => indexUuid !== uuid),
+  );
+  if (!hasOthers) return [];
+  return [
+    "the data nodes follow these masters from then on, and serve their other indices only after " +
+      "`quidditch-admin index adopt --all`",
+  ];
 }
 
 /** `index_name` can also be the UUID of a dangling index. */
@@ -214,6 +238,7 @@ interface FoundIndex {
 interface Sources
   extends Pick<LeaderQueries, "reportedCopies">, Pick<AllocationDeps, "leaderQueries" | "newId"> {
   readonly state: ClusterState;
+  readonly nowMs: number;
 }
 
 /**
@@ -230,7 +255,8 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
     throw new MasterError("invalid_argument", text, { index: name });
   }
   const requested = { ...given, uuid: given.uuid || uuidOf(given, sources) };
-  const copies = reportedCopiesOf(requested, sources);
+  const reported = reportedCopiesOf(requested, sources);
+  const copies = await withCurrentPrimaries(reported, sources.leaderQueries);
   const { stored, peersOf } = await indexFactsOf({ name, copies }, sources.leaderQueries);
   if (newName !== name) requireRenamable(name, copies, sources.state);
   const uuid = requested.uuid || sources.newId();
@@ -331,7 +357,7 @@ function uuidOf({ name, nodeIds }: RequestedIndex, { state, reportedCopies }: So
 function findOnNode(
   requested: RequestedIndex,
   { nodeId, shard }: { readonly nodeId: string; readonly shard: number },
-  { state, reportedCopies, newId }: Sources,
+  { state, reportedCopies, newId, nowMs }: Sources,
 ): AdoptedShard {
   const where = shardText(requested.name, shard);
   const node = state.nodes.get(nodeId);
@@ -347,7 +373,7 @@ function findOnNode(
       return {
         nodeId,
         allocationId: copy.allocationId || newId(),
-        primaryTerm: afterGap(copy.primaryTerm),
+        primaryTerm: afterGap(copy.primaryTerm, nowMs),
       };
     }
     const text = `${where} is not on node [${nodeId}], so its documents cannot be adopted from there`;

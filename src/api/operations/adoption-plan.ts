@@ -3,9 +3,15 @@ import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { commandLine } from "../../base/text.js";
-import { chooseCopy, type CopyChoice, mayHaveOwnWrites } from "../../placement/view/copy-choice.js";
+import {
+  chooseCopy,
+  type CopyChoice,
+  mayHaveOwnWrites,
+  termAfterGap,
+} from "../../placement/view/copy-choice.js";
 import type { AdoptedShard, IndexAdopt } from "../../state/commands/adoption.js";
 import { indexNamesOfAlias } from "../../state/health.js";
+import { encodeCommand } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { AliasOptions, ClusterState, IndexMetadata } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
@@ -43,9 +49,10 @@ export interface Doubt {
 interface PlanDeps {
   readonly state: ClusterState;
   readonly newId: () => string;
+  readonly nowMs: number;
 }
 
-export function planShards(found: FoundCopies, { state, newId }: PlanDeps): PlannedShards {
+export function planShards(found: FoundCopies, { state, newId, nowMs }: PlanDeps): PlannedShards {
   const byShard = Map.groupBy(found.copies, ({ shard }) => shard);
   const highestTerm = found.copies.reduce((term, copy) => Math.max(term, copy.primaryTerm), 0);
   const doubts: Doubt[] = [];
@@ -61,7 +68,7 @@ export function planShards(found: FoundCopies, { state, newId }: PlanDeps): Plan
         : doubtOf({ ...found, copies }, best, choice);
     if (doubt !== undefined) doubts.push(doubt);
     if (best === undefined)
-      return { nodeId: "", allocationId: newId(), primaryTerm: afterGap(highestTerm) };
+      return { nodeId: "", allocationId: newId(), primaryTerm: afterGap(highestTerm, nowMs) };
     docsCount += best.docsCount;
     const kept = others.filter((copy) => mayHaveOwnWrites(copy, choice));
     if (kept.length > 0) warnings.push(keptWarning(found.name, shard, kept));
@@ -71,16 +78,16 @@ export function planShards(found: FoundCopies, { state, newId }: PlanDeps): Plan
     return {
       nodeId: best.nodeId,
       allocationId: best.allocationId || newId(),
-      primaryTerm: afterGap(choice.term),
+      primaryTerm: afterGap(choice.term, nowMs),
       ...(replicas.length > 0 && isEnabled(state, "wholeAdoption") && { replicas }),
     };
   });
   return { shards, doubts, warnings, docsCount };
 }
 
-/** A newer copy that no node reports may have used the next terms. Go nodes have no terms. */
-export function afterGap(term: number): number {
-  return term === 0 ? 0 : term + limits.restoredTermGapCount;
+/** Go nodes have no terms. */
+export function afterGap(term: number, nowMs: number): number {
+  return term === 0 ? 0 : termAfterGap(term, nowMs);
 }
 
 export function doubtError(
@@ -147,6 +154,27 @@ function keptWarning(name: string, shard: number, kept: readonly ShardHolding[])
     `${shardText(name, shard)} keeps ${counted(kept.length, "unused copy", "unused copies")} on ${nodes}, ` +
     `which may have other documents; to compare: \`quidditch-admin ${commandLine`shard explain ${name} ${shard}`}\``
   );
+}
+
+/** Omits the aliases, and then the mapping, if the command is too large for the log. */
+export function fittedCommand(command: IndexAdopt): {
+  readonly command: IndexAdopt;
+  readonly warnings: readonly string[];
+} {
+  const fits = (one: IndexAdopt): boolean =>
+    Buffer.byteLength(encodeCommand(one)) <= limits.commandBytesMax;
+  if (fits(command)) return { command, warnings: [] };
+  const { name, aliases } = command;
+  const why = `the record of index [${name}] is too large for one change of the cluster`;
+  const names = Object.keys(aliases).map((alias) => `[${alias}]`);
+  const warnings =
+    names.length === 0 ? [] : [`${why}, so add its aliases again: ${names.join(", ")}`];
+  const withoutAliases = { ...command, aliases: {}, aliasOptions: {} };
+  if (fits(withoutAliases)) return { command: withoutAliases, warnings };
+  warnings.push(
+    `${why}, so send its mapping again, in parts; until then, searches can miss fields`,
+  );
+  return { command: { ...withoutAliases, mappings: {} }, warnings };
 }
 
 type RestoredFields = Omit<IndexAdopt, "kind" | "name" | "uuid" | "shards">;

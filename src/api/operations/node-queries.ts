@@ -2,7 +2,11 @@
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { shortened } from "../../base/text.js";
-import type { CopyComparison, LeaderQueries } from "../../data-nodes/controller.js";
+import {
+  type CopyComparison,
+  type LeaderQueries,
+  withLaterPrimaries,
+} from "../../data-nodes/controller.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { HeldCopy } from "../../placement/view/copy-choice.js";
@@ -45,6 +49,18 @@ export function primaryAmong(
   return copies.find(({ shard, nodeId }) => {
     const record = indices.get(indexName)?.shards[shard];
     return record !== undefined && activePrimary(record)?.nodeId === nodeId;
+  });
+}
+
+/** Prepares the copies for `chooseCopy`. */
+export function withCurrentPrimaries<Copy extends ShardHolding>(
+  copies: readonly Copy[],
+  queries: Queries,
+): Promise<Copy[]> {
+  return withLaterPrimaries(copies, async (nodeId) => {
+    const client = queries.clientOf(nodeId);
+    const response = await client?.getNodeStats({ includeShards: true }, nodeCallLimits());
+    return response?.ok === true ? response.value.shards : undefined;
   });
 }
 

@@ -6,7 +6,6 @@ import { MasterError } from "../../base/errors.js";
 import { isFromClock } from "../../base/unused-numbers.js";
 import type { NodeResponse } from "../../data-nodes/controller.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
-import { addToList } from "../../placement/view/intent-index.js";
 import type { ClusterAdopt } from "../../state/commands/cluster-adoption.js";
 import { leadershipOf } from "../../state/model/adopted-cluster.js";
 import type { ClusterState } from "../../state/model/model.js";
@@ -16,7 +15,7 @@ import { dataNodesOf } from "../data-node-records.js";
 import { parallelCallsCountMax } from "../limits.js";
 import { listed } from "../words.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import { nodeCallLimits, type ShardHolding } from "./node-queries.js";
+import { nodeCallLimits, type ShardHolding, withCurrentPrimaries } from "./node-queries.js";
 
 export interface DanglingIndex {
   readonly name: string;
@@ -72,16 +71,21 @@ export async function surveyNodes(
   const clusterUuid = chooseCluster(state, own.clusterUuid, all);
   const members = all.filter((node) => node.clusterUuid === "" || node.clusterUuid === clusterUuid);
   const highestKnown = highestNumberOf(members);
-  const hasShards = members.some(({ shards }) => shards.length > 0);
+  const copies = members.flatMap(({ nodeId, shards }) => shards.map((one) => ({ ...one, nodeId })));
   // Masters that were configured with the old UUID still have lower numbers than the lost ones.
-  const isLower = members.some(({ epoch }) => epoch > own.epoch) && !isFromClock(state.version);
+  const { version } = controlPlane.local().state;
+  const isLower =
+    !isFromClock(version) &&
+    members.some(({ epoch, shards }) => epoch > own.epoch || highestVersionOf(shards) > version);
   const isBehind =
-    hasShards && (mayBeReplacement(state) || isLower) && isEnabled(state, "clusterAdoption");
+    copies.length > 0 &&
+    (mayBeReplacement(state) || isLower) &&
+    isEnabled(state, "clusterAdoption");
   const needsTakeover = clusterUuid !== own.clusterUuid || isBehind;
   return {
     takeover: needsTakeover ? { kind: "cluster.adopt", clusterUuid, highestKnown } : undefined,
     nodeIds: new Set(members.map(({ nodeId }) => nodeId)),
-    indices: indicesOn(members),
+    indices: indicesOf(await withCurrentPrimaries(copies, leaderQueries)),
     warnings: nodeWarnings(
       registered.filter((nodeId) => !responses.has(nodeId)),
       all.filter((node) => !members.includes(node)).map(({ nodeId }) => nodeId),
@@ -110,23 +114,20 @@ function chooseCluster(
 }
 
 function highestNumberOf(nodes: readonly NodeResponse[]): number {
-  let highest = 0;
-  for (const { epoch, shards } of nodes) {
-    highest = Math.max(highest, epoch);
-    for (const { shardVersion, indexVersion = 0 } of shards) {
-      highest = Math.max(highest, shardVersion, indexVersion);
-    }
-  }
-  return highest;
+  return Math.max(0, ...nodes.flatMap(({ epoch, shards }) => [epoch, highestVersionOf(shards)]));
 }
 
-function indicesOn(nodes: readonly NodeResponse[]): DanglingIndex[] {
-  const byIndex = new Map<string, (ShardHolding & { readonly indexName: string })[]>();
-  for (const { nodeId, shards } of nodes) {
-    for (const shard of shards) {
-      addToList(byIndex, shard.indexUuid || `/${shard.indexName}`, { ...shard, nodeId });
-    }
-  }
+function highestVersionOf(shards: NodeResponse["shards"]): number {
+  return shards.reduce(
+    (highest, { shardVersion, indexVersion = 0 }) => Math.max(highest, shardVersion, indexVersion),
+    0,
+  );
+}
+
+function indicesOf(
+  all: readonly (ShardHolding & { readonly indexName: string })[],
+): DanglingIndex[] {
+  const byIndex = Map.groupBy(all, ({ indexUuid, indexName }) => indexUuid || `/${indexName}`);
   return [...byIndex.values()].map((copies) => {
     const { indexName: name = "", indexUuid: uuid = "" } = copies[0] ?? {};
     return { name, uuid, copies };

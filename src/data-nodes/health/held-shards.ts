@@ -166,8 +166,7 @@ export class HeldShards implements HeldView {
       case "update": {
         const known = this.of(key).find((entry) => isTargetOf(entry, shardRequest));
         if (known === undefined) return;
-        const { primary, keepsRole, primaryTerm, writeBlocked } = shardRequest;
-        const shardVersion = keepsRole && known.shardVersion === 0 ? 0 : shardRequest.shardVersion;
+        const { primary, keepsRole, primaryTerm, shardVersion, writeBlocked } = shardRequest;
         const isPrimary = keepsRole ? known.isPrimary : primary;
         const updated = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
         this.#set(key, [...others, updated]);

@@ -16,6 +16,7 @@ import { addressOf, tlsNameOf } from "../../state/nodes/node-attributes.js";
 import { limits } from "../limits.js";
 import type { Leadership, NodeResponse, ReportedShard } from "../requests/data-node.js";
 import type { DataNodeClient } from "../requests/data-node-calls.js";
+import { withLaterPrimaries } from "./later-primaries.js";
 import { withNewerRecords } from "./newer-records.js";
 import { reconcileRestoredState, type ReportsByNode } from "./restored-state.js";
 
@@ -93,9 +94,18 @@ export async function reconcileRestoredCluster(
   const cluster = saved.adopted
     ? { ...saved, adopted: { ...saved.adopted, epochOffset: 0 } }
     : saved;
-  const { reports, silent, epoch } = await collectReports(cluster, firstEpoch, options, deps);
+  const collected = await collectReports(cluster, firstEpoch, options, deps);
+  const { silent, epoch } = collected;
   const version = cluster.version + epoch - firstEpoch;
   const nodes = knownNodes(cluster, arrivals.all());
+  const reports = await withSecondReports(collected.reports, async (nodeId) => {
+    const node = nodes.get(nodeId);
+    if (node === undefined) return undefined;
+    const client = deps.dialDataNode(addressOf(node), tlsNameOf(node));
+    const response = await responseOf(nodeId, client, leadershipOf(cluster, epoch), options.signal);
+    client.close();
+    return response?.shards;
+  });
   const records = await newerRecordsOn(cluster, { reports, nodes, signal: options.signal }, deps);
   const nowMs = Math.round(clock.wallMs());
   const withRecords = withNewerRecords({ ...cluster, version }, records, { nowMs, log });
@@ -165,6 +175,17 @@ async function collectReports(
     onWait(waitText(awaited, foreign, leftMs));
     await pause(clock, limits.restoreIntervalMs);
   }
+}
+
+async function withSecondReports(
+  reports: ReportsByNode,
+  reportOf: Parameters<typeof withLaterPrimaries>[1],
+): Promise<ReportsByNode> {
+  const copies = [...reports].flatMap(([nodeId, shards]) =>
+    shards.map((shard) => ({ ...shard, nodeId })),
+  );
+  const byNode = Map.groupBy(await withLaterPrimaries(copies, reportOf), ({ nodeId }) => nodeId);
+  return new Map([...reports.keys()].map((nodeId) => [nodeId, byNode.get(nodeId) ?? []]));
 }
 
 /** Reads the newest record of each changed index. Later, the leader repeats a failed call. */

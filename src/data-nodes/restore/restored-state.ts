@@ -32,6 +32,7 @@ import {
   type CopyChoice,
   isFromBeforeRestore,
   mayHaveOwnWrites,
+  termAfterGap,
 } from "../../placement/view/copy-choice.js";
 import { addToList } from "../../placement/view/intent-index.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -81,7 +82,7 @@ interface Circumstances {
 /**
  * Corrects `cluster` with the reports, and regularly yields the number of shards checked since the
  * last yield, so that other work can run. `isComplete` is true if all expected nodes have
- * responded, and `nowMs` is only for display.
+ * responded.
  */
 export function* reconcileRestoredState(
   cluster: ClusterState,
@@ -181,7 +182,7 @@ function correctedShard(
   const former = primaryOf(shard);
   // A shard that never started stays new only if no node can have documents of it. Its primary term
   // still increases, because a node that the state does not know may have started the shard.
-  const primaryTerm = term + stateLimits.restoredTermGapCount;
+  const primaryTerm = termAfterGap(term, nowMs);
   if (!shard.everStarted && held.length === 0 && isComplete)
     return { ...shard, version, primaryTerm };
   // If no copy knows a higher term, the shard waits for the primary that the state names.

@@ -316,8 +316,6 @@ async function applyUpdate(
 ): Promise<void> {
   const role = request.is_primary ? "primary" : "replica";
   const hasServed = hasServedInTerm(copy, order.primary_term);
-  // The version 0 shows that the log has not grown since a restart, so a longer one means a reset.
-  const isIdle = copy.obeyedVersion === 0 && copy.logEnd !== undefined;
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
   if (copy.indexFile !== undefined && request.keeps_role !== true) await notePeers(copy, request);
@@ -326,7 +324,7 @@ async function applyUpdate(
     { role: storedRole, primaryTerm: order.primary_term },
     request.shard_version,
   );
-  copy.obeyedVersion = isIdle && request.keeps_role === true ? 0 : request.shard_version;
+  copy.obeyedVersion = request.shard_version;
   copy.writeBlocked = request.write_block ?? copy.writeBlocked;
   if (role === "replica") return;
   // A copy that has finished its recovery may still wait for the masters to accept its start.
@@ -354,15 +352,16 @@ async function applyUpdate(
 }
 
 /**
- * A new peer of a primary can be promoted, even if no write follows. An adoption must then know
- * that it exists, so it is stored at once.
+ * An adoption must know which copies can have been promoted, even if no write follows. So a primary
+ * stores each change of its peers at once.
  */
 async function notePeers(copy: ControlledCopy, request: UpdateShardRequest__Output): Promise<void> {
   const known = copy.record.peerNodeIds ?? [];
   const peerNodeIds = request.peers.map((peer) => peer.node_id);
   const patch = { indexName: request.index_name, peerNodeIds };
-  if (request.is_primary && peerNodeIds.some((nodeId) => !known.includes(nodeId)))
-    await copy.change(patch);
+  const isSame =
+    known.length === peerNodeIds.length && peerNodeIds.every((nodeId) => known.includes(nodeId));
+  if (request.is_primary && !isSame) await copy.change(patch);
   else copy.changeWithNextDocument(patch);
 }
 

@@ -4,6 +4,7 @@
  */
 import { limits } from "../../state/limits.js";
 import {
+  type DanglingShard,
   hasCapability,
   primaryOf,
   type NodeIntent,
@@ -234,7 +235,11 @@ export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion)
 export function decideStaleFiles(question: NodeQuestion): Decision {
   const { node, index, shard, view, key } = question;
   const { nodeId, dangling } = node;
-  if (dangling.some(({ indexName }) => indexName === index.name)) {
+  // A node with records of indices can keep both, so another index only prevents a new one.
+  const keepsBoth = shard.everStarted && hasCapability(node, "index_records");
+  const isInTheWay = ({ indexName, indexUuid }: DanglingShard): boolean =>
+    indexName === index.name && (!keepsBoth || indexUuid === index.uuid);
+  if (dangling.some(isInTheWay)) {
     return staleFiles(`${nodeId} has dangling shards of an index named ${index.name}`);
   }
   const neverDeletesFiles = !hasCapability(node, "peer_recovery");

@@ -4,6 +4,7 @@
  * documents: a copy that has missed deletions has more than a current one.
  */
 import { compareStrings } from "../../base/sorted.js";
+import { numberOfClock } from "../../base/unused-numbers.js";
 import { limits } from "../../state/limits.js";
 import type { NodeReportedCopy } from "./leader-stats.js";
 
@@ -24,7 +25,10 @@ export interface CopyChoice<Copy extends HeldCopy> {
   readonly complete: Copy | undefined;
 }
 
-/** `knownTerm` is the term in the cluster state, or 0. */
+/**
+ * `knownTerm` is the term in the cluster state, or 0. If a primary can still accept writes, its
+ * report must be later than those of the other copies (later-primaries.ts).
+ */
 export function chooseCopy<Copy extends HeldCopy>(
   copies: readonly Copy[],
   knownTerm = 0,
@@ -34,12 +38,7 @@ export function chooseCopy<Copy extends HeldCopy>(
   const [primary, rival] = usable.filter(
     (copy) => copy.isPrimary && copy.primaryTerm === term && copy.phase !== "initializing",
   );
-  // A primary syncs a write before it sends it. So if it lacks one after a restart, its disk was
-  // reset. While it accepts writes, its report can be older than that of a replica.
-  const isReset =
-    primary !== undefined &&
-    (primary.shardVersion ?? 0) === 0 &&
-    usable.some((other) => other.logTerm === term && compareLogEnds(other, primary) > 0);
+  const isReset = primary !== undefined && lacksOwnWrite(primary, usable);
   if (primary === undefined || rival !== undefined || isReset) {
     return { ranked: usable, term, complete: undefined };
   }
@@ -48,6 +47,19 @@ export function chooseCopy<Copy extends HeldCopy>(
     term,
     complete: primary,
   };
+}
+
+/**
+ * True if another copy has a later write of the term of this primary. A primary syncs a write before
+ * it sends it. So its disk was reset, or its report is older.
+ */
+export function lacksOwnWrite(
+  primary: NodeReportedCopy,
+  copies: readonly NodeReportedCopy[],
+): boolean {
+  return copies.some(
+    (other) => other.logTerm === primary.primaryTerm && compareLogEnds(other, primary) > 0,
+  );
 }
 
 /**
@@ -60,11 +72,19 @@ export function mayHaveOwnWrites(
 ): boolean {
   if (best === undefined) return true;
   if (copy === best || copy.logPosition === 0) return false;
-  // Two adoptions that know nothing of each other can choose the same term.
+  // With wrong clocks, two adoptions that know nothing of each other can choose the same term.
   if (copy.isPrimary && best.isPrimary && copy.primaryTerm === best.primaryTerm) return true;
   const isPrefix =
     copy.logTerm !== undefined && copy.logTerm === best.logTerm && compareLogEnds(copy, best) <= 0;
   return !isPrefix && (complete === undefined || isFromBeforeRestore(copy, best.primaryTerm));
+}
+
+/**
+ * Returns the term for a primary that a restore or an adoption chooses. A copy that no node reports
+ * may have used the next terms, or have been chosen by another restore. The time keeps both apart.
+ */
+export function termAfterGap(term: number, wallMs: number): number {
+  return Math.max(term + limits.restoredTermGapCount, numberOfClock(wallMs));
 }
 
 /**

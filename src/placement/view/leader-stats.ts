@@ -97,8 +97,6 @@ export interface NodeReportedCopy {
   readonly docsCount: number;
   /** Reason why the copy cannot be used, or empty if it can. */
   readonly failure: string;
-  /** 0 from a restart of the node until the leader gives the copy a role. */
-  readonly shardVersion?: number;
 }
 
 /** A master or data node that a data node cannot call. */

@@ -22,6 +22,7 @@ import {
   indexSettings,
   settingValue,
 } from "../settings/settings-table.js";
+import { commandFor } from "../../base/text.js";
 
 export interface NewIndex extends KindSubject {
   readonly name: string;
@@ -41,7 +42,7 @@ export function requireNodeWithoutOldFiles(state: ClusterState, index: NewIndex)
   if (nodes.length === 0 || blockedNodes.length < nodes.length) return;
   const text =
     `index [${index.name}] cannot be created: no data node can take its shards, because ` +
-    `${listed(blockedNodes)} ${oldFilesText(index.name)}`;
+    `${listed(blockedNodes)} ${oldFilesText(index.name, blockedNodes)}`;
   throw new MasterError("wrong_state", text, { index: index.name });
 }
 
@@ -53,7 +54,7 @@ export function newIndexWarnings(state: ClusterState, index: NewIndex): string[]
     const others = String(nodes.length - blockedNodes.length);
     const text = `only ${others} of ${counted(nodes.length, "data node")} can take shards of`;
     warnings.push(
-      `${text} index [${index.name}]: ${listed(blockedNodes)} ${oldFilesText(index.name)}`,
+      `${text} index [${index.name}]: ${listed(blockedNodes)} ${oldFilesText(index.name, blockedNodes)}`,
     );
   }
   const canCopy = withoutRecovery.length < nodes.length;
@@ -168,11 +169,22 @@ function listed(nodes: readonly NodeRecord[]): string {
   return `${ids.slice(0, namedNodesMax).join(", ")}${more}`;
 }
 
-function oldFilesText(indexName: string): string {
+function oldFilesText(indexName: string, nodes: readonly NodeRecord[]): string {
+  const isDangling = nodes.some(({ dangling }) =>
+    dangling.some((one) => one.indexName === indexName),
+  );
+  if (nodes.every((node) => hasCapability(node, "peer_recovery"))) {
+    return (
+      `held shards of an earlier index [${indexName}], and these are dangling; to keep their ` +
+      `documents, run \`${commandFor("quidditch-admin index adopt", indexName)}\`. ` +
+      "`quidditch-admin status` shows how to delete them"
+    );
+  }
+  const adoption = isDangling ? ". To keep their documents, adopt the index instead" : "";
   return (
     `held shards of an earlier index [${indexName}] and may still have their files; stop such a ` +
     `node, remove the folder ${indexName} from its data directory, and start it again, ` +
-    "or choose another name"
+    `or choose another name${adoption}`
   );
 }
 

@@ -12,13 +12,16 @@ export function isOfOtherCluster({ statusReason }: Pick<NodeRecord, "statusReaso
 }
 
 /**
- * True if a new index would prevent a takeover, or disturb one that runs. `nodeVersion` is the
- * version of the state that a data node has.
+ * True if these masters are taking over a cluster, or must still do so for a data node that has
+ * this version of the state.
  */
 export function awaitsTakeover(state: ClusterState, nodeVersion: number): boolean {
-  if (state.adopted?.isPending) return true;
-  if (!mayBeReplacement(state)) return false;
+  return state.adopted?.isPending ?? (mayBeReplacement(state) && nodeVersion > state.version);
+}
+
+/** True if a new index would prevent the takeover of data nodes that have contacted these masters. */
+export function mayNeedTakeover(state: ClusterState): boolean {
   const hasOtherData = (node: NodeRecord): boolean =>
     node.engineKind !== undefined && (isOfOtherCluster(node) || node.dangling.length > 0);
-  return nodeVersion > state.version || [...state.nodes.values()].some(hasOtherData);
+  return mayBeReplacement(state) && [...state.nodes.values()].some(hasOtherData);
 }

@@ -76,6 +76,7 @@ describe("importing a dangling index (AdoptIndex)", () => {
     };
     const tried = await client.ok("AdoptIndex", { ...request, dry_run: true });
     expect(harness.controlPlane.state.indices.size).toBe(0);
+    const startMs = Math.floor(harness.controlPlane.nowMs());
     const answer = await client.ok("AdoptIndex", request);
     expect(answer.shards).toEqual(tried.shards);
     expect(answer).toMatchObject({
@@ -87,10 +88,11 @@ describe("importing a dangling index (AdoptIndex)", () => {
       ],
     });
     const index = harness.controlPlane.state.indices.get("books");
-    expect(index?.shards.map(({ inSync, primaryTerm }) => [inSync, primaryTerm])).toEqual([
-      [["new"], 1_000_002],
-      [["a"], 1_000_001],
-    ]);
+    expect(index?.shards.map(({ inSync }) => inSync)).toEqual([["new"], ["a"]]);
+    for (const { primaryTerm } of index?.shards ?? []) {
+      expect(primaryTerm / 1000).toBeGreaterThanOrEqual(startMs);
+      expect(primaryTerm / 1000).toBeLessThanOrEqual(harness.controlPlane.nowMs() + 1);
+    }
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED n1"]);
   });
 

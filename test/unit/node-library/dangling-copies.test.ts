@@ -1,10 +1,12 @@
 /** An operator follows the product's advice for copies that the masters no longer know. */
 import { expect, it } from "vitest";
 
+import { PersistentMap } from "../../../src/base/persistent-map.js";
 import type { ClusterState } from "../../../src/state/model/model.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 import { indexCreate } from "../../support/state/commands.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const settleMs = 30_000;
 
@@ -40,6 +42,97 @@ it("an adoption does not trust a blocked primary whose disk was reset", async ()
   await admin(shard, "index adopt books --accept-data-loss");
   expect(await shard.contentOn(replica)).toHaveLength(4);
 });
+
+it("an adoption does not trust a reset primary that the lost masters have used", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary, replica, cluster } = shard;
+  await shard.fill(0, 1);
+  const reset = primary.takeImage();
+  await shard.fill(1, 4);
+  replica.crash("process");
+  await cluster.clock.advance(settleMs);
+  primary.crash("process");
+  reset();
+  shard.start(primary);
+  await cluster.clock.advance(settleMs);
+  cluster.plane.setLeading(false);
+  shard.start(replica);
+  await restore(shard, withoutIndex(cluster.plane.fixture.state));
+  await admin(shard, "index adopt --all --accept-data-loss");
+  expect(await shard.contentOn(replica)).toHaveLength(4);
+});
+
+it("an adoption needs no consent for a replica that was removed before a power failure", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary, cluster } = shard;
+  await shard.fill(0, 4);
+  await cluster.setReplicas("books", 0);
+  await cluster.clock.advance(settleMs);
+  cluster.plane.setLeading(false);
+  primary.crash("power");
+  shard.start(primary);
+  await restore(shard, withoutIndex(cluster.plane.fixture.state));
+  expect(await admin(shard, "index adopt --all")).toContain("adopted 1 index");
+});
+
+it.each(["--all", "books"])(
+  "'index adopt %s' omits aliases that are too large",
+  async (operand) => {
+    const shard = await ScriptedShard.open(1);
+    const { cluster } = shard;
+    await shard.fill(0, 4);
+    const filter = JSON.stringify({ term: { a: '"'.repeat(100_000) } });
+    for (const alias of ["a1", "a2", "a3"]) {
+      const action = { action: "add", indexName: "books", alias, filter, options: {} } as const;
+      await cluster.propose({ kind: "index.aliases", actions: [action] });
+    }
+    await cluster.clock.advance(settleMs);
+    await restore(shard, withoutIndex(cluster.plane.fixture.state));
+    expect(await admin(shard, `index adopt ${operand}`)).toContain("again: [a1], [a2], [a3]");
+    expect(cluster.isComplete("books")).toBe(true);
+  },
+);
+
+it("a dangling index does not keep the replicas of another one with its name away", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { cluster } = shard;
+  await cluster.propose({ kind: "index.delete", name: "books" });
+  await cluster.createIndex("books", 1, 1);
+  await cluster.clock.advance(settleMs);
+  const { state } = cluster.plane.fixture;
+  await restore(shard, { ...withoutIndex(state), tombstones: PersistentMap.empty() });
+  expect(await admin(shard, "index adopt --all")).toMatch(/was deleted .* index discard /);
+  expect(cluster.isComplete("books")).toBe(true);
+});
+
+it("the creation of an index advises to adopt the dangling one with its name", async () => {
+  const shard = await ScriptedShard.open(1);
+  await restore(shard, withoutIndex(shard.cluster.plane.fixture.state));
+  const { output } = await shard.resultOf(runSimulatedAdmin(shard.cluster, "index create books"));
+  expect(output).toContain("to keep their documents, run `quidditch-admin index adopt books`");
+});
+
+it.each(["--all", "books"])(
+  "'index adopt %s' fails on new masters with the old UUID that already have an index",
+  async (operand) => {
+    const shard = await ScriptedShard.open(1);
+    const { cluster } = shard;
+    const { plane } = cluster;
+    for (let count = 0; count < 30; count += 1) await cluster.setReplicas("books", count % 2);
+    await cluster.clock.advance(settleMs);
+    const empty = new StateFixture();
+    const { clusterUuid, clusterName } = plane.fixture.state;
+    empty.ok({ kind: "cluster.init", clusterUuid, clusterName });
+    empty.upgrade();
+    empty.ok(indexCreate("other"));
+    plane.loseAllMembers();
+    plane.restoreAsFollower(empty.state);
+    plane.setLeading(true);
+    await cluster.clock.advance(settleMs);
+    const result = await shard.resultOf(runSimulatedAdmin(cluster, `index adopt ${operand}`));
+    expect(result.output).toContain("only masters without indices can take over");
+  },
+);
 
 it.each(["books", "books --as novels"])("'index adopt %s' keeps a late copy", async (operands) => {
   const shard = await ScriptedShard.open(2);

@@ -156,6 +156,7 @@ it.each([
 it("a primary refuses a large write behind another one, but accepts a small one", async () => {
   const shard = await ScriptedShard.open(1);
   const { primary } = shard;
+  await shard.fill(0, 1);
   const [target] = targetsOn(primary);
   const large = Buffer.alloc(0.6 * queuedBytesMax);
   const writes = [large, large, source].map(async (bytes, at) => {

@@ -1,10 +1,13 @@
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
+import { emptyReport } from "../../../../src/data-nodes/requests/data-node.js";
+import { withLaterPrimaries } from "../../../../src/data-nodes/restore/later-primaries.js";
 import {
   chooseCopy,
   type HeldCopy,
   mayHaveOwnWrites,
+  termAfterGap,
 } from "../../../../src/placement/view/copy-choice.js";
 import { limits } from "../../../../src/state/limits.js";
 
@@ -62,17 +65,34 @@ describe("the choice among the copies of a shard", () => {
       undefined,
     ],
     [
-      "a running primary whose replica has reported later",
-      [copy("a", { isPrimary: true, shardVersion: 9 }), copy("b", { logPosition: 11 })],
-      "a",
-    ],
-    [
-      "no restarted primary that lacks a write of its term",
+      "no primary that lacks a write of its term",
       [copy("a", { isPrimary: true }), copy("b", { logPosition: 11 })],
       undefined,
     ],
   ])("counts %s as complete", (_, copies, nodeId) => {
     expect(chooseCopy(copies).complete?.nodeId).toBe(nodeId);
+  });
+
+  it.each([
+    [11, "a"],
+    [10, undefined],
+  ])(
+    "uses the position %i from a second report of a primary that is behind",
+    async (at, nodeId) => {
+      const primary = { ...emptyReport, ...copy("a", { isPrimary: true }) };
+      const replica = { ...emptyReport, ...copy("b", { logPosition: 11 }) };
+      const copies = await withLaterPrimaries([primary, replica], (id) =>
+        Promise.resolve(id === "a" ? [{ ...primary, logPosition: at }] : undefined),
+      );
+      expect(chooseCopy(copies).complete?.nodeId).toBe(nodeId);
+    },
+  );
+
+  it("keeps the copy of another adoption that began with the same term", () => {
+    const [earlier, later] = [termAfterGap(1, 1.8e12), termAfterGap(1, 1.8e12 + 1000)];
+    const other = copy("b", { isPrimary: true, primaryTerm: earlier + 1, logTerm: earlier });
+    const primary = copy("a", { isPrimary: true, primaryTerm: later, logTerm: later });
+    expect(mayHaveOwnWrites(other, chooseCopy([primary, other]))).toBe(true);
   });
 
   it.each<readonly [string, number, Partial<HeldCopy>, boolean]>([
