@@ -32,7 +32,12 @@ export interface Outcome {
 
 /** The inputs of a run, which follow from its seed. */
 export interface Drawn {
-  readonly config: { readonly mastersCount: number; readonly indicesCount: number };
+  readonly config: {
+    readonly mastersCount: number;
+    readonly indicesCount: number;
+    /** Name of the drill that follows the faults, in a mode with drills. */
+    readonly drill?: string | undefined;
+  };
   readonly plan: Plan<string>;
 }
 

@@ -55,30 +55,30 @@ const outdatedCode = /ReferenceError|is not a function/;
 /** A seed does not count if it also fails without the bug, or by another check than the named one. */
 async function find({ mutant, mode }: MutantTask, from: number): Promise<Row> {
   let next = from;
-  const end = from + mutant.seedsMax;
+  let seedsCount = 0;
   let cpuMs = 0;
   const core = coreMutants.includes(mutant) ? ["--core"] : [];
   const alone = [...core, "--mode", mode];
-  while (next < end) {
+  while (seedsCount < mutant.seedsMax) {
     const reports = await runSeeds([
       ...["--mutant", mutant.name, "--until-found", ...alone],
-      ...["--from", String(next), "--seeds", String(end - next)],
+      ...["--from", String(next), "--seeds", String(mutant.seedsMax - seedsCount)],
     ]);
     for (const report of reports) cpuMs += report.cpuMs;
+    seedsCount += reports.length;
     const last = reports.at(-1);
     if (last?.violation === undefined) break;
     const { checker, text } = last.violation;
     next = last.seed + 1;
     assert(!outdatedCode.test(text), `the mutant ${mutant.name} is outdated: ${text}`);
     if (!`${checker}: ${text}`.startsWith(mutant.foundBy ?? "")) continue;
-    const seedsCount = last.seed - from + 1;
     const sound = await runSeeds(["--from", String(last.seed), "--seeds", "1", ...alone]);
     if (sound[0]?.violation === undefined) {
       return { mutant, mode, seedsCount, checker, seed: last.seed, cpuMs };
     }
     write(`seed ${String(last.seed)} fails without a bug: ${sound[0].violation.text}`);
   }
-  return { mutant, mode, seedsCount: mutant.seedsMax, checker: undefined, seed: 0, cpuMs };
+  return { mutant, mode, seedsCount, checker: undefined, seed: 0, cpuMs };
 }
 
 async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {

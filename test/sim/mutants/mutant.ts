@@ -26,6 +26,8 @@ export interface Mutant extends Substitution {
   readonly file: string;
   /** The second half of a bug that two checks prevent. */
   readonly also?: Substitution;
+  /** The drill or the step that shows a rare bug. Seeds without it are skipped, and do not count. */
+  readonly needs?: string;
   /** Seeds within which it must be found. */
   readonly seedsMax: number;
 }

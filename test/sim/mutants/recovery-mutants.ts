@@ -1,19 +1,21 @@
 /** Bugs in restores, adoptions and advice, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "foundBy">;
+type Bug = Omit<Mutant, "mode" | "seedsMax">;
 
 const byDocuments = "toSorted((a, b) => b.docsCount - a.docsCount)";
 
 const bugs: readonly Bug[] = [
   {
     name: "adoption-takes-most-documents",
+    needs: "eraseMastersAndStopNewestNode",
     file: "api/operations/adoption-plan.ts",
     find: "const [best, ...others] = choice.ranked;",
     replace: `const [best, ...others] = choice.ranked.${byDocuments};`,
   },
   {
     name: "suggested-discard-deletes-all-shards",
+    needs: "restoreBeforeNewestNode",
     file: "cli/shards/explain-view.ts",
     find: " --shard ${String(shard)} ",
     replace: " ",
@@ -21,6 +23,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "advice-names-most-documents",
+    needs: "loseNewestNode",
     file: "placement/view/remaining-copies.ts",
     find: "chooseCopy(copies).ranked",
     replace: `chooseCopy(copies).ranked.${byDocuments}`,
@@ -28,6 +31,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "comparison-finds-no-documents",
+    needs: "restoreBeforeNewestNode",
     file: "node-library/replication/record-calls.ts",
     find: "if (position === end.position) return [];",
     replace: "return [];",
@@ -35,6 +39,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "restore-overwrites-a-late-copy",
+    needs: "restoreBeforeNewestNode",
     file: "placement/view/copy-choice.ts",
     find: "return term - primaryTerm >= limits.restoredTermGapCount / 2;",
     replace: "return false;",
@@ -42,6 +47,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "restarted-replica-is-not-checked",
+    needs: "oldDisk",
     file: "node-library/replication/restart-check.ts",
     find: "if (isRunning) return;",
     replace: "return;",
@@ -49,6 +55,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "restarted-replica-overwrites-a-longer-log",
+    needs: "oldDisk",
     file: "node-library/replication/replica-group.ts",
     find: "this.copy.mayBeReset && position === this.#firstPosition",
     replace: "false",
@@ -56,6 +63,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "restore-keeps-the-old-mapping",
+    needs: "mapField",
     file: "data-nodes/restore/newer-records.ts",
     find: "{ ...index, mappings, version }",
     replace: "{ ...index, version }",
@@ -63,6 +71,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "changed-index-loses-late-fields",
+    needs: "restoreBeforeNodes",
     file: "data-nodes/restore/late-records.ts",
     find: "hasReturned && mayPrecedeRestore(version, index)",
     replace: "false",

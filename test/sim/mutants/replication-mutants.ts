@@ -1,7 +1,7 @@
 /** Bugs in the replication of documents, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "alsoMode" | "foundBy">;
+type Bug = Omit<Mutant, "mode" | "seedsMax">;
 
 const bugs: readonly Bug[] = [
   {
@@ -82,6 +82,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "node-acts-on-an-old-state",
+    needs: "oldState",
     file: "routing/state-watch.ts",
     find: "this.#newestVersion = Math.max(this.#newestVersion, version);",
     replace: "",
@@ -89,6 +90,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "version-of-the-leader-is-ignored",
+    needs: "oldState",
     file: "routing/state-watch.ts",
     find: "nowMs - lacked.atMs >= leaderLagMsMax",
     replace: "false",
@@ -96,6 +98,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "hanging-disk-keeps-its-primaries",
+    needs: "hangingDisk",
     file: "disk/disk-watch.ts",
     find: "if (call.quietChecksCount * diskCheckMs <= this.#stallMsMax) return;",
     replace: "return;",
@@ -103,6 +106,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "idle-disk-is-not-probed",
+    needs: "hangingDisk",
     file: "disk/disk-probe.ts",
     find: "deps.onHang(error);",
     replace: "return;",
@@ -110,6 +114,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "call-waits-for-a-lost-primary",
+    needs: "silentShard",
     file: "routing/shard-calls.ts",
     find: "(this.elapsedMs < this.#waitMs ? primary : undefined)",
     replace: "primary",
@@ -117,6 +122,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "write-ignores-its-time-limit",
+    needs: "silentShard",
     file: "routing/shard-calls.ts",
     find: "Math.min(this.#waitMs + runMs, requestMsMax)",
     replace: "requestMsMax",
@@ -124,6 +130,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "slow-replica-is-removed",
+    needs: "slowReplica",
     file: "replication/follower.ts",
     find: ", respond_within_ms: busyAfterMs",
     replace: "",
@@ -131,6 +138,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "search-does-not-confirm-the-term",
+    needs: "replacedPrimary",
     file: "replication/primary.ts",
     find: "this.#group.termAgeMs > termAgeMsMax",
     replace: "false",

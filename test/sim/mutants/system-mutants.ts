@@ -6,6 +6,7 @@ type Bug = Omit<Mutant, "mode" | "seedsMax">;
 const bugs: readonly Bug[] = [
   {
     name: "restarted-primary-forgets-recoveries",
+    needs: "outdateRestartedPrimary",
     file: "node-library/copies/shard-requests.ts",
     find: "hasServed ? peers : []",
     replace: "[]",
@@ -34,6 +35,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "unknown-disk-keeps-the-write-block",
+    needs: "floodOneDisk",
     file: "data-nodes/health/disk-guard.ts",
     find: "if (disk === undefined) return held !== undefined;",
     replace: "if (disk === undefined) return false;",
@@ -41,6 +43,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rollout-forgets-a-degraded-node",
+    needs: "rollOutIdleCluster",
     file: "cli/nodes/rollout.ts",
     find: "filter((nodeId) => nodes.get(nodeId)?.isUp !== true)",
     replace:
@@ -49,6 +52,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "dangling-primary-accepts-writes",
+    needs: "restoreOlderIndex",
     file: "data-nodes/requests/shard-reconciler.ts",
     find: "cleanupRequest ??= formerPrimaryBlockRequest(context, entry);",
     replace: "void entry;",
@@ -56,6 +60,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "dangling-primary-drops-its-replicas",
+    needs: "returnRemovedNode",
     file: "data-nodes/requests/shard-reconciler.ts",
     find: "primary: false,\n    keepsRole: true,",
     replace: "primary: true,",
@@ -63,6 +68,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rejected-adoption-names-no-flag",
+    needs: "restoreOlderIndex",
     file: "api/operations/adoption-plan.ts",
     find: "repeat the command with --accept-data-loss, ",
     replace: "repeat the command, ",
@@ -70,6 +76,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "status-suggests-adopting-a-used-name",
+    needs: "restoreOlderIndex",
     file: "api/findings/dangling-findings.ts",
     find: "if (isNameInUse) {",
     replace: "if (false) {",
@@ -77,6 +84,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "loss-warning-counts-deleted-indices",
+    needs: "loseAfterWarning",
     file: "placement/explain/loss-check.ts",
     find: "afterPurges(view, actualSizes)",
     replace: "actualSizes",
@@ -84,6 +92,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "undelete-renews-the-time-of-a-loss",
+    needs: "loseTwoNodes",
     file: "placement/view/lost-nodes.ts",
     find: "this.#view.state.absences.get(nodeId) ?? copy",
     replace: "copy",
@@ -91,6 +100,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "dry-run-waits-for-no-recovery",
+    needs: "rollOutIdleCluster",
     file: "cli/nodes/rollout-steps.ts",
     find: "rules.isDryRun ? -Infinity : this.#lastProgressAtMs",
     replace: "this.#lastProgressAtMs",
@@ -126,6 +136,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "drain-ignores-dangling-shards",
+    needs: "restoreOlderIndex",
     file: "placement/explain/last-copies.ts",
     find: "of danglingCopies(view.state, nodeId)",
     replace: "of []",
@@ -133,6 +144,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "drain-trusts-an-old-missing-copy",
+    needs: "remountDisk",
     file: "placement/explain/last-copies.ts",
     find: " || mayBeBack)",
     replace: ")",
@@ -140,6 +152,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "drain-ignores-deleted-indices",
+    needs: "drainAfterDeletion",
     file: "placement/explain/last-copies.ts",
     find: "check(kept, restorableShard(tombstone, shard), true);",
     replace: "void shard;",
@@ -147,6 +160,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "opening-copy-counts-as-safe",
+    needs: "restartUnnoticed",
     file: "placement/explain/last-copies.ts",
     find: "mustServe ? isOpening(id)",
     replace: "mustServe ? false",
@@ -154,6 +168,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "restart-check-omits-deleted-indices",
+    needs: "loseAfterWarning",
     file: "placement/explain/safe-to-restart.ts",
     find: "check.addDeleted(tombstone);",
     replace: "void tombstone;",
@@ -161,6 +176,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "loss-warning-omits-deleted-indices",
+    needs: "loseAfterWarning",
     file: "placement/explain/loss-check.ts",
     find: "deletedIndexNames: [...deleted]",
     replace: "deletedIndexNames: []",
@@ -196,6 +212,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "primary-moves-to-an-unreached-node",
+    needs: "moveUnderLoad",
     file: "placement/rules/coordination.ts",
     find: "if (waitMs <= 0) return yes;",
     replace: "return yes;",
@@ -203,6 +220,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rollout-promotes-on-an-unreached-node",
+    needs: "moveUnderLoad",
     file: "placement/explain/safe-to-restart.ts",
     find: "if (this.#unreached.size > 0) this.#noteWaits(shard);",
     replace: "",

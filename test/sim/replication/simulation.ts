@@ -3,11 +3,12 @@
  * write, delete and read under faults. Their history must be linearizable, and all copies must end
  * with the same documents. A drill then checks the reaction to one slow, hanging or isolated node.
  */
+import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
-import type { Outcome, SimMode } from "../mode.js";
+import type { Drawn, Outcome, SimMode } from "../mode.js";
 import { exponential, pick, streamOf } from "../seeded.js";
 import {
   Client,
@@ -60,10 +61,11 @@ export const documentsMode: SimMode = {
   largeSeedsCount: 200,
 };
 
-function draw(seed: number): ReturnType<typeof drawDocuments> {
+function draw(seed: number): Drawn & { readonly config: DocumentsConfig } {
   const { config, plan } = drawDocuments(seed, faultKinds);
   const faults = [...plan.faults, ...drawDisaster(seed, config.stormMs)];
-  return { config, plan: { ...plan, faults } };
+  const drill = config.isCalm ? undefined : pick(streamOf(seed, "drill"), Object.keys(drills));
+  return { config: { ...config, drill }, plan: { ...plan, faults } };
 }
 
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
@@ -96,8 +98,8 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
   await finish(scene, clients, history);
-  if (!config.isCalm && !findings.isFailed()) {
-    await runDrill(scene, streamOf(seed, "drill"));
+  if (config.drill !== undefined && !findings.isFailed()) {
+    await runDrill(scene, config.drill, streamOf(seed, "steps of the drill"));
     await finish(scene, clients, history);
   }
   checkHistory(findings, history);
@@ -108,8 +110,8 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   return scene.outcome(history.length);
 }
 
-async function runDrill(scene: Scene, random: Random): Promise<void> {
-  const [name, drill] = pick(random, Object.entries(drills));
+async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {
+  const drill = assertDefined(drills[name], "the drill exists");
   scene.note(`drill: ${name}`);
   scene.coverage.count(`drill: ${name}`);
   scene.traps.clear();

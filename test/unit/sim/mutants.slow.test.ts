@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 
+import { modes } from "../../sim/modes.js";
 import { allMutants } from "../../sim/mutants/all-mutants.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
@@ -19,6 +20,18 @@ describe("mutation testing of the simulator", () => {
       const mutated = mutate(mutant, source);
       expect(mutated).not.toHaveProperty("problem");
       expect(mutated).not.toEqual({ source });
+    },
+  );
+
+  it.each(allMutants.filter(({ needs }) => needs !== undefined))(
+    "draws the drill or the step that the bug $name needs",
+    ({ needs, mode = "raft" }) => {
+      const drawn = Array.from({ length: 100 }, (_, seed) => modes[mode].draw(seed));
+      const names = drawn.flatMap(({ config, plan }) => [
+        config.drill,
+        ...plan.faults.map(({ kind }) => kind),
+      ]);
+      expect(names).toContain(needs);
     },
   );
 

@@ -3,6 +3,7 @@
  * steps. One follows the faults of each run, on the cluster that those faults have left.
  */
 import type { Action } from "../scene.js";
+import { drainAfterDeletion, floodOneDisk } from "./disks.js";
 import { moveUnderLoad, promoteDuringResync } from "./library.js";
 import {
   failEachCopy,
@@ -26,6 +27,8 @@ export const drills: Readonly<Record<string, Action>> = {
   failEachCopy,
   returnRemovedNode,
   waitForMoves,
+  floodOneDisk,
+  drainAfterDeletion,
 };
 
 export const libraryDrills: Readonly<Record<string, Action>> = {
