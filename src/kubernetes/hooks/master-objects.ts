@@ -96,6 +96,7 @@ export class MasterObjects {
 
   /** Applies the masters as the revision has them. */
   async start({ firstNewNumber }: Pick<Workload, "firstNewNumber">): Promise<void> {
+    await this.#reserveSet(firstNewNumber);
     for (const kind of ["Service", "ConfigMap", "Deployment"] as const) await this.#apply(kind);
     await this.#applySet({ count: this.#revision.raftCount, firstNewNumber });
   }
@@ -107,6 +108,7 @@ export class MasterObjects {
       QUIDDITCH_JOIN: String(!takesOver),
       ...(takesOver && { QUIDDITCH_PEERS: this.#firstPeer() }),
     };
+    await this.#reserveSet(set.firstNewNumber);
     await this.#apply("Service");
     await this.#apply("ConfigMap", (one) => ({ ...one, data: { ...one.data, ...settings } }));
     await this.#applySet(set);
@@ -145,6 +147,12 @@ export class MasterObjects {
   #firstPeer(): string {
     const config = this.#revision.manifests.find(({ kind }) => kind === "ConfigMap");
     return config?.data?.["QUIDDITCH_PEERS"]?.split(",")[0] ?? "";
+  }
+
+  /** A later Job removes the Service and the ConfigMap only if it finds their StatefulSet. */
+  async #reserveSet(firstNewNumber: number | undefined): Promise<void> {
+    const found = await this.#objects.find(this.#path("StatefulSet", this.#revision.name));
+    if (found === undefined) await this.#applySet({ count: 0, firstNewNumber });
   }
 
   #applySet({ count, firstNewNumber = count }: Workload): Promise<void> {

@@ -82,13 +82,15 @@ export class ChartChecker {
   }
 
   /** Lists the differences between the installation and this revision. */
-  differencesFrom({ mode, raftCount, template }: Values): string[] {
+  differencesFrom({ mode, raftCount, template, join }: Values): string[] {
     const { objects, pods, machines } = this.#workloads;
     const isRaft = mode === "raft";
     const wanted = isRaft ? machines.slice(0, raftCount) : this.#site.pods;
     const isExcused = (one: Master): boolean => this.leftToOperator.has(one);
+    // Without `join`, a master that the operator has never added exits, and says what to do.
+    const mustRun = (one: Master): boolean => join || !isExcused(one);
     const running = [...pods].filter(
-      ([one, { owner }]) => one.isUp && owner.spec?.template === template,
+      ([one, { owner }]) => mustRun(one) && one.isUp && owner.spec?.template === template,
     );
     const parts = {
       side: [[this.newest?.side], [isRaft ? "raft" : "kubernetes"]],
@@ -98,7 +100,10 @@ export class ChartChecker {
       ],
       marks: [[objects.get("StatefulSet")?.metadata.annotations?.[changeKey]], [undefined]],
       pods: [[...pods.keys()].map(podNameOf), wanted.map(podNameOf)],
-      "updated pods": [running.map(([one]) => podNameOf(one)), wanted.map(podNameOf)],
+      "updated pods": [
+        running.map(([one]) => podNameOf(one)),
+        wanted.filter(mustRun).map(podNameOf),
+      ],
       members: [
         this.newest?.members.map(({ nodeId, suffrage }) => `${nodeId} ${suffrage}`) ?? [],
         isRaft

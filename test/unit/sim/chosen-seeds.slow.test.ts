@@ -60,6 +60,8 @@ describe("the simulator", () => {
     ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
     ["a master crashes while migrating the cluster state to Kubernetes", "move", 471230514],
     ["a rollback with `join` meets released and unknown volumes", "chart", 98661046],
+    ["a Job ends between the Service and the StatefulSet", "chart", 442888195],
+    ["the operator removes `join` without adding the masters", "chart", 442888332],
   ] as const)(
     "passes a run in which %s (--mode %s --seed %i)",
     async (_, name, seed) => {
