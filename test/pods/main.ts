@@ -1,6 +1,7 @@
 /**
- * `npm run pods [-- [--slow] SCENARIO...]` runs the chart on a real Kubernetes with one node. Needs
- * root. With --slow, each new master or data node needs a minute to start.
+ * `npm run pods [-- [--slow] [--share=K/N] SCENARIO...]` runs the chart on a real Kubernetes with
+ * one node. Needs root. With --slow, each new master or data node needs a minute to start. --share
+ * selects the K-th of N parts of the scenarios.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";

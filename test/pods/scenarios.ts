@@ -11,14 +11,21 @@ import { masterScenarios } from "./master-scenarios.js";
 import { adminCredentials, attempt, run } from "./release.js";
 
 const { values, positionals } = parseArgs({
-  options: { slow: { type: "boolean" }, "earlier-chart": { type: "string", default: "" } },
+  options: {
+    slow: { type: "boolean" },
+    share: { type: "string", default: "1/1" },
+    "earlier-chart": { type: "string", default: "" },
+  },
   allowPositionals: true,
 });
 const installed = { ...dataScenarios, ...masterScenarios };
 const fresh = lifeScenarios(values["earlier-chart"]);
 const known = Object.keys({ ...installed, ...fresh });
-const isNamed = ([name]: readonly [string, unknown]): boolean =>
-  positionals.length === 0 || positionals.includes(name);
+const [share = NaN, sharesCount = NaN] = values.share.split("/").map(Number);
+const names = (positionals.length === 0 ? known : positionals).filter(
+  (_, at) => at % sharesCount === share - 1,
+);
+const isNamed = ([name]: readonly [string, unknown]): boolean => names.includes(name);
 
 async function play(name: string, scenario: () => Promise<Observed | undefined>): Promise<void> {
   const startMs = performance.now();
@@ -34,6 +41,7 @@ async function play(name: string, scenario: () => Promise<Observed | undefined>)
 async function playAll(): Promise<void> {
   const unknown = positionals.find((name) => !known.includes(name));
   assert.equal(unknown, undefined, `the scenarios are ${known.join(", ")}`);
+  assert.notEqual(names.length, 0, "--share takes a part and the number of parts, such as 2/4");
   await run("kubectl label node node1 topology.kubernetes.io/zone=north --overwrite");
   if (values.slow) await run("kubectl apply -f test/support/kubernetes/slow-pods.yaml");
   const chosen = Object.entries(installed).filter(isNamed);
@@ -44,7 +52,7 @@ async function playAll(): Promise<void> {
   for (const [name, scenario] of Object.entries(fresh).filter(isNamed)) {
     await play(name, () => deleteNamespace().then(scenario));
   }
-  if (positionals.length === 0) assert.deepEqual(skippedProcedures(), []);
+  if (known.every((name) => names.includes(name))) assert.deepEqual(skippedProcedures(), []);
 }
 
 try {
