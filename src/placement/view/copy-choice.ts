@@ -50,8 +50,8 @@ export function chooseCopy<Copy extends HeldCopy>(
 }
 
 /**
- * True if another copy has a later write of the term of this primary. A primary syncs a write before
- * it sends it. So its disk was reset, or its report is older.
+ * True if another copy has a later write of the term of this primary. A primary syncs a write
+ * before it sends it. So its disk was reset, or its report is older.
  */
 export function lacksOwnWrite(
   primary: NodeReportedCopy,

@@ -17,7 +17,7 @@ export const incarnationMutants: readonly Mutant[] = [
     ...shared,
     name: "second-revival-reuses-terms",
     file: "base/unused-numbers.ts",
-    find: "const micros = Math.floor(wallMs) * 1000;",
+    find: "const micros = numberOfClock(wallMs);",
     replace: "const micros = 0; return highestKnown + revivalGapCount;",
     seedsMax: 300,
   },
