@@ -146,7 +146,8 @@ export class ProcessCluster {
     const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
       ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(grpcPort)],
-      ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],
+      ...(extraArgs.includes("--master") ? [] : ["--master", addresses]),
+      ...["--data-dir", join(this.directory, nodeId), ...extraArgs],
     ];
     const logFile = join(this.directory, `${nodeId}.log`);
     const node = new ManagedProcess(nodeId, { program, args }, logFile);
