@@ -35,7 +35,7 @@ export interface Drawn {
   readonly config: {
     readonly mastersCount: number;
     readonly indicesCount: number;
-    /** Name of the drill that follows the faults, in a mode with drills. */
+    /** Name of the drill of this run, if it has one. */
     readonly drill?: string | undefined;
   };
   readonly plan: Plan<string>;

@@ -4,7 +4,8 @@ import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
 import { drawBurst } from "../site/aimed-faults.js";
 import type { SiteConfig } from "../site/config.js";
 import { raceMs } from "../site/racing-copies.js";
-import { drawStep, type Step } from "../site/part.js";
+import { type Drill, drawStep, type Step } from "../site/part.js";
+import type { TriggerEvent } from "../site/triggers.js";
 
 type Steps = Omit<Step, "no">[];
 
@@ -123,3 +124,25 @@ function drawEpisode(random: Random, atMs: number): Steps {
     steps.push(drawStep(random, "grow", moveMs + between(random, 1000, 3000), 0));
   return steps;
 }
+
+/** The entry that reopens Raft after a cancellation times out, and is committed later. */
+export const stallReopening: Drill = {
+  name: "stallReopening",
+  lastsMs: 15_000,
+  suits: ({ startsOn, mastersCount }) => startsOn === "raft" && mastersCount > 1,
+  draw: (random) => {
+    const moveMs = 5000;
+    const aimed = (kind: string, event: TriggerEvent, lastsMs = 0): Steps[number] => ({
+      ...drawStep(random, kind, moveMs, lastsMs),
+      who: -1,
+      trigger: { event, count: 1, delayMs: 0 },
+    });
+    return [
+      drawStep(random, "prepare", 2000, 0),
+      drawStep(random, "move", moveMs, 0),
+      aimed("freezePods", "closed", 2000),
+      aimed("cancel", "closed"),
+      aimed("stallDisks", "fenceWrite"),
+    ];
+  },
+};

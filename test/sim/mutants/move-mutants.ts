@@ -38,6 +38,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "timed-out-reopening-counts-as-failed",
+    needs: "stallReopening",
     mode: "move",
     file: "kubernetes/moving/move-steps.ts",
     find: "  if (isCancelled || raft",

@@ -36,12 +36,22 @@ export interface ActivePart {
   readonly finish?: (recovery: Recovery) => Promise<void>;
 }
 
+/** A sequence that other faults would nearly always disturb. */
+export interface Drill {
+  readonly name: string;
+  readonly lastsMs: number;
+  readonly suits: (config: SiteConfig) => boolean;
+  readonly draw: (random: Random) => readonly Omit<Step, "no">[];
+}
+
 export interface Part {
   /** Selects the random numbers for `draw`. */
   readonly name: string;
   /** Events that a large batch must contain. */
   readonly required: readonly string[];
   readonly draw: (random: Random, config: SiteConfig) => readonly Omit<Step, "no">[];
+  /** Opens one of ten runs that suit it. The steps of all parts wait until its end. */
+  readonly drill?: Drill;
   /** Called before any master starts. */
   readonly open: (site: Site) => ActivePart;
 }

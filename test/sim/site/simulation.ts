@@ -4,9 +4,9 @@
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { libraryPrimary } from "../data-nodes.js";
-import type { ModeName, SimMode } from "../mode.js";
+import type { Drawn, ModeName, SimMode } from "../mode.js";
 import { drawPlan, type Request } from "../plan.js";
-import { streamOf } from "../seeded.js";
+import { chance, streamOf } from "../seeded.js";
 import { requestKinds } from "./aimed-faults.js";
 import { drawSiteConfig, type SiteConfig } from "./config.js";
 import { type ActivePart, type Effect, once, type Part, type Step, type Undo } from "./part.js";
@@ -56,14 +56,18 @@ function draw(
   seed: number,
   parts: readonly Part[],
   config: SiteConfig,
-): { config: SiteConfig; plan: SitePlan } {
+): { config: SiteConfig & Drawn["config"]; plan: SitePlan } {
   const { requests } = drawPlan(seed, { ...config, faults: [] });
-  const steps = parts.flatMap((part) => part.draw(streamOf(seed, part.name), config));
-  const faults = steps
+  const random = streamOf(seed, "drill");
+  const drill = parts.find((part) => part.drill?.suits(config) && chance(random, 0.1))?.drill;
+  const steps = parts
+    .flatMap((part) => part.draw(streamOf(seed, part.name), config))
+    .map((step) => ({ ...step, atMs: step.atMs + (drill?.lastsMs ?? 0) }));
+  const faults = [...(drill?.draw(random) ?? []), ...steps]
     .filter(({ atMs }) => atMs < config.stormMs)
     .sort((a, b) => a.atMs - b.atMs)
     .map((step, at) => ({ ...step, no: requests.length + at + 1 }));
-  return { config, plan: { faults, requests } };
+  return { config: { ...config, ...(drill && { drill: drill.name }) }, plan: { faults, requests } };
 }
 
 class SiteSimulation {
