@@ -169,11 +169,20 @@ function reconcileReturned(
   const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
   if (!isAwaited) return {};
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
+  const problem = entry === undefined ? absentCopyDetails.returned : problemOf(entry);
   // Only after the node has opened the copy does it know whether the copy is usable.
-  if (entry?.phase === "initializing") return { recovering: true, opening: true };
-  const problem = entry === undefined ? absentCopyDetails.returned : entry.failure;
+  if (entry?.phase === "initializing" && problem === "") return { recovering: true, opening: true };
   if (problem === "" || copy.reason === "copy_missing") return {};
   return failed(place, copy, "copy_missing", problem);
+}
+
+/**
+ * A node with records of indices opens its copies before it reports. So an initializing one is an
+ * unfinished recovery, from an adoption or an old disk, and no primary is left to finish it.
+ */
+function problemOf({ failure, phase, indexVersion }: ReportedShard): string {
+  const isUnfinished = phase === "initializing" && indexVersion !== undefined;
+  return failure || (isUnfinished ? "the recovery of this copy has never finished" : "");
 }
 
 function reconcileInitializing(

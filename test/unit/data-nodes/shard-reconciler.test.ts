@@ -76,6 +76,21 @@ describe("a shard copy that is missing from its assigned node", () => {
 });
 
 describe("the shard reconciler", () => {
+  it.each([{ indexVersion: 3 }, { failure: "its primary is gone" }])(
+    "does not wait for an in-sync copy whose recovery cannot end: %j",
+    (fields) => {
+      const cluster = StateFixture.withNodes(1);
+      cluster.startedIndex("logs", 0);
+      const { allocationId } = cluster.shard("logs").copies[0] ?? expect.unreachable();
+      cluster.ok(nodeOffline("n1"));
+      cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
+      const names = { ...cluster.ref("logs"), allocationId };
+      const entry = shardReport("logs", 0, { ...names, phase: "initializing", ...fields });
+      const { failed } = reconcileShard(nodeContextOf(cluster, "n1", [entry]), "logs/0");
+      expect(failed).toMatchObject({ reason: "copy_missing" });
+    },
+  );
+
   it("marks a copy on a legacy Go node as started only after the node confirms creating it", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
