@@ -164,7 +164,12 @@ describe("cluster formation", () => {
       }
       made.master(0).start();
       const wiped: readonly ManagedProcess[] = [made.master(1), made.master(2)];
-      for (const master of wiped) expect((await master.exit()).code).toBe(79);
+      // They wait if the survivor had stored the feature version that allows their replacement.
+      for (const master of wiped) {
+        const isWaiting = (): boolean => master.log().includes("waiting to take the place");
+        await eventually("it exits or waits", () => !master.isRunning || isWaiting() || undefined);
+        if (!isWaiting()) expect((await master.exit()).code).toBe(79);
+      }
       // Checks its disk, because without a majority it may not have applied all committed entries.
       await eventually("the survivor takes part again", () =>
         clustersJoined(made.master(0)).length === 2 ? true : undefined,
