@@ -95,6 +95,11 @@ export function readLog(connection: Connection, after: number, bytesTarget: numb
     bytesCount += Buffer.byteLength(record.requestId) + record.bytes.length;
     if (bytesCount >= bytesTarget) break;
   }
+  // A damaged page can hide the last records without an error. Then the index still has them.
+  const again = "SELECT 1 FROM log INDEXED BY log_by_request WHERE +position > ?";
+  if (records.length === 0 && connection.row(again, after) !== undefined) {
+    throw new DamagedStoreError("the end of the log is missing");
+  }
   return records;
 }
 

@@ -114,6 +114,20 @@ describe("a damaged shard store", () => {
     900_000,
   );
 
+  it("reports a page of the log that has lost its records", async () => {
+    const { folder, path } = await filledStore();
+    const database = new DatabaseSync(path);
+    const page = database.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'log'").get();
+    database.close();
+    const bytes = readFileSync(path);
+    // These two bytes of the header have the number of cells.
+    bytes.writeUInt16BE(0, (Number(page?.["rootpage"]) - 1) * 4096 + 3);
+    writeFileSync(path, bytes);
+    const store = await engine.open(folder);
+    onTestFinished(() => store.close());
+    await expect(store.readLog(-1, 1e9)).rejects.toThrow(DamagedStoreError);
+  });
+
   it("fails all calls after the background check has found a corrupt full-text index", async () => {
     const { folder, path } = await filledStore();
     const bytes = readFileSync(path);
