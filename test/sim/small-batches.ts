@@ -102,6 +102,7 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "drill: hangingDisk",
       "drill: silentShard",
       "drill: replacedPrimary",
+      "drill: resetConnection",
       "shard without a primary",
       "append: repaired",
       "command: index adopt",

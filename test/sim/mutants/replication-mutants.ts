@@ -70,6 +70,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "recent-requests-are-forgotten",
+    needs: "resetConnection",
     file: "replication/recent-ids.ts",
     find: "this.#note(entry.request_id);",
     replace: "",

@@ -2,10 +2,13 @@
  * One fault in a calm cluster, after the storm. Without other faults, a drill can require that
  * requests end in time, that primaries move, and that replicas stay.
  */
+import { status } from "@grpc/grpc-js";
+
 import { snapshotEvents } from "../../../src/api/grpc/watch-events.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
 import { messages } from "../../../src/net/protocol/load.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import type { Operation } from "../../../src/node-library/documents.js";
 import { callGraceMs, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
@@ -33,6 +36,7 @@ export const drills: Readonly<Record<string, Drill>> = {
   silentShard,
   replacedPrimary,
   oldState,
+  resetConnection,
 };
 
 /** The primary moves, with or without a write that finds the hang. */
@@ -130,6 +134,23 @@ async function oldState(scene: Scene, random: Random): Promise<void> {
   scene.findings.expect(isServed, "old state", () => `a later write is ${late?.result}`);
   scene.onLeaderVersion = undefined;
   stopping.abort();
+}
+
+/** The connection closes after the primary has applied a write, and the router repeats it. */
+async function resetConnection(scene: Scene): Promise<void> {
+  const { cluster } = scene;
+  const real = linksOver(cluster.networkOf("drill"), cluster.clock);
+  let isReset = false;
+  const call: typeof real.call = async (...args) => {
+    const response = await real.call(...args);
+    const { refusal } = response as { readonly refusal?: string };
+    if (isReset || refusal !== "REFUSAL_NONE") return response;
+    isReset = true;
+    throw new CallError(status.UNAVAILABLE, "the connection was reset");
+  };
+  const [outcome] = await routerOf(scene, "a", { links: { call } }).write(indexName, write);
+  const isOnce = outcome?.result === "created";
+  scene.findings.expect(isOnce, "repetition", () => `a repeated write is ${outcome?.result}`);
 }
 
 function shardOfDrill({ index: { shards } }: Scene): ShardRecord {

@@ -60,6 +60,9 @@ export async function emptyDisk(stage: Stage): Promise<void> {
 export async function oldDisk(stage: Stage): Promise<void> {
   const { scene, disks, writer, random } = stage;
   await settle(stage);
+  // The copies in a recent image still count as in-sync.
+  for (const node of disks.isWhole && chance(random, 0.6) ? scene.nodes : []) disks.takeImage(node);
+  await settle(stage);
   if (!disks.isWhole) return;
   await writer.paused(async () => {
     const node = resetDisk(stage);
