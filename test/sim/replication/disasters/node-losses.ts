@@ -86,7 +86,10 @@ export function resetDisk({ scene, disks, ledger, random }: Stage): LibraryNode 
   return node;
 }
 
+/** The node reaches only the masters, so its replicas cannot compare their logs before that. */
 async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise<void> {
+  for (const other of scene.nodes) scene.cluster.cut(nodeId, other.nodeId);
+  await scene.wait(1000);
   for (const { name, shards } of scene.state.indices.sortedValues()) {
     for (const { number, copies } of shards) {
       const { slot, role } = copies.find((copy) => copy.nodeId === nodeId) ?? {};
@@ -95,6 +98,7 @@ async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise
       await scene.propose(fixture.assignCommand(name, { action: "swapPrimary", slot }, number));
     }
   }
+  scene.cluster.cuts.clear();
 }
 
 function destroy({ writer, ledger }: Stage, fault: () => void): Promise<void> {
