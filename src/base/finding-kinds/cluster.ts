@@ -50,8 +50,8 @@ export const clusterKinds: Section<ClusterKind> = {
       "because a move has not ended.",
     remedy:
       "Use the masters of the [new mode](kubernetes.md#switch-to-the-other-mode), and start " +
-      "them if necessary. Otherwise, [cancel the move](kubernetes.md#cancel-a-switch). Use " +
-      "`--accept-data-loss` only under the conditions in the message.",
+      "them if necessary. Otherwise, [cancel the move](kubernetes-recovery.md#cancel-a-switch). " +
+      "Use `--accept-data-loss` only under the conditions in the message.",
   },
   cluster_read_only: {
     severities: ["warning"],

@@ -1,5 +1,5 @@
 /**
- * The commands of docs/kubernetes.md, run in their order with stand-ins for helm, kubectl and
+ * The commands of docs/kubernetes*.md, run in their order with stand-ins for helm, kubectl and
  * docker that write down how they were called. Everything that they name must exist: chart values,
  * files, object kinds, and commands of quidditch-admin. test/kubernetes and test/packaging run
  * these steps with an API server and the chart.
@@ -19,9 +19,10 @@ const chart = join(root, "config/kubernetes");
 let calls: readonly (readonly string[])[] = [];
 
 beforeAll(async () => {
-  calls = await recordCalls(["helm", "kubectl", "docker"], (variables) =>
-    runPage("docs/kubernetes.md", { variables }),
-  );
+  calls = await recordCalls(["helm", "kubectl", "docker"], async (variables) => {
+    await runPage("docs/kubernetes.md", { variables });
+    await runPage("docs/kubernetes-recovery.md", { variables });
+  });
   expect(calls.length).toBeGreaterThan(40);
 });
 
@@ -30,7 +31,7 @@ function valuesOf(call: readonly string[], ...flags: readonly string[]): readonl
   return call.flatMap((word, at) => (flags.includes(word) ? [call[at + 1] ?? ""] : []));
 }
 
-it("docs/kubernetes.md sets only values that exist in the Helm chart", () => {
+it("docs/kubernetes*.md sets only values that exist in the Helm chart", () => {
   const values: unknown = parse(readFileSync(join(chart, "values.yaml"), "utf8"));
   const paths = calls
     .filter(([program]) => program === "helm")
@@ -46,7 +47,7 @@ it("docs/kubernetes.md sets only values that exist in the Helm chart", () => {
   }
 });
 
-it("docs/kubernetes.md calls quidditch-admin with valid arguments", () => {
+it("docs/kubernetes*.md calls quidditch-admin with valid arguments", () => {
   const commands = calls
     .map((call) => call.slice(call.indexOf("--") + 1))
     .filter(([program]) => program === "quidditch-admin");
@@ -56,7 +57,7 @@ it("docs/kubernetes.md calls quidditch-admin with valid arguments", () => {
   }
 });
 
-it("docs/kubernetes.md names only existing files and object kinds", () => {
+it("docs/kubernetes*.md names only existing files and object kinds", () => {
   const files = calls.flatMap((call) => valuesOf(call, "-f"));
   // The page shows the content of these.
   const shown = ["books.yaml", "-"];
