@@ -1,6 +1,7 @@
 /**
  * A data node that shares no code with ours (python/data_node.py), written only from
- * docs/data-nodes.md and proto/. It shows that the page is sufficient to store documents.
+ * docs/go-nodes-and-protocol.md and proto/. It shows that the page is sufficient to store
+ * documents.
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { join } from "node:path";

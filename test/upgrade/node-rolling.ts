@@ -107,7 +107,8 @@ async function rollThrough(
   for (const [at, node] of nodes.entries()) {
     const isKilled = at === 1;
     if (isKilled) await node.kill();
-    // An older devnode does not find all new copies that a killed one leaves: see docs/data-nodes.md.
+    // An older devnode does not find all new copies that a killed one leaves: see
+    // docs/go-nodes-and-protocol.md.
     if (isKilled && name === "quidditch-devnode") await startAgain(cluster, node);
     await exchange(node, oldProgram);
     say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);

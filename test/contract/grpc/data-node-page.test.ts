@@ -14,7 +14,7 @@ import { wire } from "../../../src/net/protocol/load.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
-const page = readFileSync(`${root}docs/data-nodes.md`, "utf8");
+const page = readFileSync(`${root}docs/go-nodes-and-protocol.md`, "utf8");
 
 let harness: GrpcHarness;
 let node: ChildProcess | undefined;
@@ -29,7 +29,7 @@ afterEach(async () => {
   await harness.stop();
 });
 
-describe("docs/data-nodes.md", () => {
+describe("docs/go-nodes-and-protocol.md", () => {
   it("has a runnable example of a node that registers and answers GetNodeStats", async () => {
     const code = assertDefined(/```js\n(.*?)```/s.exec(page)?.[1], "the page has an example");
     const args = ["--input-type=module", "-", `127.0.0.1:${String(harness.port)}`, "mine"];

@@ -1,4 +1,4 @@
-"""A small data node, written from docs/data-nodes.md and the .proto files alone.
+"""A small data node, written from docs/go-nodes-and-protocol.md and the .proto files alone.
 
 Usage: data_node.py STUBS NODE_ID PORT DATA_DIR MASTER[,MASTER...]
 
