@@ -375,7 +375,7 @@ function refuseGoMaster(disk: Disk, { directory, identity }: DataPaths): void {
       `${file} is the log of a Go quidditch-master, whose cluster state is not imported: a new ` +
       "cluster here would know none of its indices. Nothing was changed: give this member " +
       `another data_dir, or move ${join(directory, "raft")} out of this one. The data nodes' shards ` +
-      'are then listed as dangling; see "Replace a Go master" in README.md';
+      "are then listed as dangling; see docs/go-master.md";
     throw new FatalError(exitCode.dataRefused, text, { file });
   }
 }

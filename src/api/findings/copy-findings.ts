@@ -92,7 +92,7 @@ type CauseText = Pick<Finding, "kind" | "text" | "advice" | "commands">;
 const noDataNodesText: CauseText = {
   kind: "no_data_nodes",
   text: "There is no data node",
-  advice: "Start data nodes that connect to these masters: see docs/go-nodes-and-protocol.md",
+  advice: "Start data nodes that connect to these masters: see docs/install.md",
   commands: ["node list"],
 };
 

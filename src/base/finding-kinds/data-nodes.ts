@@ -22,7 +22,7 @@ export const dataNodeKinds: Section<DataNodeKind> = {
   no_data_nodes: {
     severities: ["critical", "warning"],
     cause: "The cluster has no data node. The severity is lower while no copy waits for one.",
-    remedy: "Start [data nodes](go-nodes-and-protocol.md) that connect to these masters.",
+    remedy: "Start [data nodes](install.md#data-nodes) that connect to these masters.",
   },
   node_lost: {
     severities: ["critical", "warning"],

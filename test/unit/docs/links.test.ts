@@ -59,6 +59,17 @@ describe("links in the documentation", () => {
     expect(unlisted).toEqual([]);
   });
 
+  it("lead from the systemd units to existing pages", () => {
+    const units = readdirSync(join(root, "systemd")).filter((file) =>
+      /\.(service|timer)$/.test(file),
+    );
+    const named = units.flatMap(
+      (unit) => read(join("systemd", unit)).match(/(?<=share\/doc\/quidditch-master\/)\S+/g) ?? [],
+    );
+    expect(named).toContain("README.md");
+    expect(named.filter((page) => !pages.includes(page))).toEqual([]);
+  });
+
   it("are reported if the file or the heading is missing", () => {
     const broken = ["missing.md", "members.md#missing", "#comment", "#the-wal-folder-2"];
     const valid = ["../README.md", "members.md#members", "#the-wal-folder", "#the-wal-folder-1"];
