@@ -39,6 +39,8 @@ export const objectBytes = 256;
 export const primaryBytesMax: number = 32 * mebibyte;
 /** Per primary: its share of these writes, so that a hanging copy does not block the others. */
 export const queuedBytesMax: number = 12 * mebibyte;
+/** A primary accepts only one write with a document of this size at a time. */
+export const largeSourceBytesMin: number = 2 * mebibyte;
 /** Per node: size of the entries that its replicas are storing. */
 export const replicaBytesMax: number = 24 * mebibyte;
 /** Per node: size of the running queries, and of the results that wait for the replicas. */

@@ -4,7 +4,7 @@
  */
 import { assertDefined } from "../../base/assert.js";
 import type { Prepare } from "../engine.js";
-import { commitWaitMsMax, queuedBytesMax } from "./limits.js";
+import { commitWaitMsMax, largeSourceBytesMin, queuedBytesMax } from "./limits.js";
 import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
 import { RecentIds } from "./recent-ids.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
@@ -38,6 +38,7 @@ export class WriteQueue {
   readonly #queue: Queued[] = [];
   readonly #recent = new RecentIds();
   #heldBytes = 0;
+  #holdsLargeWrite = false;
   #isRunning = false;
   /** The end of the log before the last batch. */
   #previousPosition: number;
@@ -60,16 +61,18 @@ export class WriteQueue {
     const bytes = requestBytes(request.operations);
     const heldBytes = memoryBytes(request.operations);
     // Two of the largest documents in a row can need more time than the second request has.
-    const isFull =
-      this.#heldBytes >= queuedBytesMax / 2 && this.#heldBytes + heldBytes > queuedBytesMax;
+    const isLarge = request.operations.some(({ source }) => source.length >= largeSourceBytesMin);
+    const isFull = this.#heldBytes >= queuedBytesMax || (isLarge && this.#holdsLargeWrite);
     if (isFull || !deps.budgets.writes.hasSpaceFor(heldBytes)) {
       return refusalOf("REFUSAL_BUSY", globalCheckpoint);
     }
     this.#heldBytes += heldBytes;
+    if (isLarge) this.#holdsLargeWrite = true;
     try {
       return await deps.budgets.writes.holding(heldBytes, () => this.#write(request, bytes));
     } finally {
       this.#heldBytes -= heldBytes;
+      if (isLarge) this.#holdsLargeWrite = false;
     }
   }
 

@@ -8,9 +8,10 @@ import { isOverload } from "../../../src/node-library/call-error.js";
 import { withLocalCalls } from "../../../src/node-library/network/replication-links.js";
 import {
   busyMsMax,
+  largeSourceBytesMin,
   primaryBytesMax,
-  queuedBytesMax,
   queuedReadBytesMax,
+  sourceBytesMax,
   termAgeMsMax,
 } from "../../../src/node-library/replication/limits.js";
 import type { Response, Target } from "../../../src/node-library/replication/messages.js";
@@ -153,17 +154,21 @@ it.each([
   expect(rejected.map(({ reason }) => isOverload(reason))).toEqual(Array(rejectedCount).fill(true));
 });
 
-it("a primary refuses a large write behind another one, but accepts a small one", async () => {
-  const shard = await ScriptedShard.open(1);
-  const { primary } = shard;
-  await shard.fill(0, 1);
-  const [target] = targetsOn(primary);
-  const large = Buffer.alloc(0.6 * queuedBytesMax);
-  const writes = [large, large, source].map(async (bytes, at) => {
-    const operations = [{ action: "index", id: "a", source: bytes }];
-    const request = { target, request_id: `r${at}`, after_position: 0, operations };
-    return ((await primary.handle("Write", request)) as Response<"Write">).refusal;
-  });
-  const refusals = await shard.resultOf(Promise.all(writes));
-  expect(refusals).toEqual(["REFUSAL_NONE", "REFUSAL_BUSY", "REFUSAL_NONE"]);
-});
+it.each([largeSourceBytesMin, sourceBytesMax])(
+  "a primary accepts one document of %i bytes at a time, and small ones meanwhile",
+  async (size) => {
+    const shard = await ScriptedShard.open(1);
+    const { primary } = shard;
+    await shard.fill(0, 1);
+    const [target] = targetsOn(primary);
+    const large = Buffer.alloc(size);
+    const write = async (bytes: Buffer, at: number): Promise<string> => {
+      const operations = [{ action: "index", id: "a", source: bytes }];
+      const request = { target, request_id: `r${at}`, after_position: 0, operations };
+      return ((await primary.handle("Write", request)) as Response<"Write">).refusal;
+    };
+    const refusals = await shard.resultOf(Promise.all([large, large, source].map(write)));
+    expect(refusals).toEqual(["REFUSAL_NONE", "REFUSAL_BUSY", "REFUSAL_NONE"]);
+    expect(await shard.resultOf(write(large, 3))).toBe("REFUSAL_NONE");
+  },
+);
