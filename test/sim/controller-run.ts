@@ -36,7 +36,7 @@ export abstract class ControllerRun<Config> extends Run {
 
   /** Advances the clock by at most `ms`. Returns true as soon as `holds`, or after a violation. */
   pass(ms: number, holds: () => boolean = () => false): Promise<boolean> {
-    return this.cluster.clock.advanceUntil(() => this.findings.isFailed() || holds(), ms);
+    return this.cluster.clock.simulateUntil(() => this.findings.isFailed() || holds(), ms);
   }
 
   /** The events of the run are the lines of the timeline and `otherEventsCount` more. */

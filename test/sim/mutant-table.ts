@@ -72,13 +72,23 @@ async function find({ mutant, mode }: MutantTask, from: number): Promise<Row> {
     next = last.seed + 1;
     assert(!outdatedCode.test(text), `the mutant ${mutant.name} is outdated: ${text}`);
     if (!`${checker}: ${text}`.startsWith(mutant.foundBy ?? "")) continue;
-    const sound = await runSeeds(["--from", String(last.seed), "--seeds", "1", ...alone]);
+    const sound = await runWithoutBug(["--from", String(last.seed), "--seeds", "1", ...alone]);
     if (sound[0]?.violation === undefined) {
       return { mutant, mode, seedsCount, checker, seed: last.seed, cpuMs };
     }
     write(`seed ${String(last.seed)} fails without a bug: ${sound[0].violation.text}`);
   }
   return { mutant, mode, seedsCount, checker: undefined, seed: 0, cpuMs };
+}
+
+/** Results by the arguments of the run. The first few seeds find most mutants. */
+const soundRuns = new Map<string, Promise<SeedReport[]>>();
+
+function runWithoutBug(args: readonly string[]): Promise<SeedReport[]> {
+  const key = args.join(" ");
+  const reports = soundRuns.get(key) ?? runSeeds(args);
+  soundRuns.set(key, reports);
+  return reports;
 }
 
 async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {

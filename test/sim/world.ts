@@ -5,6 +5,7 @@
  */
 import { assert } from "../../src/base/assert.js";
 import type { TimerHandle } from "../../src/base/clock.js";
+import { endTurn } from "../support/end-turn.js";
 
 /** A scheduled event. */
 class Occurrence implements TimerHandle {
@@ -158,11 +159,3 @@ function isBefore(a: Occurrence, b: Occurrence): boolean {
 
 /** Saved before `isolated` blocks it. */
 const nextTurn: typeof setImmediate = setImmediate;
-
-/**
- * Runs all pending promise callbacks and reports unhandled rejections, as Node.js does after each
- * callback of its event loop. There is no documented API for this. An `await` after each event
- * would cost a tenth of the run time, and report rejections too late.
- */
-const endTurn = Reflect.get(process, "_tickCallback") as () => void;
-assert(typeof endTurn === "function", "this release of Node.js has process._tickCallback");

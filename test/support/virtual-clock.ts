@@ -1,5 +1,6 @@
 /** A fake clock for tests. By default, time stands still until a test advances it. */
 import type { Clock, TimerHandle } from "../../src/base/clock.js";
+import { endTurn } from "./end-turn.js";
 
 interface Timer {
   readonly dueMs: number;
@@ -93,6 +94,32 @@ export class VirtualClock implements Clock {
     const endMs = this.nowMs + limitMs;
     do {
       await this.settle();
+      if (isDone()) return true;
+    } while (this.#fireNextTimer(endMs));
+    return false;
+  }
+
+  /** Like `advanceUntil`, and faster. No real timer fires meanwhile, and no real I/O ends. */
+  simulateUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
+    const endMs = this.nowMs + limitMs;
+    return new Promise((resolve, reject: (thrown: unknown) => void) => {
+      // `endTurn` has no effect inside a promise callback.
+      setImmediate(() => {
+        try {
+          resolve(this.#runTurns(isDone, endMs));
+        } catch (thrown) {
+          reject(thrown);
+        }
+      });
+    });
+  }
+
+  #runTurns(isDone: () => boolean, endMs: number): boolean {
+    do {
+      do {
+        for (const callback of this.#deferredCallbacks.splice(0)) callback();
+        endTurn();
+      } while (this.#deferredCallbacks.length > 0);
       if (isDone()) return true;
     } while (this.#fireNextTimer(endMs));
     return false;
