@@ -9,14 +9,15 @@ import { chooseCopy } from "../../placement/view/copy-choice.js";
 import type { IndexDiscard, StrayShard } from "../../state/commands/adoption.js";
 import type { ClusterState, DanglingShard, NodeRecord } from "../../state/model/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
-import { comparedCopiesCountMax, parallelCallsCountMax } from "../limits.js";
+import { parallelCallsCountMax } from "../limits.js";
 import { shardText } from "../words.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { requireText } from "./convert.js";
+import { CopyLosses } from "./copy-losses.js";
 import { requireDryRunSucceeds } from "./dangling-indices.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
-import { holdingsOf, ownDocumentsText, primaryAmong, uncomparedText } from "./node-queries.js";
+import { primaryAmong } from "./node-queries.js";
 
 export async function discardIndex(
   request: HandlerRequest<"DiscardIndex">,
@@ -55,20 +56,14 @@ async function describeLosses(
 ): Promise<DiscardedShard[]> {
   const deleted = Map.groupBy(shards, ({ shard }) => shard);
   const texts = new Map<StrayShard, string>();
-  let comparedCount = 0;
+  const losses = new CopyLosses(queries);
   await forEachLimited(deleted, parallelCallsCountMax, async ([shard, strays]) => {
-    const all = holdingsOf(state, { indexName: name, indexUuid: uuid, shard }, queries);
+    const all = await losses.copiesOf(state, { indexName: name, indexUuid: uuid, shard });
     const remaining = all.filter(({ nodeId }) => strays.every((one) => one.nodeId !== nodeId));
     const kept = primaryAmong(state, name, remaining) ?? chooseCopy(remaining).ranked[0];
     for (const stray of strays) {
       const copy = all.find(({ nodeId }) => nodeId === stray.nodeId);
-      if (copy === undefined) continue;
-      if (kept !== undefined) comparedCount += 1;
-      const isSkipped = kept !== undefined && comparedCount > comparedCopiesCountMax;
-      texts.set(
-        stray,
-        isSkipped ? uncomparedText(copy) : await ownDocumentsText(copy, kept, queries),
-      );
+      if (copy !== undefined) texts.set(stray, await losses.describe(copy, kept));
     }
   });
   return shards.map((stray) => {

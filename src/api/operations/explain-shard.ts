@@ -44,7 +44,8 @@ import { Slicer } from "../slicer.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { UnservedCopy__Output as UnservedCopy } from "../../generated/quidditch/master/UnservedCopy.js";
 import { shardText } from "../words.js";
-import { holdingsOf, ownDocumentsText, primaryAmong } from "./node-queries.js";
+import { CopyLosses } from "./copy-losses.js";
+import { primaryAmong } from "./node-queries.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
   readonly leaderQueries: Pick<LeaderQueries, "reportedCopies" | "clientOf">;
@@ -212,7 +213,7 @@ function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
  * were down, for example after a restore from a backup. Only an operator can decide which copy to
  * use.
  */
-function danglingCopies(
+async function danglingCopies(
   { indexName, indexUuid, shard: { number: shard } }: ShardExplanation,
   state: ClusterState,
   queries: ExplainDeps["leaderQueries"],
@@ -221,8 +222,9 @@ function danglingCopies(
     dangling.some((one) => one.indexUuid === indexUuid && one.shard === shard),
   );
   const ids = holders.map(({ nodeId }) => nodeId).sort();
-  const copies =
-    ids.length === 0 ? [] : holdingsOf(state, { indexName, indexUuid, shard }, queries);
+  if (ids.length === 0) return [];
+  const losses = new CopyLosses(queries);
+  const copies = await losses.copiesOf(state, { indexName, indexUuid, shard });
   const primary = primaryAmong(state, indexName, copies);
   const [newest] = chooseCopy(copies).ranked;
   const describe = async (nodeId: string): Promise<UnservedCopy> => {
@@ -235,8 +237,8 @@ function danglingCopies(
     if (copy === undefined) return counts;
     if (primary === undefined) return { ...counts, is_newest: copy === newest };
     const [own, primaryOwn] = await Promise.all([
-      ownDocumentsText(copy, primary, queries),
-      ownDocumentsText(primary, copy, queries),
+      losses.describe(copy, primary),
+      losses.describe(primary, copy),
     ]);
     return { ...counts, own_text: own, primary_own_text: primaryOwn };
   };

@@ -1,12 +1,6 @@
 /** Reads from data nodes, for the handlers that adopt, compare and delete copies. */
-import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
-import { shortened } from "../../base/text.js";
-import {
-  type CopyComparison,
-  type LeaderQueries,
-  withLaterPrimaries,
-} from "../../data-nodes/controller.js";
+import { type LeaderQueries, withLaterPrimaries } from "../../data-nodes/controller.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { HeldCopy } from "../../placement/view/copy-choice.js";
@@ -41,11 +35,11 @@ export function holdingsOf(
 }
 
 /** Returns the copy that the state has as the active primary. */
-export function primaryAmong(
+export function primaryAmong<Copy extends ShardHolding>(
   { indices }: ClusterState,
   indexName: string,
-  copies: readonly ShardHolding[],
-): ShardHolding | undefined {
+  copies: readonly Copy[],
+): Copy | undefined {
   return copies.find(({ shard, nodeId }) => {
     const record = indices.get(indexName)?.shards[shard];
     return record !== undefined && activePrimary(record)?.nodeId === nodeId;
@@ -106,47 +100,4 @@ export async function indexFactsOf(
     throw new MasterError("wrong_state", text, { index: name });
   }
   return { stored, peersOf: ({ nodeId, shard }) => peers.get(nodeId)?.get(shard) ?? [] };
-}
-
-const namedIdLengthMax = 64;
-
-/**
- * Names the documents that `copy` has and `kept` lacks, such as "the changes of 2 documents (a,
- * b)". Returns an empty text if it has none. Without `kept`, all its documents count.
- */
-export async function ownDocumentsText(
-  copy: ShardHolding,
-  kept: HeldCopy | undefined,
-  queries: Queries,
-): Promise<string> {
-  if (kept === undefined)
-    return copy.docsCount === 0 && copy.failure === "" ? "" : allDocumentsText(copy);
-  if (copy.logPosition === 0) return "";
-  const compare = async (
-    nodeId: string,
-    otherHistory: string,
-  ): Promise<CopyComparison | undefined> => {
-    const query = { indexUuid: copy.indexUuid, shard: copy.shard, otherHistory };
-    const response = await queries.clientOf(nodeId)?.records?.compareCopy(query, nodeCallLimits());
-    return response?.ok === true ? response.value : undefined;
-  };
-  const mayCompare = copy.logPosition !== undefined && kept.logPosition !== undefined;
-  const history = (mayCompare ? await compare(kept.nodeId, "") : undefined)?.history ?? "";
-  const { changedCount, changedIds = [] } =
-    (history === "" ? undefined : await compare(copy.nodeId, history)) ?? {};
-  if (changedCount === undefined) return uncomparedText(copy);
-  if (changedCount === 0) return "";
-  const ids = changedIds.map((id) => JSON.stringify(shortened(id, namedIdLengthMax)));
-  const more = changedCount > ids.length ? ", ..." : "";
-  return `the changes of ${counted(changedCount, "document")} (${ids.join(", ")}${more})`;
-}
-
-export function uncomparedText(copy: HeldCopy): string {
-  return `an unknown part of ${allDocumentsText(copy)}`;
-}
-
-function allDocumentsText({ docsCount, failure }: HeldCopy): string {
-  return failure === ""
-    ? `the ${counted(docsCount, "document")}`
-    : "the documents of a failed copy";
 }

@@ -14,13 +14,17 @@ import { invalidField, MasterError } from "../../base/errors.js";
 import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
-import type { ClusterState, ShardRecord, ShardRef } from "../../state/model/model.js";
+import {
+  type ClusterState,
+  isActive,
+  type ShardRecord,
+  type ShardRef,
+} from "../../state/model/model.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { RerouteAnswer__Output as RerouteAnswer } from "../../generated/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import {
-  comparedCopiesCountMax,
   operatorTextLengthMax,
   parallelCallsCountMax,
   rerouteCommandsMax,
@@ -37,7 +41,7 @@ import { Slicer } from "../slicer.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { addToList } from "../../placement/view/intent-index.js";
-import { holdingsOf, ownDocumentsText, uncomparedText } from "./node-queries.js";
+import { type CheckedCopy, CopyLosses } from "./copy-losses.js";
 
 /** Executes the commands only if all are accepted and this is not a dry run. */
 export async function reroute(
@@ -203,26 +207,36 @@ async function lackingDocuments(
   const forced = checked.filter(
     ({ request: { kind } }) => kind === "stalePrimary" || kind === "emptyPrimary",
   );
-  let comparedCount = 0;
+  const losses = new CopyLosses(queries);
   await forEachLimited(forced, parallelCallsCountMax, async (result) => {
     const { assignment, toNode } = result;
     if (assignment === undefined) return;
-    const copies = holdingsOf(state, assignment, queries);
+    const copies = await losses.copiesOf(state, assignment);
     const kept =
       assignment.action === "stalePrimary"
         ? copies.find(({ nodeId }) => nodeId === toNode)
         : undefined;
+    for (const nodeId of unreportedActiveNodes(state, assignment, copies)) {
+      const text = `node [${nodeId}] does not respond, and an unknown part of its documents is lost`;
+      addToList(warnings, result, text);
+    }
     for (const copy of copies.filter((one) => one !== kept)) {
-      comparedCount += 1;
-      const text =
-        comparedCount > comparedCopiesCountMax
-          ? uncomparedText(copy)
-          : await ownDocumentsText(copy, kept, queries);
+      const text = await losses.describe(copy, kept);
       if (text !== "")
         addToList(warnings, result, `the new primary lacks ${text} on node [${copy.nodeId}]`);
     }
   });
   return warnings;
+}
+
+function unreportedActiveNodes(
+  { indices }: ClusterState,
+  { indexName, shard }: ShardRef,
+  reported: readonly CheckedCopy[],
+): string[] {
+  return (indices.get(indexName)?.shards[shard]?.copies ?? [])
+    .filter((copy) => isActive(copy) && reported.every(({ nodeId }) => nodeId !== copy.nodeId))
+    .map(({ nodeId }) => nodeId);
 }
 
 function ageText(ms: number): string {

@@ -2,6 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
+import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { NodeReportedCopy } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model/model.js";
@@ -51,10 +52,14 @@ function show(
     nodeId,
     Object.fromEntries(keys.map(([key, one]) => [key, [one]])),
   );
-  const all = keys.map(([key, { indexUuid }]) => {
+  const shards = keys.map(([key, one]) => {
     const [indexName = "", shard] = key.split("/");
-    return { indexName, indexUuid, shard: Number(shard) };
+    return { ...one, indexName, shard: Number(shard) };
   });
+  const getNodeStats = (): Promise<object> =>
+    Promise.resolve({ ok: true, value: { nodeId, shards } });
+  harness.deps.leaderQueries.clients.set(nodeId, { getNodeStats } as unknown as DataNodeClient);
+  const all = shards.map(({ indexName, indexUuid, shard }) => ({ indexName, indexUuid, shard }));
   const { epoch } = harness.controlPlane.leader();
   scene.commit({ kind: "node.dangling", epoch, nodeId, dangling: listed ?? all });
 }
@@ -194,6 +199,18 @@ describe("importing a dangling index (AdoptIndex)", () => {
 
 describe("deleting a dangling index (DiscardIndex)", () => {
   const accepted = { accept_data_loss: true };
+
+  it("names the documents that a copy has received since its last report", async () => {
+    show("n1", { "books/0": copy({ docsCount: 2 }) });
+    const { copiesByNode, clients } = harness.deps.leaderQueries;
+    copiesByNode.set("n1", { "books/0": [copy({ docsCount: 0, logPosition: 0 })] });
+    const request = { index_name: "books", dry_run: true };
+    const lostText = async (): Promise<unknown> =>
+      (await client.ok("DiscardIndex", request)).shards[0]?.lost_text;
+    expect(await lostText()).toBe("the 2 documents");
+    clients.clear();
+    expect(await lostText()).toBe("an unknown part of the documents");
+  });
 
   it("discards its shards on all nodes, or only on the named nodes", async () => {
     show("n1", { "books/0": copy(), "other/0": copy({ indexUuid: "o" }) });

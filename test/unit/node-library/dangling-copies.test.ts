@@ -1,5 +1,5 @@
 /** An operator follows the product's advice for copies that the masters no longer know. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import type { ClusterState } from "../../../src/state/model/model.js";
@@ -149,6 +149,41 @@ it.each(["books", "books --as novels"])("'index adopt %s' keeps a late copy", as
   await restore(shard, withoutIndex(state));
   expect(await admin(shard, `index adopt ${operands}`)).toContain("keeps 1 unused copy");
   expect(await shard.contentOn(late)).toHaveLength(4);
+});
+
+describe.each([
+  "shard explain books 0",
+  "shard allocate-stale-primary books 0 LATE --replace-active --accept-data-loss --dry-run",
+])("'%s'", (template) => {
+  /** The primary gets its first document after its last report. */
+  async function openWithLateCopy(): Promise<{ shard: ScriptedShard; line: string }> {
+    const shard = await ScriptedShard.open(2);
+    const { primary, replica: late } = shard;
+    const { state } = shard.cluster.plane.fixture;
+    primary.crash("process");
+    await shard.fill(0, 4);
+    late.crash("process");
+    shard.start(primary);
+    await restore(shard, state);
+    shard.start(late);
+    await shard.cluster.clock.advance(settleMs);
+    await shard.fill(4, 5);
+    return { shard, line: template.replace("LATE", late.nodeId) };
+  }
+
+  it("names a write that is newer than the last report of the primary", async () => {
+    const { shard, line } = await openWithLateCopy();
+    expect(await admin(shard, line)).toContain("the changes of 1 document (");
+  });
+
+  it.each([0, 1500])("warns of a loss %i ms after the primary has stopped", async (ms) => {
+    const { shard, line } = await openWithLateCopy();
+    shard.primary.crash("power");
+    await shard.cluster.clock.advance(ms);
+    expect(await admin(shard, line)).toMatch(
+      /an unknown part of (the|its) documents|all later documents|can return|is lost for good/,
+    );
+  });
 });
 
 it("'shard explain' names the next step if a node is lost before its adopted copy starts", async () => {

@@ -81,7 +81,7 @@ async function follow(stage: Stage, suggestion: Suggestion): Promise<string> {
   if (exit !== 0 && output.includes(lossFlag) && !line.includes(lossFlag)) {
     ({ exit, output } = await admin(stage, `${line} ${lossFlag}`));
   }
-  if (exit === 0) excuse();
+  if (exit === 0) excuse(output);
   const forced = appliedCommands
     .slice(appliedCount)
     .flatMap((command) => (command.kind === "shard.assign" ? command.assignments : []))
@@ -91,8 +91,11 @@ async function follow(stage: Stage, suggestion: Suggestion): Promise<string> {
   return output;
 }
 
-/** Returns a function that excuses the losses that the suggestion has announced. */
-function announcedLoss(stage: Stage, { line, text, shard = -1 }: Suggestion): () => void {
+/** Returns a function that excuses the losses that both the suggestion and the command name. */
+function announcedLoss(
+  stage: Stage,
+  { line, text, shard = -1 }: Suggestion,
+): (output: string) => void {
   const { scene, ledger } = stage;
   const [, verb, ...rest] = line.split(" ").filter((word) => !word.startsWith("--"));
   if (verb === "discard" && text.includes("discard it, which deletes its documents")) {
@@ -109,8 +112,8 @@ function announcedLoss(stage: Stage, { line, text, shard = -1 }: Suggestion): ()
   const [name = "", first = "", second = ""] = rest;
   const nodeId = isReplacement ? second : first;
   const { own, ofPrimary } = differenceOf(stage, { name, shard, nodeId });
-  return () => {
-    const named = announcedIn(text, isReplacement ? ofPrimary : own);
+  return (output) => {
+    const named = announcedIn(output, announcedIn(text, isReplacement ? ofPrimary : own));
     ledger.excuse(named, isReplacement ? "primary replaced" : "copy discarded");
   };
 }
