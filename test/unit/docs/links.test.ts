@@ -1,15 +1,13 @@
-import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { existsSync, globSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { describe, expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
-const pages = [".", "docs", ".github"].flatMap((folder) =>
-  readdirSync(join(root, folder))
-    .filter((file) => file.endsWith(".md"))
-    .map((file) => join(folder, file)),
-);
+const pages = globSync(["{.,docs,.github}/*.md", "test/**/README.md"], { cwd: root })
+  .map((page) => join(page))
+  .sort();
 
 function read(page: string): string {
   return readFileSync(join(root, page), "utf8");

@@ -1,6 +1,6 @@
 /**
- * The commands of docs/testing.md, with stand-ins for programs that take minutes or the network.
- * The scripts, flags, files and tests that they name have to exist; CI runs longer ones itself.
+ * Runs the commands of docs/testing.md and of the pages of its tools, with stand-ins for programs
+ * that take minutes or need the network. Their scripts, flags, files and tests must exist.
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -19,9 +19,16 @@ const testFiles = readdirSync(join(root, "test"), { recursive: true, encoding: "
 let calls: readonly (readonly string[])[] = [];
 
 beforeAll(async () => {
-  const all = await recordCalls(["npm", "node", "git", "sudo"], (variables) =>
-    runPage("docs/testing.md", { variables }),
+  const folders = blockOf("| `npm run` ").flatMap(
+    (row) => /\| `([\w/-]+)` +\|[^|]+\|$/.exec(row)?.[1] ?? [],
   );
+  expect(folders).toContain("sim/replication");
+  const pages = ["docs/testing.md", ...folders.map((folder) => `test/${folder}/README.md`)].filter(
+    (page) => readFileSync(join(root, page), "utf8").includes("```sh"),
+  );
+  const all = await recordCalls(["npm", "node", "git", "sudo"], async (variables) => {
+    for (const page of pages) await runPage(page, { variables });
+  });
   calls = all.map((call) => (call[0] === "sudo" ? call.slice(1) : call));
   expect(calls.length).toBeGreaterThan(12);
 });
