@@ -1,7 +1,9 @@
 /**
  * Recent events of the cluster that its state does not record, such as elections and the return of
  * a data node. Each master has a journal in memory, and copies the events that it lacks from the
- * others (timeline/recorder.ts).
+ * others (timeline/recorder.ts). It names the versions that it has applied, so that the others omit
+ * their events: copying those would slow down the creation of indices. Each kind has a separate
+ * limit, so new indices do not displace elections.
  *
  * Invariant: for each kind, a journal has the newest `eventsPerKindMax` distinct events that it was
  * given, whatever their order of arrival, apart from ties at the oldest time.

@@ -2,6 +2,9 @@
  * Rejects requests that would enlarge the cluster state beyond the memory of a master. All masters
  * hold the same state, so the smallest one that responds sets the limit. The check runs before the
  * proposal, because applying an entry must not depend on the memory of a member.
+ *
+ * It estimates the size of the state. The used memory would include garbage, and fall only long
+ * after a deletion.
  */
 import { MasterError, rejectionError } from "../base/errors.js";
 import { type Finding, newFinding } from "../base/finding.js";

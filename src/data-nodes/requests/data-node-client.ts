@@ -1,6 +1,9 @@
 /**
  * The leader's gRPC client for one data node. It never repeats a call that the node may have
  * received.
+ *
+ * It sends no PINGs, because Go servers close connections with many of them. If a node is silent,
+ * the next call uses a new connection.
  */
 import { status } from "@grpc/grpc-js";
 

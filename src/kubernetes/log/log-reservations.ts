@@ -6,6 +6,9 @@
  * and a new master would take the shortened log for complete. So each position names the object of
  * the next one (`Slot.next`), and only an update of that object continues the log. Later passes
  * need no reservation, because all objects exist.
+ *
+ * Each reservation costs one request, in parallel to the write. Finalizers would be cheaper, but
+ * they block the deletion of a namespace.
  */
 import { MasterError } from "../../base/errors.js";
 import type { ClusterState } from "../../state/model/model.js";

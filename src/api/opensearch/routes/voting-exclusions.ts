@@ -4,6 +4,8 @@
  * of the voters runs. The route checks that a majority will remain without all excluded masters,
  * and transfers the leadership if the leader is to stop. To reduce the number of voters, remove
  * members.
+ *
+ * A call stores its exclusion before the last check, so two calls cannot exclude a majority.
  */
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";

@@ -20,7 +20,9 @@
  * 8. Spread: a steady spare in a zone without voters takes a vote from a zone with several.
  *
  * All times are numbers of checks, not of seconds. Otherwise, a leader that was paused for minutes
- * would consider all other members lost.
+ * would consider all other members lost. The counts restart when the voters change. So at most one
+ * change in each period of `replace_lost_after` takes votes from lost members, and the log needs no
+ * timestamps for this.
  */
 import { assertDefined } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
