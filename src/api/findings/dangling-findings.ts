@@ -4,6 +4,7 @@
  */
 import { type Finding, newFinding } from "../../base/finding.js";
 import { commandFor, commandLine } from "../../base/text.js";
+import { deletionText } from "../../state/commands/adoption.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import { type ClusterState, hasCapability } from "../../state/model/model.js";
 import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
@@ -12,6 +13,7 @@ import { counted, listed } from "../words.js";
 
 const danglingNamesMax = 100;
 const discardsCountMax = 3;
+const discarding = "discard it, which deletes its documents";
 
 export function* findDanglingShards(state: ClusterState): Generator<undefined, DanglingShards> {
   const unknown = new Map<string, Set<string>>();
@@ -87,11 +89,12 @@ function remedyFor(
   const discards = targets.slice(0, discardsCountMax).map(discardCommand);
   const removal = isOnGoNode
     ? `stop each Go data node that has it, and move the folder ${name} out of its data directory`
-    : "discard it, which deletes its documents";
-  const deleted = known.find((uuid) => state.tombstones.has(uuid));
+    : discarding;
+  const [deleted] = known.flatMap((uuid) => state.tombstones.get(uuid) ?? []);
   if (deleted !== undefined) {
-    const advice = `The index ${name} with the UUID ${deleted} was deleted, or some of its copies are being discarded, so it cannot be adopted now`;
-    return { advice, commands: [discardCommand(isAmbiguous ? deleted : name)] };
+    const { indexUuid: uuid } = deleted;
+    const advice = `The index ${name} with the UUID ${uuid} ${deletionText(deleted)}. Otherwise, ${discarding}`;
+    return { advice, commands: [discardCommand(isAmbiguous ? uuid : name)] };
   }
   const hasRecords = storesRecords(state, name);
   if (hasRecords && isAmbiguous) {

@@ -17,7 +17,7 @@ import type { FoundIndex__Output as FoundIndex } from "../../generated/quidditch
 import { forEachLimited } from "../../host/for-each-limited.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import { type Command, encodeCommand } from "../../state/commands.js";
-import type { IndexAdopt } from "../../state/commands/adoption.js";
+import { deletionText, type IndexAdopt } from "../../state/commands/adoption.js";
 import { limits } from "../../state/limits.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
@@ -167,6 +167,9 @@ class IndexPlanner {
           `or delete its documents (\`quidditch-admin ${discard}\`)`,
       ]);
     const adopt = (flags: string): string => commandFor("index adopt", uuid || name, flags);
+    const tombstone = before.tombstones.get(uuid);
+    if (tombstone !== undefined)
+      return skipped(`index [${name}] ${deletionText(tombstone)}`, adopt(""));
     if (stored === undefined) {
       return skipped(`no copy of [${name}] has the record of the index`, adopt("--shards N"));
     }

@@ -40,6 +40,7 @@ import type { AllocationDeps } from "./allocation-deps.js";
 import { requireCount, requireText, toMappings, toRequestedSettings } from "./convert.js";
 import {
   absentHoldersOf,
+  belongsTo,
   cannotRenameError,
   nowMsOf,
   requireDryRunSucceeds,
@@ -395,11 +396,11 @@ function reportedCopiesOf(
 ): ShardHolding[] {
   return state.nodes.sortedValues().flatMap((node) => {
     const { nodeId, dangling } = node;
-    const numbers = dangling
-      .filter(({ indexName }) => indexName === name)
-      .map(({ shard }) => shard);
-    return [...new Set([...numbers, ...unlistedShardNumbers(node)])].flatMap((shard) => {
-      const copy = reportedCopies(nodeId, shardKey(name, shard))?.find((one) =>
+    const names = new Map(unlistedShardNumbers(node).map((shard) => [shard, name]));
+    for (const one of dangling)
+      if (belongsTo(one, { name, uuid })) names.set(one.shard, one.indexName);
+    return [...names].flatMap(([shard, indexName]) => {
+      const copy = reportedCopies(nodeId, shardKey(indexName, shard))?.find((one) =>
         fitsUuid(one, uuid),
       );
       return copy === undefined ? [] : [{ ...copy, nodeId, shard }];

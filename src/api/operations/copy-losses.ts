@@ -13,8 +13,11 @@ import { holdingsOf, nodeCallLimits, type ShardHolding } from "./node-queries.js
 
 type Queries = Pick<LeaderQueries, "reportedCopies" | "clientOf">;
 
-/** The copies of a node by `shardKey`. Empty if the node does not respond. */
-type Report = ReadonlyMap<string, readonly NodeReportedCopy[]>;
+/**
+ * The copies of a node, or none if it does not respond. The keys have the UUID of the index, because
+ * a dangling copy can have a former name. Only those of a Go node have the name.
+ */
+type Report = ReadonlyMap<string, NodeReportedCopy>;
 
 export interface CheckedCopy extends ShardHolding {
   /** True if the node has reported the copy during this request. */
@@ -34,11 +37,11 @@ export class CopyLosses {
   }
 
   copiesOf(state: ClusterState, ref: ShardRef): Promise<CheckedCopy[]> {
-    const key = shardKey(ref.indexName, ref.shard);
+    const { indexName, indexUuid, shard } = ref;
     const check = async (copy: ShardHolding): Promise<CheckedCopy> => {
-      const reported = (await this.#reportOf(copy.nodeId)).get(key);
-      // Go nodes report no UUID.
-      const found = reported?.find(({ indexUuid }) => [ref.indexUuid, ""].includes(indexUuid));
+      const report = await this.#reportOf(copy.nodeId);
+      const found =
+        report.get(shardKey(indexUuid, shard)) ?? report.get(shardKey(indexName, shard));
       const { docsCount, logTerm, logPosition, failure } = found ?? copy;
       return { ...copy, docsCount, logTerm, logPosition, failure, isCurrent: found !== undefined };
     };
@@ -92,7 +95,7 @@ export class CopyLosses {
     const response = await client?.getNodeStats({ includeShards: true }, nodeCallLimits());
     const shards =
       response?.ok === true && response.value.nodeId === nodeId ? response.value.shards : [];
-    return Map.groupBy(shards, ({ indexName, shard }) => shardKey(indexName, shard));
+    return new Map(shards.map((one) => [shardKey(one.indexUuid || one.indexName, one.shard), one]));
   }
 }
 

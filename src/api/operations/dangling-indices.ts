@@ -3,11 +3,13 @@
  * the cluster state.
  */
 import { MasterError, rejectionError } from "../../base/errors.js";
+import { ownValue } from "../../base/own-value.js";
 import { type Command, dryRun } from "../../state/commands.js";
 import type { Applied } from "../../state/draft.js";
 import { asNodeRecord } from "../../state/model/absence.js";
-import type { ClusterState } from "../../state/model/model.js";
+import type { ClusterState, DanglingShard } from "../../state/model/model.js";
 import type { AllocationDeps } from "./allocation-deps.js";
+import type { ShardHolding } from "./node-queries.js";
 
 type Deps = Pick<AllocationDeps, "controlPlane" | "newId">;
 
@@ -25,20 +27,38 @@ export function nowMsOf({ controlPlane }: Deps): number {
   return Math.max(0, Math.round(controlPlane.nowMs()));
 }
 
+interface NamedIndex {
+  readonly name: string;
+  /** Empty if it is unknown. */
+  readonly uuid: string;
+}
+
+/** The UUID decides if both have one, because a node can have missed the renaming of the index. */
+export function belongsTo(
+  { indexName, indexUuid }: DanglingShard,
+  { name, uuid }: NamedIndex,
+): boolean {
+  return uuid === "" || indexUuid === "" ? indexName === name : indexUuid === uuid;
+}
+
+/** True if a deletion or a discard of the index includes this copy. */
+export function isInTombstone(
+  { tombstones }: ClusterState,
+  { indexUuid, nodeId, shard }: Pick<ShardHolding, "indexUuid" | "nodeId" | "shard">,
+): boolean {
+  return ownValue(tombstones.get(indexUuid)?.holders ?? {}, nodeId)?.includes(shard) === true;
+}
+
 /** Returns a lookup of the nodes that had a dangling shard of the index, and have not reported. */
 export function absentHoldersOf(
   { nodes, absences }: ClusterState,
-  { name, uuid }: { readonly name: string; readonly uuid: string },
+  index: NamedIndex,
   hasReported: (nodeId: string) => boolean,
 ): (shard: number) => readonly string[] {
   const holders = [...nodes.values(), ...[...absences.values()].map(asNodeRecord)]
     .filter(({ nodeId, dangling }) => dangling.length > 0 && !hasReported(nodeId))
     .flatMap(({ nodeId, dangling }) =>
-      dangling
-        .filter(
-          (one) => one.indexName === name && (uuid === "" || ["", uuid].includes(one.indexUuid)),
-        )
-        .map(({ shard }) => ({ nodeId, shard })),
+      dangling.filter((one) => belongsTo(one, index)).map(({ shard }) => ({ nodeId, shard })),
     );
   return (shard) =>
     [...new Set(holders.filter((one) => one.shard === shard).map(({ nodeId }) => nodeId))].sort();

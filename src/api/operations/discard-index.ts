@@ -14,10 +14,10 @@ import { shardText } from "../words.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { requireText } from "./convert.js";
 import { CopyLosses } from "./copy-losses.js";
-import { requireDryRunSucceeds } from "./dangling-indices.js";
+import { isInTombstone, requireDryRunSucceeds } from "./dangling-indices.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
-import { primaryAmong } from "./node-queries.js";
+import { primaryAmong, type ShardHolding } from "./node-queries.js";
 
 export async function discardIndex(
   request: HandlerRequest<"DiscardIndex">,
@@ -59,7 +59,9 @@ async function describeLosses(
   const losses = new CopyLosses(queries);
   await forEachLimited(deleted, parallelCallsCountMax, async ([shard, strays]) => {
     const all = await losses.copiesOf(state, { indexName: name, indexUuid: uuid, shard });
-    const remaining = all.filter(({ nodeId }) => strays.every((one) => one.nodeId !== nodeId));
+    const remaining = all
+      .filter(({ nodeId }) => strays.every((one) => one.nodeId !== nodeId))
+      .filter((copy) => !isObsolete(state, name, copy));
     const kept = primaryAmong(state, name, remaining) ?? chooseCopy(remaining).ranked[0];
     for (const stray of strays) {
       const copy = all.find(({ nodeId }) => nodeId === stray.nodeId);
@@ -74,6 +76,17 @@ async function describeLosses(
       ...(text !== undefined && { lost_text: text }),
     };
   });
+}
+
+/** True if the cluster will delete or overwrite the copy without another command. */
+function isObsolete(state: ClusterState, indexName: string, copy: ShardHolding): boolean {
+  const {
+    copies = [],
+    superseded = [],
+    inSync,
+  } = state.indices.get(indexName)?.shards[copy.shard] ?? {};
+  const isKnown = [...copies, ...superseded].some((one) => one.allocationId === copy.allocationId);
+  return isKnown ? inSync?.includes(copy.allocationId) !== true : isInTombstone(state, copy);
 }
 
 interface DanglingCopy {

@@ -27,9 +27,14 @@ export function holdingsOf(
   { indexName, indexUuid, shard }: ShardRef,
   queries: Pick<LeaderQueries, "reportedCopies">,
 ): ShardHolding[] {
-  const key = shardKey(indexName, shard);
-  return [...nodes.keys()].flatMap((nodeId) => {
-    const copy = queries.reportedCopies(nodeId, key)?.find((one) => one.indexUuid === indexUuid);
+  return [...nodes.values()].flatMap(({ nodeId, dangling }) => {
+    // A node that has missed the renaming of a dangling index reports another name.
+    const listedName = dangling.find(
+      (one) => one.indexUuid === indexUuid && one.shard === shard,
+    )?.indexName;
+    const copy = [indexName, listedName ?? indexName]
+      .flatMap((name) => queries.reportedCopies(nodeId, shardKey(name, shard)) ?? [])
+      .find((one) => one.indexUuid === indexUuid);
     return copy === undefined ? [] : [{ ...copy, nodeId, shard }];
   });
 }

@@ -15,6 +15,7 @@ import { dataNodesOf } from "../data-node-records.js";
 import { parallelCallsCountMax } from "../limits.js";
 import { listed } from "../words.js";
 import type { AllocationDeps } from "./allocation-deps.js";
+import { isInTombstone } from "./dangling-indices.js";
 import { nodeCallLimits, type ShardHolding, withCurrentPrimaries } from "./node-queries.js";
 
 export interface DanglingIndex {
@@ -48,10 +49,10 @@ export async function surveyNodes(
   // Before a takeover, that would bind an empty node to the wrong cluster.
   const mayFence = isFencing && !mayBeReplacement(state);
   const uuids = new Set([...state.indices.values()].map(({ uuid }) => uuid));
-  const isDangling = ({ indexName, indexUuid }: NodeResponse["shards"][number]): boolean =>
-    indexUuid === ""
-      ? !state.indices.has(indexName)
-      : !uuids.has(indexUuid) && !state.tombstones.has(indexUuid);
+  const isDangling = (copy: NodeResponse["shards"][number], nodeId: string): boolean =>
+    copy.indexUuid === ""
+      ? !state.indices.has(copy.indexName)
+      : !uuids.has(copy.indexUuid) && !isInTombstone(state, { ...copy, nodeId });
   const registered = dataNodesOf(state)
     .map(({ nodeId }) => nodeId)
     .sort();
@@ -60,7 +61,8 @@ export async function surveyNodes(
     const request = { includeShards: true, leader: mayFence ? own : undefined };
     const response = await leaderQueries.clientOf(nodeId)?.getNodeStats(request, nodeCallLimits());
     if (response?.ok !== true || response.value.nodeId !== nodeId) return;
-    responses.set(nodeId, { ...response.value, shards: response.value.shards.filter(isDangling) });
+    const shards = response.value.shards.filter((copy) => isDangling(copy, nodeId));
+    responses.set(nodeId, { ...response.value, shards });
   });
   const all = registered.flatMap((nodeId) => responses.get(nodeId) ?? []);
   if (all.length === 0) {

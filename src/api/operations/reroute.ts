@@ -8,25 +8,18 @@ import {
   type RequestResult,
   type OperatorRequest,
 } from "../../placement/assignment/operator-requests.js";
-import { holdersOfInSync } from "../../placement/explain/remedies.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
 import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
-import {
-  type ClusterState,
-  isActive,
-  type ShardRecord,
-  type ShardRef,
-} from "../../state/model/model.js";
+import type { ClusterState, ShardRecord, ShardRef } from "../../state/model/model.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { RerouteAnswer__Output as RerouteAnswer } from "../../generated/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import {
   operatorTextLengthMax,
-  parallelCallsCountMax,
   rerouteCommandsMax,
   retryShardsPerCommandMax,
   shardsPerRequestMax,
@@ -38,10 +31,7 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { Slicer } from "../slicer.js";
-import type { LeaderQueries } from "../../data-nodes/controller.js";
-import { forEachLimited } from "../../host/for-each-limited.js";
-import { addToList } from "../../placement/view/intent-index.js";
-import { type CheckedCopy, CopyLosses } from "./copy-losses.js";
+import { forcedPrimaryWarnings } from "./forced-primary-warnings.js";
 
 /** Executes the commands only if all are accepted and this is not a dry run. */
 export async function reroute(
@@ -56,12 +46,10 @@ export async function reroute(
   const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);
   const isAccepted = outcomes.every((outcome) => outcome.ok);
   const { nowMs } = leader.leaderStats;
-  const wallMs = deps.controlPlane.nowMs();
-  const { state } = leader.view;
-  const lacking = await lackingDocuments(checked, state, deps.leaderQueries);
+  const warnings = await forcedPrimaryWarnings(checked, leader.view.state, deps);
   const answersOf = (results: readonly Outcome[]): RerouteAnswer[] =>
     checked.map((one, position) => {
-      const losses = [...dataLossWarnings(one.request, state, wallMs), ...(lacking.get(one) ?? [])];
+      const losses = warnings.get(one) ?? [];
       return answerOf(one, results[position], { nowMs, losses });
     });
   if (request.dry_run || !isAccepted) {
@@ -172,81 +160,6 @@ function requireShort(text: string, field: string): string {
   if (text.length <= operatorTextLengthMax) return text;
   const most = String(operatorTextLengthMax);
   throw invalidField(field, `${field} is longer than ${most} characters`);
-}
-
-/**
- * Returns a warning for each in-sync (complete) copy that forcing a stale or empty primary would
- * discard, although the node of that copy can still return.
- */
-function dataLossWarnings(
-  request: OperatorRequest,
-  state: ClusterState,
-  wallMs: number,
-): readonly string[] {
-  if (request.kind !== "stalePrimary" && request.kind !== "emptyPrimary") return [];
-  const shard = state.indices.get(request.indexName)?.shards[request.shard];
-  if (shard === undefined) return [];
-  // Includes unregistered nodes, because a node that shut down gracefully can return too.
-  const holders = holdersOfInSync({ shard }).filter((nodeId) => nodeId !== request.nodeId);
-  return shard.copies.flatMap((copy) => {
-    if (copy.state !== "UNASSIGNED" || !holders.includes(copy.nodeId)) return [];
-    const gone = ageText(Math.max(0, wallMs - copy.sinceMs));
-    return [
-      `node [${copy.nodeId}] has a complete copy and can return: it has been gone for ${gone}`,
-    ];
-  });
-}
-
-/** Names the documents that other reported copies have, and that a forced primary lacks. */
-async function lackingDocuments(
-  checked: readonly RequestResult[],
-  state: ClusterState,
-  queries: Pick<LeaderQueries, "reportedCopies" | "clientOf">,
-): Promise<ReadonlyMap<RequestResult, readonly string[]>> {
-  const warnings = new Map<RequestResult, string[]>();
-  const forced = checked.filter(
-    ({ request: { kind } }) => kind === "stalePrimary" || kind === "emptyPrimary",
-  );
-  const losses = new CopyLosses(queries);
-  await forEachLimited(forced, parallelCallsCountMax, async (result) => {
-    const { assignment, toNode } = result;
-    if (assignment === undefined) return;
-    const copies = await losses.copiesOf(state, assignment);
-    const kept =
-      assignment.action === "stalePrimary"
-        ? copies.find(({ nodeId }) => nodeId === toNode)
-        : undefined;
-    for (const nodeId of unreportedActiveNodes(state, assignment, copies)) {
-      const text = `node [${nodeId}] does not respond, and an unknown part of its documents is lost`;
-      addToList(warnings, result, text);
-    }
-    for (const copy of copies.filter((one) => one !== kept)) {
-      const text = await losses.describe(copy, kept);
-      if (text !== "")
-        addToList(warnings, result, `the new primary lacks ${text} on node [${copy.nodeId}]`);
-    }
-  });
-  return warnings;
-}
-
-function unreportedActiveNodes(
-  { indices }: ClusterState,
-  { indexName, shard }: ShardRef,
-  reported: readonly CheckedCopy[],
-): string[] {
-  return (indices.get(indexName)?.shards[shard]?.copies ?? [])
-    .filter((copy) => isActive(copy) && reported.every(({ nodeId }) => nodeId !== copy.nodeId))
-    .map(({ nodeId }) => nodeId);
-}
-
-function ageText(ms: number): string {
-  const units = [
-    [86_400_000, "days"],
-    [3_600_000, "h"],
-    [60_000, "min"],
-  ] as const;
-  const [size, unit] = units.find(([one]) => ms >= 2 * one) ?? [1_000, "s"];
-  return `${String(Math.round(ms / size))} ${unit}`;
 }
 
 function answerOf(

@@ -42,7 +42,7 @@ export async function promoteRemaining(
     show({ answers: plan }, () => answerLines(plan, "would promote"), given);
     return;
   }
-  const question = "Continue, and lose the documents that only the lost nodes have?";
+  const question = "Continue, and lose the documents that the promoted copies lack?";
   const context = await confirmed(
     [...answerLines(plan, "will promote"), question].join("\n"),
     given,

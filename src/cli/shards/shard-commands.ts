@@ -154,7 +154,8 @@ export const shardCommands: readonly Command[] = [
     details: [
       "NODE is a data node that will not return. For each shard that waits for it, the command",
       "does what allocate-stale-primary does, with the newest copy on a running node. Documents",
-      "that only the lost nodes have are lost permanently. A shard without another copy stays red.",
+      "that this copy lacks are lost permanently, even if another node that is down has them.",
+      "A shard without another copy stays red.",
     ],
     read: (line) => {
       const isDryRun = line.has("dry-run");

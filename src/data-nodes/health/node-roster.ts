@@ -55,6 +55,7 @@ export class NodeRoster {
         this.#probeFailedReplicas(change);
         return;
       case "tombstone":
+        if (change.after !== undefined) this.#forgetDiscardedNames(change.after);
         this.#markHolders(change.before, change.after);
         this.#markHolders(change.after, change.before);
         return;
@@ -81,6 +82,16 @@ export class NodeRoster {
     for (const tracker of started.length === 0 ? [] : trackers.values()) {
       if (tracker.held?.hasOtherName(uuid, name) === true)
         tracker.forgetReport(clock.monotonicMs());
+    }
+  }
+
+  /** A discarded copy can have another name, under which the leader would not delete it. */
+  #forgetDiscardedNames({ indexName, indexUuid, holders }: Tombstone): void {
+    const { trackers, clock, view } = this.#session;
+    for (const nodeId of Object.keys(holders)) {
+      const dangling = view.state.nodes.get(nodeId)?.dangling ?? [];
+      if (dangling.some((one) => one.indexUuid === indexUuid && one.indexName !== indexName))
+        trackers.get(nodeId)?.forgetReport(clock.monotonicMs());
     }
   }
 

@@ -252,10 +252,23 @@ const lostShard = {
   detail: "no data node had a usable copy when the index was adopted",
 } as const;
 
+/** Says why the remaining copies of an index cannot be adopted yet. It follows the index's name. */
+export function deletionText({ kept, holders }: Tombstone): string {
+  if (kept !== undefined)
+    return "was deleted here, and `quidditch-admin index undelete` restores it";
+  const [nodeId = "", ...others] = Object.keys(holders);
+  const nodes = others.length === 0 ? "" : ` and ${counted(others.length, "other node")}`;
+  return (
+    `was deleted here, or partly discarded. Its other copies can be adopted when those on [${nodeId}]${nodes} ` +
+    "are deleted. If such a node is down, start it, or remove it from the cluster"
+  );
+}
+
 function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | undefined {
   const details = { index: name, indexUuid: uuid };
-  if (draft.tombstones.get(uuid) !== undefined) {
-    const text = `index [${name}/${uuid}] was deleted here; its documents are deleted, or will be soon`;
+  const tombstone = draft.tombstones.get(uuid);
+  if (tombstone !== undefined) {
+    const text = `index [${name}/${uuid}] ${deletionText(tombstone)}`;
     return rejection("wrong_state", text, details);
   }
   for (const other of draft.before.indices.values()) {

@@ -1,9 +1,11 @@
 /** An operator follows the product's advice for copies that the masters no longer know. */
 import { describe, expect, it } from "vitest";
 
+import { assert } from "../../../src/base/assert.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import type { ClusterState } from "../../../src/state/model/model.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
@@ -25,6 +27,23 @@ async function restore(shard: ScriptedShard, backup: ClusterState): Promise<void
 
 function withoutIndex(state: ClusterState): ClusterState {
   return { ...state, indices: state.indices.delete("books") };
+}
+
+/** The primary is empty. The other nodes have four documents, and have missed a restore. */
+async function openWithLateCopies(count: number): Promise<ScriptedShard> {
+  const shard = await ScriptedShard.open(1 + count);
+  const { primary, cluster } = shard;
+  const late = shard.nodes.filter((node) => node !== primary);
+  const { state } = cluster.plane.fixture;
+  primary.crash("process");
+  await shard.fill(0, 4);
+  cluster.plane.setLeading(false);
+  for (const node of late) node.crash("process");
+  shard.start(primary);
+  await restore(shard, state);
+  for (const node of late) shard.start(node);
+  await cluster.clock.advance(settleMs);
+  return shard;
 }
 
 it("an adoption does not trust a blocked primary whose disk was reset", async () => {
@@ -156,28 +175,19 @@ describe.each([
   "shard allocate-stale-primary books 0 LATE --replace-active --accept-data-loss --dry-run",
 ])("'%s'", (template) => {
   /** The primary gets its first document after its last report. */
-  async function openWithLateCopy(): Promise<{ shard: ScriptedShard; line: string }> {
-    const shard = await ScriptedShard.open(2);
-    const { primary, replica: late } = shard;
-    const { state } = shard.cluster.plane.fixture;
-    primary.crash("process");
-    await shard.fill(0, 4);
-    late.crash("process");
-    shard.start(primary);
-    await restore(shard, state);
-    shard.start(late);
-    await shard.cluster.clock.advance(settleMs);
+  async function openAndWrite(): Promise<{ shard: ScriptedShard; line: string }> {
+    const shard = await openWithLateCopies(1);
     await shard.fill(4, 5);
-    return { shard, line: template.replace("LATE", late.nodeId) };
+    return { shard, line: template.replace("LATE", shard.replica.nodeId) };
   }
 
   it("names a write that is newer than the last report of the primary", async () => {
-    const { shard, line } = await openWithLateCopy();
+    const { shard, line } = await openAndWrite();
     expect(await admin(shard, line)).toContain("the changes of 1 document (");
   });
 
   it.each([0, 1500])("warns of a loss %i ms after the primary has stopped", async (ms) => {
-    const { shard, line } = await openWithLateCopy();
+    const { shard, line } = await openAndWrite();
     shard.primary.crash("power");
     await shard.cluster.clock.advance(ms);
     expect(await admin(shard, line)).toMatch(
@@ -205,4 +215,109 @@ it("'shard explain' names the next step if a node is lost before its adopted cop
   expect(await admin(shard, "shard explain books 0")).toMatch(
     new RegExp(`: index_adopted[^]*shard promote-remaining ${primary.nodeId} --dry-run`),
   );
+});
+
+it.each(["with", "without"])(
+  "a forced primary names a stopped newer replica %s a restore",
+  async (word) => {
+    const shard = await ScriptedShard.open(3);
+    const { primary, cluster } = shard;
+    const [older, newer] = shard.nodes.filter((node) => node !== primary);
+    assert(older !== undefined && newer !== undefined, "there are two replicas");
+    const { state } = cluster.plane.fixture;
+    older.crash("process");
+    await shard.fill(0, 4);
+    newer.crash("process");
+    await shard.fill(4, 5);
+    primary.crash("power");
+    shard.start(older);
+    if (word === "with") {
+      shard.start(newer);
+      await restore(shard, state);
+      newer.crash("process");
+    }
+    await cluster.clock.advance(settleMs);
+    for (const command of [
+      `promote-remaining ${primary.nodeId}`,
+      `allocate-stale-primary books 0 ${older.nodeId}`,
+      `allocate-empty-primary books 0 ${older.nodeId}`,
+    ]) {
+      const output = await admin(shard, `shard ${command} --accept-data-loss --dry-run`);
+      expect(output).toContain(`node [${newer.nodeId}] does not respond`);
+    }
+  },
+);
+
+it("a discard does not rely on a copy that was already discarded", async () => {
+  const shard = await openWithLateCopies(2);
+  const { primary } = shard;
+  primary.crash("process");
+  await shard.cluster.clock.advance(settleMs);
+  let output = "";
+  for (const { nodeId } of shard.nodes.filter((node) => node !== primary)) {
+    output += await admin(shard, `index discard books ${nodeId} --accept-data-loss`);
+  }
+  expect(output).toMatch(/nothing[^]*the 4 documents/);
+});
+
+it("a late copy of a renamed index is compared with its primary", async () => {
+  const shard = await openWithLateCopies(1);
+  await restore(shard, withoutIndex(shard.cluster.plane.fixture.state));
+  await admin(shard, "index adopt books --as novels --accept-data-loss");
+  for (const line of ["shard explain novels 0", "index discard novels --dry-run"]) {
+    expect(await admin(shard, line)).toContain("the changes of 4 documents");
+  }
+});
+
+describe("a dangling index whose nodes report two names", () => {
+  /** The copy named `books` has one document, and the one named `novels` has four. */
+  async function open(): Promise<ScriptedShard> {
+    const shard = await ScriptedShard.open(2);
+    const { primary, cluster } = shard;
+    const { state } = cluster.plane.fixture;
+    await shard.fill(0, 1);
+    primary.crash("process");
+    await shard.fill(1, 4);
+    await cluster.propose({ kind: "index.delete", name: "books" });
+    await admin(shard, "index undelete books --as novels");
+    cluster.plane.setLeading(false);
+    shard.start(primary);
+    await restore(shard, withoutIndex(state));
+    return shard;
+  }
+
+  it.each(["books", "novels"])("is adopted as %s with its newest copy", async (name) => {
+    const shard = await open();
+    await admin(shard, `index adopt ${name}`);
+    expect(shard.nodes.map(({ copies }) => copies[0]?.documentsCount)).toEqual([4, 4]);
+  });
+
+  it("is discarded completely by its UUID, and each loss is named", async () => {
+    const shard = await open();
+    const uuid = shard.nodes[0]?.copies[0]?.record.indexUuid ?? "";
+    const output = await admin(shard, `index discard ${uuid} --accept-data-loss`);
+    expect(output).toContain("the 4 documents");
+    expect(shard.nodes.flatMap(({ copies }) => copies)).toHaveLength(0);
+  });
+});
+
+it("the advice names the node whose unfinished discard prevents an adoption", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary, replica, cluster } = shard;
+  await shard.fill(0, 4);
+  await restore(shard, withoutIndex(cluster.plane.fixture.state));
+  const outputOf = async (line: string): Promise<string> =>
+    (await shard.resultOf(runSimulatedAdmin(cluster, `${line} --accept-data-loss`))).output;
+  replica.hangDisk(5000);
+  await outputOf(`index discard books ${replica.nodeId}`);
+  replica.crash("power");
+  await cluster.clock.advance(settleMs);
+  const { findings } = await shard.resultOf(findingsMonitorOf(cluster, {}).report(true));
+  const advice = `can be adopted when those on [${replica.nodeId}] are deleted`;
+  expect(findings.map((finding) => finding.advice).join()).toContain(advice);
+  expect(await outputOf("index adopt --all")).toContain(advice);
+  expect(await outputOf("index adopt books")).toContain(advice);
+  await admin(shard, `node remove ${replica.nodeId}`);
+  await admin(shard, "index adopt books --accept-data-loss");
+  expect(shard.primary).toBe(primary);
 });

@@ -22,19 +22,31 @@ export function announcedIn(text: string, writes: readonly Write[]): readonly Wr
 }
 
 /**
- * A forced primary loses the writes that only unreachable copies have. The command must name each
- * other one. `before` has the reachable copies from before the command.
+ * A forced primary must name the lost writes of reachable copies, and each stopped node whose copy
+ * it replaces. `before` has the reachable copies from before the command.
  */
 export function excuseForced(
-  { scene, ledger }: Stage,
+  { scene, disks, ledger }: Stage,
   { indexUuid, shard, nodeId, action }: Forced,
   { before, output }: { readonly before: readonly DiskCopy[]; readonly output: string },
 ): void {
   const copies = before.filter((copy) => copy.indexUuid === indexUuid && copy.shard === shard);
   const chosen = copies.find(({ node }) => action === "stalePrimary" && node.nodeId === nodeId);
   const writes = ledger.of(indexUuid, shard);
-  ledger.excuse(lackedBy(copies, writes), "only on lost nodes");
-  const lacking = lackedBy(chosen ? [chosen] : [], ledger.of(indexUuid, shard));
+  // The masters can know a renamed node under a former name.
+  const isNamed = ({ node }: DiskCopy): boolean =>
+    output.includes(`node [${node.nodeId.replace(/r+$/, "")}`);
+  const unnamed = disks.copies.filter((copy) => disks.isMounted(copy.node) && !isNamed(copy));
+  const unreachable = lackedBy(copies, writes);
+  const kept = unreachable.filter(
+    (write) => write.text !== undefined && unnamed.some((copy) => has(copy, write)),
+  );
+  ledger.excuse(
+    unreachable.filter((write) => !kept.includes(write)),
+    "only on lost nodes",
+  );
+  const reachable = writes.filter((write) => !unreachable.includes(write));
+  const lacking = lackedBy(chosen ? [chosen] : [], reachable);
   const better = copies.find((copy) => copy !== chosen && isBetter(copy, chosen, writes));
   scene.findings.expect(
     better === undefined,
