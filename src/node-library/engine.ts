@@ -122,7 +122,10 @@ export interface Engine {
    * library deletes a store by removing its folder.
    */
   open(folder: string, onDamage?: OnDamage): Promise<ShardStore>;
-  /** Called for each batch of writes. If omitted, a body is the source, and updates replace it. */
+  /**
+   * Called for each batch of writes, which fails if this takes more than 30 s. If omitted, a body is
+   * the source, and updates replace it.
+   */
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
   /**
    * Called each second while a call for the store in this folder runs. Returns false if that call

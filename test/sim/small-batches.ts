@@ -103,6 +103,7 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "drill: silentShard",
       "drill: replacedPrimary",
       "drill: resetConnection",
+      "drill: fullPrimary",
       "shard without a primary",
       "append: repaired",
       "command: index adopt",

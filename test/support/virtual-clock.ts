@@ -102,13 +102,13 @@ export class VirtualClock implements Clock {
   /** Like `advanceUntil`, and faster. No real timer fires meanwhile, and no real I/O ends. */
   simulateUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
     const endMs = this.nowMs + limitMs;
-    return new Promise((resolve, reject: (thrown: unknown) => void) => {
+    return new Promise((resolve, reject) => {
       // `endTurn` has no effect inside a promise callback.
       setImmediate(() => {
         try {
           resolve(this.#runTurns(isDone, endMs));
         } catch (thrown) {
-          reject(thrown);
+          reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
         }
       });
     });

@@ -110,6 +110,11 @@ export abstract class ControlledCopy {
   /** Sets damaged files aside, so that they can be examined, and starts without documents. */
   abstract replaceDamaged(): Promise<void>;
 
+  /** Like `change`. A kind of node may treat it like `changeWithNextDocument` if the write fails. */
+  changeIfPossible(patch: Partial<ShardRecord>): Promise<void> {
+    return this.change(patch);
+  }
+
   /** Undefined if the copy has no log, or if a recovery has replaced only some documents. */
   get logEnd(): LogEnd | undefined {
     return undefined;

@@ -318,12 +318,9 @@ async function applyUpdate(
   const hasServed = hasServedInTerm(copy, order.primary_term);
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
-  if (copy.indexFile !== undefined && request.keeps_role !== true) await notePeers(copy, request);
-  await changeRecord(
-    copy,
-    { role: storedRole, primaryTerm: order.primary_term },
-    request.shard_version,
-  );
+  await changeRecord(copy, { role: storedRole, primaryTerm: order.primary_term }, request);
+  // A newer primary can have called during that write.
+  mustNotBeOlder(copy, { primaryTerm: order.primary_term });
   copy.obeyedVersion = request.shard_version;
   copy.writeBlocked = request.write_block ?? copy.writeBlocked;
   if (role === "replica") return;
@@ -352,33 +349,35 @@ async function applyUpdate(
 }
 
 /**
- * An adoption must know which copies can have been promoted, even if no write follows. So a primary
- * stores each change of its peers at once.
+ * Returns true if the peers of a primary have changed. It stores them at once, because an adoption
+ * must know which copies can have been promoted, even if no write follows.
  */
-async function notePeers(copy: ControlledCopy, request: UpdateShardRequest__Output): Promise<void> {
+function notePeers(copy: ControlledCopy, request: UpdateShardRequest__Output): boolean {
+  if (copy.indexFile === undefined || request.keeps_role === true) return false;
   const known = copy.record.peerNodeIds ?? [];
   const peerNodeIds = request.peers.map((peer) => peer.node_id);
-  const patch = { indexName: request.index_name, peerNodeIds };
+  copy.changeWithNextDocument({ indexName: request.index_name, peerNodeIds });
   const isSame =
     known.length === peerNodeIds.length && peerNodeIds.every((nodeId) => known.includes(nodeId));
-  if (request.is_primary && !isSame) await copy.change(patch);
-  else copy.changeWithNextDocument(patch);
+  return request.is_primary && !isSame;
 }
 
 async function changeRecord(
   copy: ControlledCopy,
   { role, primaryTerm }: Pick<ShardRecord, "role" | "primaryTerm">,
-  shardVersion: number,
+  request: UpdateShardRequest__Output,
 ): Promise<void> {
+  const hasOtherPeers = notePeers(copy, request);
   const { state, source, ...before } = copy.record;
   // A copy that was created empty is STARTED from the beginning. It only receives an update after
   // the masters have accepted its start. A copy that is still recovering can receive one earlier.
   const everStarted = before.everStarted || (state === "STARTED" && source === null);
-  const patch = { role, primaryTerm, shardVersion, everStarted };
+  const patch = { role, primaryTerm, shardVersion: request.shard_version, everStarted };
   const isSameRole = role === before.role && primaryTerm === before.primaryTerm;
+  if (!isSameRole) await copy.change(patch);
   // A copy can change its record when it is loaded, and that must be on disk before any new write.
-  if (isSameRole && !copy.isReloaded) copy.changeWithNextDocument(patch);
-  else await copy.change(patch);
+  else if (copy.isReloaded || hasOtherPeers) await copy.changeIfPossible(patch);
+  else copy.changeWithNextDocument(patch);
 }
 
 function turnKey(indexUuid: string, shard: number): string {

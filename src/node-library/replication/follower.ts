@@ -92,6 +92,12 @@ export class Follower {
     return !this.#isEnded() && (isBehind || this.confirmedRound < this.#sender.round());
   }
 
+  /** After a call without a response, the next one only has to show that the node responds. */
+  get #busyAfterMs(): number {
+    if (this.#silentCount > 0) return busyAfterMsMin;
+    return Math.min(busyAfterMsMin * 2 ** this.#busyCount, busyAfterMsMax);
+  }
+
   #isEnded(): boolean {
     return this.#ended.signal.aborted;
   }
@@ -117,17 +123,22 @@ export class Follower {
   }
 
   async #send(): Promise<void> {
-    const { deps, copy, term } = this.#sender;
+    const { deps, copy, log, term } = this.#sender;
     // Only a call that starts after a read confirms the term for that read.
     const round = this.#sender.round();
     const payload = await (this.#diverged === undefined
       ? this.#nextEntries()
       : this.#repair(this.#diverged));
-    const { nodeId, address, allocationId } = this.peer;
+    const { nodeId, address, allocationId, inSync } = this.peer;
     const target = targetOf(deps, copy.record, nodeId);
-    const busyAfterMs = Math.min(busyAfterMsMin * 2 ** this.#busyCount, busyAfterMsMax);
+    const busyAfterMs = this.#busyAfterMs;
     const names = { target, allocation_id: allocationId, term };
-    const request = { ...payload, ...names, respond_within_ms: busyAfterMs };
+    const request = {
+      ...payload,
+      ...names,
+      respond_within_ms: busyAfterMs,
+      may_be_reset: inSync && this.#sender.mayHaveLost(log.progress.end.position),
+    };
     const deadlineMs = deadlineFor(payload) + busyAfterMs - busyAfterMsMin;
     const limits = { deadlineMs, signal: this.#ended.signal };
     const startMs = deps.clock.monotonicMs();
@@ -147,13 +158,15 @@ export class Follower {
   #handleDifference({ state, position }: Response<"Append">): void {
     const { copy } = this.#sender;
     const { nodeId, inSync } = this.peer;
+    // A node of release 0.6 ignores `may_be_reset`, and requests a repair.
+    const isLonger = state === "STATE_DIVERGED" && this.#sender.mayHaveLost(position);
     if (state === "STATE_AHEAD") {
       copy.fail(new Error(`${nodeId} has writes of this primary that its own files have lost`));
-    } else if (state !== "STATE_DIVERGED") {
+    } else if (inSync && (state === "STATE_NEWER" || isLonger)) {
+      copy.fail(new Error(`${nodeId} has later writes than this restarted copy`));
+    } else if (state !== "STATE_DIVERGED" && state !== "STATE_NEWER") {
       if (inSync) throw new CallError(status.ABORTED, "it has restarted its recovery");
       this.#sender.onLeft(this, "recovering");
-    } else if (inSync && this.#sender.mayHaveLost(position)) {
-      copy.fail(new Error(`${nodeId} has all writes of this restarted copy, and later ones`));
     }
   }
 

@@ -55,6 +55,12 @@ export function commonPosition(one: History, other: History): number | undefined
   return undefined;
 }
 
+/** True if the last write of `one` has a higher term, or the same term and a higher position. */
+export function endsLater(one: History, other: History): boolean {
+  const termsApart = (one.runs.at(-1)?.term ?? 0) - (other.runs.at(-1)?.term ?? 0);
+  return termsApart === 0 ? one.end.position > other.end.position : termsApart > 0;
+}
+
 export function endMark(history: History): Mark {
   return { ...history.end, runId: runAt(history, history.end.position)?.id ?? "" };
 }

@@ -41,6 +41,9 @@ export const primaryBytesMax: number = 32 * mebibyte;
 export const queuedBytesMax: number = 12 * mebibyte;
 /** A primary accepts only one write with a document of this size at a time. */
 export const largeSourceBytesMin: number = 2 * mebibyte;
+/** Pause before such a write is sent again to a busy primary, and the time that it keeps its turn. */
+export const largeWritePauseMs = 200;
+export const largeTurnReservedMs = 1000;
 /** Per node: size of the entries that its replicas are storing. */
 export const replicaBytesMax: number = 24 * mebibyte;
 /** Per node: size of the running queries, and of the results that wait for the replicas. */

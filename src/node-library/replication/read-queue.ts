@@ -1,7 +1,7 @@
 /**
  * The reads, or the searches, of one primary. Only a few of them are in the engine at a time, so
  * that writes do not wait behind all of them. The size of a result is unknown in advance, so the
- * last result serves as an estimate for those that wait.
+ * smallest of the last few results serves as an estimate for those that wait.
  */
 import type { Clock } from "../../base/clock.js";
 import { overloadedNode } from "../call-error.js";
@@ -9,9 +9,9 @@ import { busyMsMax, queuedReadBytesMax, runningReadsCountMax } from "./limits.js
 
 export class ReadQueue {
   readonly #clock: Clock;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting = new Set<() => void>();
   #runningCount = 0;
-  #lastBytes = 0;
+  readonly #lastSizes = Array.from({ length: runningReadsCountMax }, () => 0);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -22,20 +22,34 @@ export class ReadQueue {
     read: () => Promise<Result>,
     bytesOf: (result: Result) => number,
   ): Promise<Result> {
-    const startMs = this.#clock.monotonicMs();
     if (this.#runningCount < runningReadsCountMax) this.#runningCount += 1;
-    else await new Promise<void>((start) => this.#waiting.push(start));
+    else await this.#turn();
     try {
-      const isLate = this.#clock.monotonicMs() - startMs > busyMsMax;
-      const isFull = this.#waiting.length * this.#lastBytes > queuedReadBytesMax;
-      if (isLate || isFull) throw overloadedNode();
+      const waitingBytes = this.#waiting.size * Math.min(...this.#lastSizes);
+      if (waitingBytes > queuedReadBytesMax) throw overloadedNode();
       const result = await read();
-      this.#lastBytes = bytesOf(result);
+      this.#lastSizes.shift();
+      this.#lastSizes.push(bytesOf(result));
       return result;
     } finally {
-      const next = this.#waiting.shift();
+      const [next] = this.#waiting;
       if (next === undefined) this.#runningCount -= 1;
       next?.();
     }
+  }
+
+  #turn(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const start = (): void => {
+        timer.cancel();
+        this.#waiting.delete(start);
+        resolve();
+      };
+      const timer = this.#clock.after(busyMsMax, () => {
+        this.#waiting.delete(start);
+        reject(overloadedNode());
+      });
+      this.#waiting.add(start);
+    });
   }
 }

@@ -6,7 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import { within } from "../async.js";
 import { CallError } from "../call-error.js";
-import { commonPosition, type History } from "./history.js";
+import { commonPosition, endsLater, type History } from "./history.js";
 import {
   appendedBytes,
   decodeEntry,
@@ -101,6 +101,9 @@ async function compare(deps: Deps, log: ShardLog, request: Request<"Append">): P
   const hasOwnTerm = (own.runs.at(-1)?.term ?? 0) >= request.term;
   if (hasOwnTerm && own.end.position >= floor.position) {
     return { response: responseOf("STATE_AHEAD", 0) };
+  }
+  if (request.may_be_reset === true && endsLater(own, history)) {
+    return { response: responseOf("STATE_NEWER", 0) };
   }
   const { repairBytesMax } = deps.tuning;
   const divergence =

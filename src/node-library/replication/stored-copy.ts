@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
 
+import { assert } from "../../base/assert.js";
 import { Mutex } from "../async.js";
 import { CallError, textOf } from "../call-error.js";
 import {
@@ -120,7 +121,17 @@ export class StoredCopy extends ControlledCopy {
   }
 
   changeWithNextDocument(patch: Partial<ShardRecord>): void {
+    const { primaryTerm = Infinity } = patch;
+    assert(primaryTerm >= this.#record.primaryTerm, "the term of a copy never decreases");
     this.#record = { ...this.#record, ...patch };
+  }
+
+  /** A copy on a full disk must stay readable, so that it can move to another node. */
+  override changeIfPossible(patch: Partial<ShardRecord>): Promise<void> {
+    this.changeWithNextDocument(patch);
+    return this.#recordWrites.run(async () => {
+      if (!this.removed) await this.#write(this.#record).catch(() => undefined);
+    });
   }
 
   /**

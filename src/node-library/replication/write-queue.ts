@@ -2,9 +2,14 @@
  * Applies the writes of a primary in batches. A batch is durable on the primary before any replica
  * receives it, so a primary that restarts has all entries of its term.
  */
+import { status } from "@grpc/grpc-js";
+
 import { assertDefined } from "../../base/assert.js";
+import { within } from "../async.js";
+import { CallError } from "../call-error.js";
 import type { Prepare } from "../engine.js";
-import { commitWaitMsMax, largeSourceBytesMin, queuedBytesMax } from "./limits.js";
+import { isLargeWrite, LargeWriteTurns } from "./large-write-turns.js";
+import { commitWaitMsMax, queuedBytesMax, requestMsMax } from "./limits.js";
 import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
 import { RecentIds } from "./recent-ids.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
@@ -37,8 +42,8 @@ export class WriteQueue {
   readonly #isActive: () => boolean;
   readonly #queue: Queued[] = [];
   readonly #recent = new RecentIds();
+  readonly #largeTurns: LargeWriteTurns;
   #heldBytes = 0;
-  #holdsLargeWrite = false;
   #isRunning = false;
   /** The end of the log before the last batch. */
   #previousPosition: number;
@@ -52,6 +57,7 @@ export class WriteQueue {
     this.#recovering = recovering;
     this.#group = group;
     this.#runId = runId;
+    this.#largeTurns = new LargeWriteTurns(group.deps.clock);
     this.#isActive = isActive;
     this.#previousPosition = group.log.progress.end.position;
   }
@@ -60,19 +66,17 @@ export class WriteQueue {
     const { deps, globalCheckpoint } = this.#group;
     const bytes = requestBytes(request.operations);
     const heldBytes = memoryBytes(request.operations);
-    // Two of the largest documents in a row can need more time than the second request has.
-    const isLarge = request.operations.some(({ source }) => source.length >= largeSourceBytesMin);
-    const isFull = this.#heldBytes >= queuedBytesMax || (isLarge && this.#holdsLargeWrite);
-    if (isFull || !deps.budgets.writes.hasSpaceFor(heldBytes)) {
+    const isLarge = isLargeWrite(request.operations);
+    const hasSpace = this.#heldBytes < queuedBytesMax && deps.budgets.writes.hasSpaceFor(heldBytes);
+    if (!hasSpace || (isLarge && !this.#largeTurns.take(request.request_id))) {
       return refusalOf("REFUSAL_BUSY", globalCheckpoint);
     }
     this.#heldBytes += heldBytes;
-    if (isLarge) this.#holdsLargeWrite = true;
     try {
       return await deps.budgets.writes.holding(heldBytes, () => this.#write(request, bytes));
     } finally {
       this.#heldBytes -= heldBytes;
-      if (isLarge) this.#holdsLargeWrite = false;
+      if (isLarge) this.#largeTurns.release();
     }
   }
 
@@ -131,8 +135,7 @@ export class WriteQueue {
 
   async #apply(queued: readonly Queued[]): Promise<void> {
     const { deps, copy, log, term } = this.#group;
-    const { indexName: name, indexUuid: uuid } = copy.record;
-    const prepare = (await deps.engine.preparerOf?.({ name, uuid })) ?? keepSource;
+    const prepare = await this.#preparer();
     const { verdicts, entries } = await log.exclusively(async () => {
       const timeMs = Math.floor(deps.clock.wallMs());
       const bytesTarget = deps.tuning.batchBytesTarget;
@@ -153,6 +156,16 @@ export class WriteQueue {
     for (const [at, { resolve }] of queued.entries()) {
       resolve(assertDefined(verdicts[at], "each request has a verdict"));
     }
+  }
+
+  async #preparer(): Promise<Prepare> {
+    const { deps, copy } = this.#group;
+    if (deps.engine.preparerOf === undefined) return keepSource;
+    const { indexName: name, indexUuid: uuid } = copy.record;
+    const preparing = Promise.resolve(deps.engine.preparerOf({ name, uuid }));
+    const prepare = await within(deps.clock, requestMsMax, preparing);
+    if (prepare !== undefined) return prepare;
+    throw new CallError(status.UNAVAILABLE, `the engine is not ready for the documents of ${name}`);
   }
 
   async #decide(

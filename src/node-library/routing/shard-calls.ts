@@ -65,6 +65,11 @@ export class ShardCalls {
     return `shard ${this.#name.shard} of ${this.#name.indexName} is not available: ${this.why}`;
   }
 
+  /** Extends the pause before the next attempt. */
+  pauseAtLeast(pauseMs: number): void {
+    this.#pauseMs = Math.max(this.#pauseMs, pauseMs);
+  }
+
   /** Waits for the next attempt. Returns undefined if there is none. */
   async nextPrimary(onNoPrimary?: () => void): Promise<PrimaryPlace | undefined> {
     const { clock, stopping, routing } = this.#deps;

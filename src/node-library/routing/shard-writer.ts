@@ -5,7 +5,13 @@ import { status } from "@grpc/grpc-js";
 
 import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
-import { busyMsMax, positionAgeMsMax, unblockWaitMs } from "../replication/limits.js";
+import { isLargeWrite } from "../replication/large-write-turns.js";
+import {
+  busyMsMax,
+  largeWritePauseMs,
+  positionAgeMsMax,
+  unblockWaitMs,
+} from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
 import { memoryBytes, requestBytes } from "../replication/write-batch.js";
 import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
@@ -79,6 +85,7 @@ export class ShardWriter {
         }
         if (refusal === "REFUSAL_NOT_PRIMARY") onDelay();
         if (isOverloaded() && calls.elapsedMs >= busyMsMax) break;
+        calls.pauseAtLeast(pauseMsAfter(refusal, operations));
         if (refusal !== "REFUSAL_OLD_POSITION") continue;
         // With a newer position, the primary would apply the request even if it has done so before.
         if (request.is_retry) break;
@@ -129,6 +136,14 @@ const refusalTexts = {
   REFUSAL_BLOCKED: "the index is blocked for writes (index.blocks.* or cluster.blocks.*)",
   REFUSAL_BUSY: "its primary has too many writes, or waits for a replica",
 } as const;
+
+/** Each attempt sends the documents again. */
+function pauseMsAfter(
+  refusal: keyof typeof refusalTexts,
+  operations: readonly WireOperation[],
+): number {
+  return refusal === "REFUSAL_BUSY" && isLargeWrite(operations) ? largeWritePauseMs : 0;
+}
 
 export function outcomeOf(outcome: WireOutcome): Outcome {
   const { result, sequence, term, version, error_type: type, reason } = outcome;

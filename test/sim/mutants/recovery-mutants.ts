@@ -62,6 +62,22 @@ const bugs: readonly Bug[] = [
     foundBy: "lost",
   },
   {
+    name: "restarted-replica-ignores-a-large-gap",
+    needs: "oldDisk",
+    file: "node-library/replication/replica.ts",
+    find: "request.may_be_reset === true",
+    replace: "false",
+    foundBy: "lost",
+  },
+  {
+    name: "full-primary-fails-with-other-peers",
+    needs: "fullPrimary",
+    file: "node-library/copies/shard-requests.ts",
+    find: "copy.changeIfPossible(patch)",
+    replace: "copy.change(patch)",
+    foundBy: "full disk",
+  },
+  {
     name: "restore-keeps-the-old-mapping",
     needs: "mapField",
     file: "data-nodes/restore/newer-records.ts",

@@ -10,7 +10,12 @@ import type { Random } from "../../../src/base/random.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { Operation } from "../../../src/node-library/documents.js";
-import { callGraceMs, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
+import {
+  callGraceMs,
+  logAgeMsMin,
+  termAgeMsMax,
+  trimIntervalMs,
+} from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import type { RouterDeps } from "../../../src/node-library/routing/shard-calls.js";
@@ -37,6 +42,7 @@ export const drills: Readonly<Record<string, Drill>> = {
   replacedPrimary,
   oldState,
   resetConnection,
+  fullPrimary,
 };
 
 /** The primary moves, with or without a write that finds the hang. */
@@ -60,6 +66,22 @@ async function slowReplica(scene: Scene, random: Random): Promise<void> {
   scene.findings.expect(isKept, "slow disk", () => `${node.nodeId} has lost its replica`);
   const isWritten = outcome?.result === "created";
   scene.findings.expect(isWritten, "slow disk", () => `the write is ${outcome?.result}`);
+}
+
+/** Without writes, a primary on a full disk stays readable when it loses a replica. */
+async function fullPrimary(scene: Scene): Promise<void> {
+  // Trimming the log is a write, too.
+  await scene.wait(logAgeMsMin + 2 * trimIntervalMs);
+  const [node, replica] = [nodeOf(scene, "primary"), nodeOf(scene, "replica")];
+  const copy = node.copies.find(({ record }) => record.shard === shardOfDrill(scene).number);
+  node.isDiskFull = true;
+  replica.crash("process");
+  // A copy that the masters demote for balance must store its new term.
+  const hasFailed = (): boolean => copy?.readable === false && copy.record.role === "primary";
+  const isLost = await within(scene, 10_000, hasFailed);
+  scene.findings.expect(!isLost, "full disk", () => `${node.nodeId} has closed its primary`);
+  node.isDiskFull = false;
+  scene.start(replica);
 }
 
 /** All nodes of the shard stop responding. */

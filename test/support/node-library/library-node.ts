@@ -13,6 +13,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import { pause } from "../../../src/host/pause.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
+import type { Engine } from "../../../src/node-library/engine.js";
 import type { NodeFiles } from "../../../src/node-library/files.js";
 import type { HostLoad } from "../../../src/node-library/host-load.js";
 import type { UnaryCall } from "../../../src/node-library/network/calls.js";
@@ -72,6 +73,8 @@ export class LibraryNode {
   diskMsMin = 0;
   /** Called once, when the engine has stored its next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
+  /** For the engine of the next start. */
+  preparerOf: Engine["preparerOf"];
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
   readonly #random: Random;
@@ -163,7 +166,10 @@ export class LibraryNode {
       clock,
       logger: logger.child({ node: nodeId }),
       processUuid: `${nodeId}-${this.#startsCount}`,
-      engine: createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
+      engine: {
+        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
+        ...(this.preparerOf && { preparerOf: this.preparerOf }),
+      },
       peers: linksOver(network, clock),
       problems: { all: [] }, // No connection problems to report.
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),

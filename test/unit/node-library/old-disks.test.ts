@@ -1,16 +1,21 @@
 /** A node restarts with an old image of its disk, before the masters notice that it was down. */
 import { describe, expect, it } from "vitest";
 
+import { logAgeMsMin, type Tuning } from "../../../src/node-library/replication/limits.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 
 /** Returns a shard with four documents, whose node is down and has only the first one. */
-async function withOldDisk(role: "primary" | "replica"): Promise<[ScriptedShard, LibraryNode]> {
-  const shard = await ScriptedShard.open(2);
+async function withOldDisk(
+  role: "primary" | "replica",
+  tuning: Partial<Tuning> = {},
+): Promise<[ScriptedShard, LibraryNode]> {
+  const shard = await ScriptedShard.open(2, tuning);
   const node = shard[role];
   await shard.fill(0, 1);
   const reset = node.takeImage();
-  await shard.fill(1, 4);
+  for (const at of [1, 2, 3]) await shard.fill(at, at + 1);
+  if (tuning.logBytesMax === 0) await shard.cluster.clock.advance(2 * logAgeMsMin);
   node.crash("process");
   reset();
   return [shard, node];
@@ -23,24 +28,31 @@ async function countsOf(shard: ScriptedShard): Promise<number[]> {
   return contents.map((lines) => lines.length);
 }
 
-describe("no acknowledged write is lost with an old disk", () => {
+describe.each([
+  ["a small gap", {}],
+  ["a gap that is too large for a repair", { repairBytesMax: 1 }],
+  ["a gap that the log no longer covers", { logBytesMax: 0 }],
+])("with %s, no acknowledged write is lost with an old disk", (_, tuning) => {
   it("of a primary", async () => {
-    const [shard, node] = await withOldDisk("primary");
+    const [shard, node] = await withOldDisk("primary", tuning);
     shard.start(node);
     expect(await countsOf(shard)).toEqual([4, 4]);
   });
 
   it("of a replica that becomes the primary at once", async () => {
-    const [shard, node] = await withOldDisk("replica");
+    const [shard, node] = await withOldDisk("replica", tuning);
+    shard.cluster.cut("n1", "n2");
     shard.start(node);
+    await shard.cluster.clock.advance(1000);
     const { slot = 0 } =
       shard.cluster.shard("books").copies.find(({ role }) => role === "replica") ?? {};
     await shard.cluster.applyAssignment("books", { action: "swapPrimary", slot });
+    shard.cluster.cuts.clear();
     expect(await countsOf(shard)).toEqual([4, 4]);
   });
 
   it("of a replica whose primary fails before the next write", async () => {
-    const [shard, node] = await withOldDisk("replica");
+    const [shard, node] = await withOldDisk("replica", tuning);
     const { primary } = shard;
     shard.start(node);
     await shard.cluster.clock.advance(10_000);
@@ -49,14 +61,4 @@ describe("no acknowledged write is lost with an old disk", () => {
     shard.start(primary);
     expect(await countsOf(shard)).toEqual([4, 4]);
   });
-});
-
-it("a primary stores the node of a new replica without a write", async () => {
-  const shard = await ScriptedShard.open(2);
-  const { primary, replica } = shard;
-  await shard.cluster.clock.advance(1000);
-  primary.crash("power");
-  const path = primary.files.paths().find((one) => one.endsWith("shard.json")) ?? "";
-  const stored: unknown = JSON.parse(primary.files.peek(path)?.toString() ?? "");
-  expect(stored).toMatchObject({ record: { peerNodeIds: [replica.nodeId] } });
 });

@@ -1,6 +1,6 @@
 /** Disks that are slow or hang, and nodes that do not respond. */
 import { status } from "@grpc/grpc-js";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { pause } from "../../../src/host/pause.js";
@@ -11,6 +11,7 @@ import {
   largeSourceBytesMin,
   primaryBytesMax,
   queuedReadBytesMax,
+  runningReadsCountMax,
   sourceBytesMax,
   termAgeMsMax,
 } from "../../../src/node-library/replication/limits.js";
@@ -88,6 +89,19 @@ describe("a replica", () => {
     expect(shard.cluster.shard("books").inSync).toEqual(inSync);
   });
 
+  it("is removed after one long call and a short one if it is slow and then cut off", async () => {
+    const shard = await ScriptedShard.open(2);
+    const { cluster } = shard;
+    await shard.fill(0, 1);
+    shard.replica.diskMsMin = 4500;
+    const written = shard.client.write("books", [{ action: "index", id: "a", source }]);
+    await cluster.clock.advance(7500);
+    cluster.cut("n1", "n2");
+    await cluster.clock.advance(12_000);
+    expect(cluster.shard("books").inSync).toHaveLength(1);
+    expect(await shard.resultOf(written)).toMatchObject([{ result: "created" }]);
+  });
+
   it("is removed in time for a write if its disk hangs", async () => {
     const shard = await ScriptedShard.open(2);
     shard.replica.hangDisk(100_000);
@@ -137,7 +151,7 @@ it("all primaries of a node share one limit for writes, with a reserve for small
 
 it.each([
   ["serves all waiting reads with small results", 1000, 1, 0],
-  ["rejects most waiting reads with large results", queuedReadBytesMax / 2, 1, 44],
+  ["rejects most waiting reads with large results", queuedReadBytesMax / 2, 1, 42],
   ["rejects the reads that have waited too long", 1000, busyMsMax / 2 + 1, 44],
 ])("a primary %s", async (_, bytes, readMs, rejectedCount) => {
   const clock = new VirtualClock();
@@ -169,6 +183,69 @@ it.each([largeSourceBytesMin, sourceBytesMax])(
     };
     const refusals = await shard.resultOf(Promise.all([large, large, source].map(write)));
     expect(refusals).toEqual(["REFUSAL_NONE", "REFUSAL_BUSY", "REFUSAL_NONE"]);
-    expect(await shard.resultOf(write(large, 3))).toBe("REFUSAL_NONE");
+    expect(await shard.resultOf(write(large, 1))).toBe("REFUSAL_NONE");
   },
 );
+
+it("a large write gets its turn beside a bulk request, with few attempts", async () => {
+  const shard = await ScriptedShard.open(1);
+  const { primary } = shard;
+  await shard.fill(0, 1);
+  primary.diskMsMin = 400;
+  const handle = vi.spyOn(primary, "handle");
+  const large = { action: "index", id: "a", source: Buffer.alloc(largeSourceBytesMin) } as const;
+  const hasBulkEnded = settledProbe(
+    shard.client.write(
+      "books",
+      Array.from({ length: 14 }, () => large),
+    ),
+  );
+  await shard.cluster.clock.advance(100);
+  expect(await shard.write([{ ...large, id: "b" }])).toMatchObject([{ result: "created" }]);
+  expect(hasBulkEnded()).toBe(false);
+  expect(handle.mock.calls.filter(([method]) => method === "Write").length).toBeLessThan(20);
+});
+
+it.each([1, 2])("small reads succeed behind %i large ones", async (largeCount) => {
+  const clock = new VirtualClock();
+  const queue = new ReadQueue(clock);
+  const sizes = Array.from({ length: 50 }, (_, at) => (at < largeCount ? sourceBytesMax : 10));
+  const reads = sizes.map((size) =>
+    queue.run(
+      () => pause(clock, 1).then(() => size),
+      (bytes) => bytes,
+    ),
+  );
+  const [results] = await Promise.all([Promise.all(reads), clock.advance(sizes.length)]);
+  expect(results).toEqual(sizes);
+});
+
+it("the reads behind hanging ones end at their deadline", async () => {
+  const clock = new VirtualClock();
+  const queue = new ReadQueue(clock);
+  const probes = Array.from({ length: 10 }, () =>
+    settledProbe(
+      queue.run(
+        () => pause(clock, Infinity),
+        () => 0,
+      ),
+    ),
+  );
+  await clock.advance(busyMsMax);
+  expect(probes.filter((hasEnded) => !hasEnded())).toHaveLength(runningReadsCountMax);
+});
+
+it("a primary accepts writes again after its engine has never returned a preparer", async () => {
+  const shard = await ScriptedShard.open(1);
+  const { primary } = shard;
+  let hangs = true;
+  primary.preparerOf = async () => {
+    if (hangs) await pause(shard.cluster.clock, Infinity);
+    return ({ source: body }) => ({ kind: "body", body });
+  };
+  primary.crash("process");
+  shard.start(primary);
+  expect(await shard.fill(0, 1)).not.toMatchObject([{ result: "created" }]);
+  hangs = false;
+  expect(await shard.fill(1, 2)).toMatchObject([{ result: "created" }]);
+});

@@ -13,7 +13,9 @@ export interface AppendRequest {
   'entries'?: (Buffer | Uint8Array | string)[];
   'repair'?: (_quidditch_replication_Repair | null);
   'respond_within_ms'?: (number);
+  'may_be_reset'?: (boolean);
   '_respond_within_ms'?: "respond_within_ms";
+  '_may_be_reset'?: "may_be_reset";
 }
 
 export interface AppendRequest__Output {
@@ -24,5 +26,7 @@ export interface AppendRequest__Output {
   'entries': (Buffer)[];
   'repair': (_quidditch_replication_Repair__Output | null);
   'respond_within_ms'?: (number);
+  'may_be_reset'?: (boolean);
   '_respond_within_ms'?: "respond_within_ms";
+  '_may_be_reset'?: "may_be_reset";
 }

@@ -11,6 +11,7 @@ export const _quidditch_replication_AppendResponse_State = {
   STATE_AHEAD: 'STATE_AHEAD',
   STATE_RECOVERING: 'STATE_RECOVERING',
   STATE_BUSY: 'STATE_BUSY',
+  STATE_NEWER: 'STATE_NEWER',
 } as const;
 
 export type _quidditch_replication_AppendResponse_State =
@@ -26,6 +27,8 @@ export type _quidditch_replication_AppendResponse_State =
   | 4
   | 'STATE_BUSY'
   | 5
+  | 'STATE_NEWER'
+  | 6
 
 export type _quidditch_replication_AppendResponse_State__Output = typeof _quidditch_replication_AppendResponse_State[keyof typeof _quidditch_replication_AppendResponse_State]
 

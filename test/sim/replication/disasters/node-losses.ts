@@ -1,4 +1,5 @@
 /** The steps of a disaster in which data nodes leave, change their name, or get another disk. */
+import { logAgeMsMin } from "../../../../src/node-library/replication/limits.js";
 import type { LibraryNode } from "../../../support/node-library/library-node.js";
 import { chance, pick } from "../../seeded.js";
 import type { Scene } from "../scene.js";
@@ -63,6 +64,8 @@ export async function oldDisk(stage: Stage): Promise<void> {
   // The copies in a recent image still count as in-sync.
   for (const node of disks.isWhole && chance(random, 0.6) ? scene.nodes : []) disks.takeImage(node);
   await settle(stage);
+  // The logs then no longer reach back to the image.
+  if (chance(random, 0.3)) await scene.wait(logAgeMsMin);
   if (!disks.isWhole) return;
   await writer.paused(async () => {
     const node = resetDisk(stage);
