@@ -9,6 +9,7 @@ import { checkDataDirectory, markDataDirectory } from "./data-directory.js";
 import type { DataNodeOptions } from "./data-node-options.js";
 import { HangingDiskError } from "./disk/disk-watch.js";
 import { diskFiles } from "./files.js";
+import { hasFullDisk } from "./host-load.js";
 import { diskCheckMs } from "./limits.js";
 import { admissionOf } from "./network/call-access.js";
 import type { DataCalls } from "./network/calls.js";
@@ -87,7 +88,8 @@ export async function assembleNode(
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
-      return ReplicatingNode.open({ ...parts, ...around }).catch((error: unknown) => {
+      const isDiskFull = async (): Promise<boolean> => hasFullDisk(await around.hostLoad());
+      return ReplicatingNode.open({ ...parts, ...around, isDiskFull }).catch((error: unknown) => {
         if (!(error instanceof HangingDiskError)) throw error;
         throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);
       });

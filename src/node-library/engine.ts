@@ -123,8 +123,8 @@ export interface Engine {
    */
   open(folder: string, onDamage?: OnDamage): Promise<ShardStore>;
   /**
-   * Called for each batch of writes, which fails if this takes more than 30 s. If omitted, a body is
-   * the source, and updates replace it.
+   * Called for each batch of writes, which fails if this takes more than 30 s. If omitted, a body
+   * is the source, and updates replace it.
    */
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
   /**

@@ -6,7 +6,7 @@ import { availableParallelism, freemem, totalmem } from "node:os";
 import { countedBlockBytes } from "../base/files.js";
 import { pause } from "../host/pause.js";
 import { nodeClock } from "./async.js";
-import { diskSizeWaitMs } from "./limits.js";
+import { diskSizeWaitMs, freeDiskBytesMin } from "./limits.js";
 
 export interface HostLoad {
   /** Processor time of this process, as a share of all processors. */
@@ -14,6 +14,11 @@ export interface HostLoad {
   readonly memoryPercent: number;
   readonly diskTotalBytes: number;
   readonly diskUsedBytes: number;
+}
+
+/** Some file systems report no size. */
+export function hasFullDisk({ diskTotalBytes, diskUsedBytes }: HostLoad): boolean {
+  return diskTotalBytes > 0 && diskTotalBytes - diskUsedBytes < freeDiskBytesMin;
 }
 
 export function hostLoadOf(directory: string): () => Promise<HostLoad> {

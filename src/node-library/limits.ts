@@ -97,3 +97,5 @@ export const diskSizeWaitMs = 200;
 /** File descriptors for the runtime, its threads, and files that are open only for a moment. */
 export const reservedFilesCount = 128;
 export const openFilesCheckMs = 1000;
+/** With less free space, a primary does not trim its log. */
+export const freeDiskBytesMin: number = 8 * 2 ** 20;

@@ -14,8 +14,8 @@ import { holdingsOf, nodeCallLimits, type ShardHolding } from "./node-queries.js
 type Queries = Pick<LeaderQueries, "reportedCopies" | "clientOf">;
 
 /**
- * The copies of a node, or none if it does not respond. The keys have the UUID of the index, because
- * a dangling copy can have a former name. Only those of a Go node have the name.
+ * The copies of a node, or none if it does not respond. The keys have the UUID of the index,
+ * because a dangling copy can have a former name. Only those of a Go node have the name.
  */
 type Report = ReadonlyMap<string, NodeReportedCopy>;
 

@@ -158,7 +158,7 @@ export class Follower {
   #handleDifference({ state, position }: Response<"Append">): void {
     const { copy } = this.#sender;
     const { nodeId, inSync } = this.peer;
-    // A node of release 0.6 ignores `may_be_reset`, and requests a repair.
+    // A node of release 0.6 ignores `may_be_reset`, but requests a repair if the gap is small.
     const isLonger = state === "STATE_DIVERGED" && this.#sender.mayHaveLost(position);
     if (state === "STATE_AHEAD") {
       copy.fail(new Error(`${nodeId} has writes of this primary that its own files have lost`));

@@ -31,7 +31,7 @@ export class ReplicaGroup implements Sender {
   readonly #followers = new Map<string, Follower>();
   readonly #waiters = new Set<Waiter>();
   /** End of the log before this primary's first write. */
-  readonly #firstPosition: number;
+  #firstPosition: number | undefined;
   #round = 0;
   #isEnded = false;
 
@@ -41,7 +41,6 @@ export class ReplicaGroup implements Sender {
     this.log = copy.log;
     this.term = authority.term;
     this.#authority = authority;
-    this.#firstPosition = this.log.progress.end.position;
   }
 
   /** -1 until each copy has responded. */
@@ -57,8 +56,9 @@ export class ReplicaGroup implements Sender {
     return nowMs - Math.min(nowMs, ...times);
   }
 
-  /** Adapts the group to the peers in the authority. */
+  /** Adapts the group to the peers in the authority. Changes of earlier primaries must have ended. */
   update(): void {
+    this.#firstPosition ??= this.log.progress.end.position;
     const { peers, recovering } = this.#authority;
     const members = peers.filter((peer) => peer.inSync || recovering.has(peer.allocationId));
     for (const [id, follower] of this.#followers) {

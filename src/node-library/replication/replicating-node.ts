@@ -72,6 +72,7 @@ export interface ReplicatingNodeDeps {
   readonly peers: ReplicationLinks;
   readonly problems: Pick<ConnectionProblems, "all">;
   readonly hostLoad: () => Promise<HostLoad>;
+  readonly isDiskFull: () => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -134,7 +135,7 @@ export class ReplicatingNode implements NodeBehaviour {
       replicas: new ByteBudget(replicaBytesMax),
       reads: new ByteBudget(readBytesMax),
     };
-    const shared = { budgets, slices: new WorkSlices(clock) };
+    const shared = { budgets, slices: new WorkSlices(clock), isDiskFull: parts.isDiskFull };
     this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger, ...shared };
     const limit = new SpeedLimit(clock, tuning.recoveryBytesPerSecMax);
     const recoveries = new Recoveries<StoredCopy>({

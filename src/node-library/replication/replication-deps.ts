@@ -18,6 +18,7 @@ export interface ReplicationDeps {
   readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch">;
   readonly budgets: Readonly<Record<"writes" | "replicas" | "reads", ByteBudget>>;
   readonly slices: WorkSlices;
+  readonly isDiskFull: () => Promise<boolean>;
   readonly tuning: Tuning;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -32,6 +32,8 @@ export class Retention {
       this.#oldest = { start, time_ms };
     }
     if (!this.#isExpired(this.#oldest)) return false;
+    // Trimming needs space, and a failed write would close a copy that can still serve reads.
+    if (await deps.isDiskFull()) return false;
     let floor: LogPoint | undefined;
     for (const bytes of await log.entriesAfter(position, deps.tuning.batchBytesTarget)) {
       const { entry } = decodeEntry(bytes);

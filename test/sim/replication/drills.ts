@@ -10,12 +10,7 @@ import type { Random } from "../../../src/base/random.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { Operation } from "../../../src/node-library/documents.js";
-import {
-  callGraceMs,
-  logAgeMsMin,
-  termAgeMsMax,
-  trimIntervalMs,
-} from "../../../src/node-library/replication/limits.js";
+import { callGraceMs, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import type { RouterDeps } from "../../../src/node-library/routing/shard-calls.js";
@@ -68,13 +63,15 @@ async function slowReplica(scene: Scene, random: Random): Promise<void> {
   scene.findings.expect(isWritten, "slow disk", () => `the write is ${outcome?.result}`);
 }
 
-/** Without writes, a primary on a full disk stays readable when it loses a replica. */
+/** Without writes, a primary on a full disk stays readable when it loses a replica or its log expires. */
 async function fullPrimary(scene: Scene): Promise<void> {
-  // Trimming the log is a write, too.
-  await scene.wait(logAgeMsMin + 2 * trimIntervalMs);
   const [node, replica] = [nodeOf(scene, "primary"), nodeOf(scene, "replica")];
   const copy = node.copies.find(({ record }) => record.shard === shardOfDrill(scene).number);
-  node.isDiskFull = true;
+  // A change that has begun before the disk is full may fail.
+  await copy?.log.exclusively(() => {
+    node.isDiskFull = true;
+    return Promise.resolve();
+  });
   replica.crash("process");
   // A copy that the masters demote for balance must store its new term.
   const hasFailed = (): boolean => copy?.readable === false && copy.record.role === "primary";

@@ -173,6 +173,7 @@ export class LibraryNode {
       peers: linksOver(network, clock),
       problems: { all: [] }, // No connection problems to report.
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
+      isDiskFull: () => Promise.resolve(this.isDiskFull),
     });
     if (lifetime.hasEnded) return;
     this.#runningNode = node;

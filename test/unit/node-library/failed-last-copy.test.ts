@@ -1,6 +1,7 @@
 /** A copy that a full disk has closed is still the last copy of its shard. */
 import { expect, it } from "vitest";
 
+import { logAgeMsMin, trimIntervalMs } from "../../../src/node-library/replication/limits.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
@@ -68,3 +69,20 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
     intents: [{ progress: { is_empty: isEmpty } }],
   });
 });
+
+it.each([{ logBytesMax: 0 }, { logAgeMsMax: 0 }])(
+  "with %j, the only copy trims its log only when its disk has space",
+  async (tuning) => {
+    const shard = await ScriptedShard.open(1, tuning);
+    const { primary, cluster } = shard;
+    await shard.fill(0, 1);
+    primary.isDiskFull = true;
+    await cluster.clock.advance(2 * logAgeMsMin);
+    expect(await shard.resultOf(shard.client.read("books", ["d0"]))).toMatchObject([
+      { result: "found" },
+    ]);
+    primary.isDiskFull = false;
+    await cluster.clock.advance(2 * trimIntervalMs);
+    expect(primary.copies[0]?.log.progress.floor.position).toBe(1);
+  },
+);

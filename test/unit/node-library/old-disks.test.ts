@@ -1,6 +1,7 @@
 /** A node restarts with an old image of its disk, before the masters notice that it was down. */
 import { describe, expect, it } from "vitest";
 
+import { pause } from "../../../src/host/pause.js";
 import { logAgeMsMin, type Tuning } from "../../../src/node-library/replication/limits.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
@@ -19,6 +20,11 @@ async function withOldDisk(
   node.crash("process");
   reset();
   return [shard, node];
+}
+
+async function promoteReplica({ cluster }: ScriptedShard): Promise<void> {
+  const { slot = 0 } = cluster.shard("books").copies.find(({ role }) => role === "replica") ?? {};
+  await cluster.applyAssignment("books", { action: "swapPrimary", slot });
 }
 
 async function countsOf(shard: ScriptedShard): Promise<number[]> {
@@ -44,9 +50,7 @@ describe.each([
     shard.cluster.cut("n1", "n2");
     shard.start(node);
     await shard.cluster.clock.advance(1000);
-    const { slot = 0 } =
-      shard.cluster.shard("books").copies.find(({ role }) => role === "replica") ?? {};
-    await shard.cluster.applyAssignment("books", { action: "swapPrimary", slot });
+    await promoteReplica(shard);
     shard.cluster.cuts.clear();
     expect(await countsOf(shard)).toEqual([4, 4]);
   });
@@ -62,3 +66,28 @@ describe.each([
     expect(await countsOf(shard)).toEqual([4, 4]);
   });
 });
+
+it.each([1, 2])(
+  "an old disk that is promoted during batch %i of its gap loses nothing",
+  async (slowBatch) => {
+    const [shard, node] = await withOldDisk("replica", { batchBytesTarget: 1 });
+    const { cluster } = shard;
+    cluster.cut("n1", "n2");
+    shard.start(node);
+    await cluster.clock.advance(1000);
+    let batchesCount = 0;
+    await node.copies[0]?.log.use((store) => {
+      const apply = store.apply.bind(store);
+      store.apply = async (batch) => {
+        batchesCount += 1;
+        if (batchesCount === slowBatch) await pause(cluster.clock, 500);
+        await apply(batch);
+      };
+      return Promise.resolve();
+    });
+    cluster.cuts.clear();
+    await shard.until(() => batchesCount === slowBatch);
+    await promoteReplica(shard);
+    expect(await countsOf(shard)).toEqual([4, 4]);
+  },
+);

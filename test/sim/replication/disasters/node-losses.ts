@@ -69,7 +69,7 @@ export async function oldDisk(stage: Stage): Promise<void> {
   if (!disks.isWhole) return;
   await writer.paused(async () => {
     const node = resetDisk(stage);
-    if (chance(random, 0.5)) await promoteReplicasOn(scene, node);
+    if (chance(random, 0.5)) await promoteReplicasOn(stage, node);
     await settle(stage);
     const other = pick(random, scene.nodes);
     other.crash("process");
@@ -89,10 +89,15 @@ export function resetDisk({ scene, disks, ledger, random }: Stage): LibraryNode 
   return node;
 }
 
-/** The node reaches only the masters, so its replicas cannot compare their logs before that. */
-async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise<void> {
+/** The replicas are promoted before they reach their primaries, or while they catch up. */
+async function promoteReplicasOn({ scene, random }: Stage, node: LibraryNode): Promise<void> {
+  const { nodeId } = node;
   for (const other of scene.nodes) scene.cluster.cut(nodeId, other.nodeId);
   await scene.wait(1000);
+  if (chance(random, 0.3)) {
+    scene.cluster.cuts.clear();
+    await untilSlowBatch(scene, node);
+  }
   for (const { name, shards } of scene.state.indices.sortedValues()) {
     for (const { number, copies } of shards) {
       const { slot, role } = copies.find((copy) => copy.nodeId === nodeId) ?? {};
@@ -102,6 +107,19 @@ async function promoteReplicasOn(scene: Scene, { nodeId }: LibraryNode): Promise
     }
   }
   scene.cluster.cuts.clear();
+}
+
+/** Resolves while the node confirms its next batch slowly, or when none has arrived in time. */
+async function untilSlowBatch(scene: Scene, node: LibraryNode): Promise<void> {
+  const applied = new Promise<void>((resolve) => {
+    node.onApplied = () => {
+      node.diskMsMin = 800;
+      resolve();
+    };
+  });
+  await Promise.race([applied, scene.wait(15_000)]);
+  node.onApplied = undefined;
+  node.diskMsMin = 0;
 }
 
 function destroy({ writer, ledger }: Stage, fault: () => void): Promise<void> {
