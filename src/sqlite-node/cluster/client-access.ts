@@ -24,6 +24,8 @@ export class ClientAccess {
   readonly #clock: Clock;
   /** By secret. */
   readonly #tokens: Cache<Verified>;
+  /** The valid tokens, the oldest first. Unknown tokens must not displace them in an outage. */
+  readonly #confirmed = new Map<string, Verified>();
   /** These roles come from the configuration of the masters, so no request waits for newer ones. */
   #plain: Verified["access"] | undefined;
 
@@ -67,16 +69,25 @@ export class ClientAccess {
   }
 
   #verified(secret: string): Promise<Verified> {
-    return this.#tokens.get(secret, async (last) => {
+    return this.#tokens.get(secret, async (cached) => {
       const atMs = this.#clock.monotonicMs();
       try {
-        return { access: await this.#ask(secret), atMs };
+        return this.#note(secret, { access: await this.#ask(secret), atMs });
       } catch (error) {
+        const last = cached ?? this.#confirmed.get(secret);
         if (last !== undefined && atMs - last.atMs < accessCacheMsMax) return last;
         const text = `no master has confirmed the roles of this client: ${textOf(error)}`;
         throw new MasterError("no_leader", text);
       }
     });
+  }
+
+  #note(secret: string, verified: Verified): Verified {
+    this.#confirmed.delete(secret);
+    if (verified.access.rejection === "") this.#confirmed.set(secret, verified);
+    const [oldest = ""] = this.#confirmed.keys();
+    if (this.#confirmed.size > accessCacheCountMax) this.#confirmed.delete(oldest);
+    return verified;
   }
 }
 

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 
 import { ClientAccess } from "../../../src/sqlite-node/cluster/client-access.js";
+import { accessCacheCountMax } from "../../../src/sqlite-node/limits.js";
 
 const token = { connected: undefined, secret: "qm_a" };
 const anonymous = { connected: undefined, secret: undefined };
@@ -50,3 +51,20 @@ it("a node accepts a cached client token during the first 10 min of a master out
   await expect(access.callerOf(token)).rejects.toMatchObject({ code: "no_leader" });
   expect(await access.callerOf(anonymous)).toMatchObject({ roles: ["reader"] });
 });
+
+it.each([
+  ["valid", "", "fulfilled"],
+  ["revoked", "it was revoked", "rejected"],
+])(
+  "many unknown tokens in an outage do not change the result of a %s one",
+  async (_, rejection, status) => {
+    const { master, access } = setUp();
+    await access.callerOf(token);
+    Object.assign(master, { rejection, nowMs: 10_000 });
+    await Promise.allSettled([access.callerOf(token)]);
+    master.isDown = true;
+    const secrets = Array.from({ length: accessCacheCountMax }, (__, at) => `qm_${at}`);
+    await Promise.allSettled(secrets.map((secret) => access.callerOf({ ...token, secret })));
+    expect(await Promise.allSettled([access.callerOf(token)])).toMatchObject([{ status }]);
+  },
+);
