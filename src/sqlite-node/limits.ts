@@ -40,6 +40,8 @@ export const trackedHitsCount = 10_000;
 export const coordinationLingerMs = 500;
 /** Protobuf libraries reject more than 100 nested messages, and each level needs up to three. */
 export const structLevelsMax = 30;
+/** The densest JSON is a list of digits, in which two characters become 11 bytes. */
+export const structBytesPerCharacterMax = 6;
 /** gRPC clients accept messages of 4 MiB by default. */
 export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
 

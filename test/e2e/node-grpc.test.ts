@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { unaryCall } from "../../src/net/protocol/grpc-client.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { shardOf } from "../../src/node-library/routing/routing.js";
-import { structOfSource } from "../../src/sqlite-node/grpc/struct.js";
 import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { plainStructOf } from "../support/node/structs.js";
 
 let cluster: NodeCluster;
 
@@ -43,7 +43,7 @@ function queryOf(query: object): Buffer {
 
 it("a document can be stored, replaced, read and deleted over gRPC through any node", async () => {
   const source = { flags: [true, false, null], nested: { empty: "", zero: 0 }, title: "Zoë" };
-  const document = structOfSource(JSON.stringify(source));
+  const document = plainStructOf(JSON.stringify(source));
   expect(await call("GetNodeStats", {})).not.toHaveProperty("coordination_call_age_ms");
   for (const at of [0, 1]) {
     expect(await call("IndexDocument", { ...placeOf("a"), document }, at)).toMatchObject({
@@ -61,7 +61,7 @@ it("a document can be stored, replaced, read and deleted over gRPC through any n
 
 it("a bulk write sent to one shard rejects only the documents whose IDs route to another shard", async () => {
   const ids = ["b", "c", "d", "e"];
-  const items = ids.map((id) => ({ doc_id: id, document: structOfSource(`{"n":"${id}"}`) }));
+  const items = ids.map((id) => ({ doc_id: id, document: plainStructOf(`{"n":"${id}"}`) }));
   const response = await call("BulkIndex", { index_name: "books", shard_id: 0, items });
   const own = ids.filter((id) => shardOf(id, 2) === 0);
   expect(response).toMatchObject({

@@ -6,7 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
-import { unreadMsMax } from "../../src/sqlite-node/limits.js";
+import { fieldHead } from "../../src/net/protocol/field-heads.js";
+import { dataMessages } from "../../src/net/protocol/load.js";
+import { structTags } from "../../src/sqlite-node/grpc/struct-format.js";
+import { bulkItemsMax, unreadMsMax } from "../../src/sqlite-node/limits.js";
 import type { HttpRequest, Input } from "../bench/stalls/input.js";
 import { titleOf } from "../bench/stalls/inputs.js";
 import { largeIndex } from "../bench/stalls/large-state.js";
@@ -15,7 +18,7 @@ import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
 import { casesCount, isLongRun } from "../support/cases.js";
 import { metricOf } from "../support/node/cluster-requests.js";
 import { type Response, sendTo, sendWithoutReading } from "../support/node/strained-cluster.js";
-import { StrainedCluster } from "../support/node/strained-cluster.js";
+import { callWithBytes, StrainedCluster } from "../support/node/strained-cluster.js";
 import { eventually } from "../support/processes.js";
 
 const patienceMs = 1_800_000;
@@ -120,6 +123,56 @@ describe("a data node with documents of the maximum size", { timeout: patienceMs
       }
     } finally {
       for (const socket of sockets) socket.destroy();
+    }
+  });
+});
+
+describe("the gRPC port of a data node", { timeout: patienceMs }, () => {
+  const place = { index_name: "dense", doc_id: "0" };
+  const ofShard = dataMessages.SearchRequest.serialize(place);
+  const ofDocument = dataMessages.GetDocumentRequest.serialize(place);
+  const largestCount = 15 * 2 ** 20;
+  const repeated = (hex: string, bytes = largestCount): Buffer => Buffer.alloc(bytes, hex, "hex");
+  /** Returns IndexDocument with one list, given the encoding of an element. */
+  const withList = (hex: string): Buffer[] => [
+    ofDocument,
+    [structTags.listValue, structTags.entryValue, structTags.member, 0x22].reduce(
+      (inner, tag) => Buffer.concat([fieldHead(tag, inner.length), inner]),
+      repeated(hex),
+    ),
+  ];
+
+  beforeAll(async () => {
+    const node = cluster.nodes[0] ?? expect.unreachable();
+    const index = { settings: { number_of_replicas: 0 }, mappings: { dynamic: false } };
+    const source = { a: Array(2_000_000).fill(0) };
+    for (const path of ["", "/_doc/0", "/_doc/1", "/_doc/2"]) {
+      const request = { method: "PUT", path: `/dense${path}`, body: path === "" ? index : source };
+      expect((await sendTo(node, request)).status).toBeOneOf([200, 201]);
+    }
+  }, patienceMs);
+
+  it.each([
+    ["GetDocument", "the densest document", "OK", () => [ofDocument]],
+    [
+      "Search",
+      "the densest documents",
+      "OK",
+      () => [dataMessages.SearchRequest.serialize({ ...place, size: 3 })],
+    ],
+    ["Search", "millions of sort keys", "INVALID_ARGUMENT", () => [ofShard, repeated("320161")]],
+    ["BulkIndex", "the most items", "OK", () => [ofShard, repeated("1a00", 2 * bulkItemsMax)]],
+    ["BulkIndex", "millions of items", "INVALID_ARGUMENT", () => [ofShard, repeated("1a00")]],
+    ["IndexDocument", "millions of nulls", "INVALID_ARGUMENT", () => withList("0a00")],
+    ["IndexDocument", "millions of objects", "INVALID_ARGUMENT", () => withList("0a022a00")],
+  ])("responds to %s with %s within its memory", async (method, _, expected, parts) => {
+    const request = Buffer.concat(parts());
+    for (const node of cluster.nodes.slice(0, casesCount({ all: 1, long: 2 }))) {
+      const calls = Array.from({ length: casesCount({ all: 1, long: 3 }) }, () =>
+        callWithBytes(node, method, request),
+      );
+      const results = (await Promise.all(calls)).filter((one) => one !== "RESOURCE_EXHAUSTED");
+      expect([...new Set(results)]).toEqual([expected]);
     }
   });
 });

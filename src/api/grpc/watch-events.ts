@@ -22,7 +22,7 @@ import {
   watchedMappingBytesMax,
 } from "../limits.js";
 import { mappingBytes, mappingBytesMin } from "../operations/encoded-mappings.js";
-import { fieldHead } from "../operations/encoded-records.js";
+import { fieldHead } from "../../net/protocol/field-heads.js";
 import { routingTableSteps } from "../operations/encoded-routing.js";
 import { bytesOfMappings } from "../../state/mappings/shared-mappings.js";
 import { toIndexMetadata, toNodeInfo, toShardRouting } from "../operations/convert.js";

@@ -21,7 +21,8 @@ import {
 } from "../limits.js";
 import type { Reader, ReadMode } from "../read-policy.js";
 import type { CallContext } from "../call-context.js";
-import { fieldHead, type Fragments } from "./encoded-records.js";
+import { fieldHead } from "../../net/protocol/field-heads.js";
+import type { Fragments } from "./encoded-records.js";
 import { hasLongRouting } from "./encoded-routing.js";
 import {
   indexNotFound,

@@ -4,6 +4,7 @@
  * record is encoded again.
  */
 import type { IndexRecord, NodeRecord } from "../../state/model/model.js";
+import { fieldHead, varintLength, writeHead } from "../../net/protocol/field-heads.js";
 import { messages } from "../../net/protocol/load.js";
 import { primaryLocationOf, type RoutingState, toIndexMetadata, toNodeInfo } from "./convert.js";
 import { assert } from "../../base/assert.js";
@@ -121,20 +122,6 @@ const stateNumbers: Readonly<Record<RoutingState, number>> = {
 const tailsMax = 8_192;
 const tails = new Map<string, Buffer>();
 
-/** `value` must be a safe integer that is not negative. */
-function varintLength(value: number): number {
-  let length = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) length += 1;
-  return length;
-}
-
-/** Returns the tag and length of a length-delimited field. `fieldTag` must fit into one byte. */
-export function fieldHead(fieldTag: number, length: number): Buffer {
-  const head = Buffer.allocUnsafe(1 + varintLength(length));
-  writeHead(head, fieldTag, length, 0);
-  return head;
-}
-
 /**
  * Encodes the primaries of an index as an entry of `RoutingTable.indices`, ten times as fast as the
  * general encoder. The speed matters because the older coordination nodes, which route client
@@ -204,20 +191,6 @@ function writeShard(out: Buffer, number: number, tail: Buffer, offset: number): 
   if (number !== 0) at = writeHead(out, tag.firstNumber, number, at);
   out.set(tail, at);
   return at + tail.length;
-}
-
-/** Writes a one-byte tag and a varint: the start of a field, or a complete number field. */
-function writeHead(out: Buffer, fieldTag: number, value: number, offset: number): number {
-  out[offset] = fieldTag;
-  let at = offset + 1;
-  let rest = value;
-  while (rest >= 0x80) {
-    out[at] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-    at += 1;
-  }
-  out[at] = rest;
-  return at + 1;
 }
 
 function writeText(out: Buffer, text: Buffer, offset: number): number {

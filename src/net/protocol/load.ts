@@ -52,6 +52,7 @@ const types = loadProtos(protoFiles) as MasterTypes &
   RaftTypes;
 
 export const messages: MasterTypes["quidditch"]["master"] = types.quidditch.master;
+export const dataMessages: DataTypes["quidditch"]["data"] = types.quidditch.data;
 
 /**
  * Client classes of the gRPC services. The property `service` of each class is the definition that

@@ -20,6 +20,12 @@ export class ProtoBytes {
     return this.#bytes.length;
   }
 
+  /** Returns false at `end`, and throws if the last field has crossed it. */
+  hasFieldBefore(end: number): boolean {
+    if (this.#at > end) throw tooShort();
+    return this.#at < end;
+  }
+
   /** Reads a small unsigned number: the tag of a field, or a length. */
   uint(): number {
     const byte = this.#byte();
@@ -56,6 +62,14 @@ export class ProtoBytes {
     const length = this.uint();
     if (this.#at + length > this.#bytes.length) throw tooShort();
     return this.#at + length;
+  }
+
+  /** Reads a field with a length prefix, without copying it. */
+  bytes(): Buffer {
+    const end = this.end();
+    const from = this.#at;
+    this.#at = end;
+    return this.#bytes.subarray(from, end);
   }
 
   /** Returns `guess` if the text equals it, which avoids an allocation. */

@@ -4,26 +4,32 @@
  */
 import { illegalArgument } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
-import type { BulkIndexRequest__Output as BulkIndexRequest } from "../../generated/quidditch/data/BulkIndexRequest.js";
+import type { Steps } from "../../base/steps.js";
 import type { BulkIndexResponse } from "../../generated/quidditch/data/BulkIndexResponse.js";
 import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../generated/quidditch/data/DeleteDocumentRequest.js";
 import type { DeleteDocumentResponse } from "../../generated/quidditch/data/DeleteDocumentResponse.js";
 import type { GetDocumentRequest__Output as GetDocumentRequest } from "../../generated/quidditch/data/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../../generated/quidditch/data/GetDocumentResponse.js";
-import type { IndexDocumentRequest__Output as IndexDocumentRequest } from "../../generated/quidditch/data/IndexDocumentRequest.js";
 import type { IndexDocumentResponse } from "../../generated/quidditch/data/IndexDocumentResponse.js";
+import { fieldHead } from "../../net/protocol/field-heads.js";
+import { dataMessages } from "../../net/protocol/load.js";
+import { nodeClock } from "../../node-library/async.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { largeTextLength } from "../limits.js";
+import { itemBytes, largeTextLength, structBytesPerCharacterMax } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
-import { largeTurn } from "../requests/sliced.js";
+import { largeTurn, runSliced } from "../requests/sliced.js";
 import { applyWrites, type Write, type WriteDeps, type Written } from "../requests/writes.js";
-import { sourceOfStruct, structOfSource } from "./struct.js";
+import { sourceOfStruct } from "./struct-reader.js";
+import { structOfSource } from "./struct-writer.js";
+import type { BulkRequest, IndexRequest } from "./write-requests.js";
+
+/** Of `GetDocumentResponse.document`. */
+const documentTag = 0x1a;
 
 export async function indexDocument(
-  request: IndexDocumentRequest,
+  request: IndexRequest,
   deps: WriteDeps,
 ): Promise<IndexDocumentResponse> {
   const source = sourceOfStruct(request.document);
@@ -43,33 +49,30 @@ export async function getDocument(
   { index_name: name, shard_id: shard, doc_id: id }: GetDocumentRequest,
   { names, router }: WriteDeps,
   hold: Hold,
-): Promise<GetDocumentResponse> {
+): Promise<Buffer> {
   const index = await names.forRead(name);
   requireShard(index, shard, id);
   const [first] = await router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
-  if (result.result === "missing") return { found: false, doc_id: id };
+  const encode = dataMessages.GetDocumentResponse.serialize;
+  if (result.result === "missing") return encode({ found: false, doc_id: id });
+  hold(structBytesPerCharacterMax * result.body.length);
   if (result.body.length > largeTextLength) await largeTurn();
   const document = structOfSource(textOf(sourceOf(result.body)));
-  return { found: true, doc_id: id, document, version: result.version };
+  const others = encode({ found: true, doc_id: id, version: result.version });
+  return Buffer.concat([others, fieldHead(documentTag, document.length), document]);
 }
 
 export async function bulkIndex(
-  { index_name: name, shard_id: shard, items }: BulkIndexRequest,
+  request: BulkRequest,
   deps: WriteDeps,
+  hold: Hold,
 ): Promise<BulkIndexResponse> {
   const startMs = performance.now();
-  const index = await deps.names.forWrite(name);
-  const writes = items.map(({ doc_id: id, document }): Write => {
-    const write = { action: "index", index: index.name, id } as const;
-    try {
-      requireShard(index, shard, id);
-      return { ...write, source: sourceOfStruct(document) };
-    } catch (error) {
-      return { ...write, error: itemError(error) };
-    }
-  });
+  hold(itemBytes * request.items.length);
+  const index = await deps.names.forWrite(request.index_name);
+  const writes = await runSliced(writesOf(request, index), nodeClock);
   const errors = (await applyWrites(deps, writes, {})).map((result) =>
     "error" in result ? result.error.message : "",
   );
@@ -82,6 +85,21 @@ export async function bulkIndex(
     })),
     took_millis: Math.round(performance.now() - startMs),
   };
+}
+
+function* writesOf({ shard_id: shard, items }: BulkRequest, index: IndexView): Steps<Write[]> {
+  const writes: Write[] = [];
+  for (const { doc_id: id, document } of items) {
+    const write = { action: "index", index: index.name, id } as const;
+    try {
+      requireShard(index, shard, id);
+      writes.push({ ...write, source: sourceOfStruct(document) });
+    } catch (error) {
+      writes.push({ ...write, error: itemError(error) });
+    }
+    yield;
+  }
+  return writes;
 }
 
 async function writeOne(

@@ -1,7 +1,7 @@
 /** Adds the calls for documents to the gRPC port: their permissions, and their errors. */
 import { type sendUnaryData, type Server, type ServiceDefinition, status } from "@grpc/grpc-js";
 
-import { illegalArgument } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
 import { wire } from "../../net/protocol/load.js";
@@ -19,6 +19,7 @@ import { largeTurn } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { bulkIndex, deleteDocument, getDocument, indexDocument } from "./document-calls.js";
 import { count, search } from "./search-calls.js";
+import { decodeBulkRequest, decodeIndexRequest } from "./write-requests.js";
 
 export interface ServiceDeps extends WriteDeps {
   readonly access: ClientAccess;
@@ -29,6 +30,7 @@ export interface ServiceDeps extends WriteDeps {
   readonly onCoordinationCall: () => void;
 }
 
+/** Returns a message, or its bytes. */
 type Handler = (request: never, deps: WriteDeps, hold: Hold) => Promise<object>;
 
 const service: ServiceDefinition = wire.DataService.service;
@@ -40,6 +42,11 @@ const methods: Readonly<Record<string, readonly [NodePermission, Handler]>> = {
   GetDocument: ["read_documents", getDocument],
   Search: ["read_documents", search],
   Count: ["read_documents", count],
+};
+
+const decoders: Readonly<Record<string, (bytes: Buffer) => object>> = {
+  IndexDocument: decodeIndexRequest,
+  BulkIndex: decodeBulkRequest,
 };
 
 /** By HTTP status. */
@@ -59,15 +66,16 @@ interface Call {
 
 export function addDocumentService(server: Server, deps: ServiceDeps): void {
   const handlers = Object.entries(methods).map(([name, [permission, handler]]) => {
-    const run = async ({ request, caller }: Call): Promise<object> => {
-      await deps.access.require(caller, name, permission);
-      if (coordinationMethods.includes(name)) deps.onCoordinationCall();
-      return deps.budget.holding(async (hold) => {
-        hold(requestBytes + decodedBytesPerByte * request.length);
+    const run = ({ request, caller }: Call): Promise<object> =>
+      deps.budget.holding(async (hold) => {
+        // The check of a token can wait for a master.
+        hold(requestBytes + request.length);
+        await deps.access.require(caller, name, permission);
+        if (coordinationMethods.includes(name)) deps.onCoordinationCall();
+        hold(decodedBytesPerByte * request.length);
         if (request.length > largeTextLength) await largeTurn();
         return handler(decoded(name, request), deps, hold);
       });
-    };
     const serve = (call: unknown, reply: sendUnaryData<object>): void => {
       run(call as Call).then(
         (response) => {
@@ -85,18 +93,19 @@ export function addDocumentService(server: Server, deps: ServiceDeps): void {
   });
   // A request is decoded only after its permission and its memory have been checked.
   const definitions = Object.entries(service).map(([name, method]) => {
-    return [
-      name,
-      { ...method, requestDeserialize: (bytes: Buffer) => Buffer.from(bytes) },
-    ] as const;
+    const requestDeserialize = (bytes: Buffer): Buffer => Buffer.from(bytes);
+    const responseSerialize = (response: object): Buffer =>
+      Buffer.isBuffer(response) ? response : method.responseSerialize(response);
+    return [name, { ...method, requestDeserialize, responseSerialize }] as const;
   });
   server.addService(Object.fromEntries(definitions), Object.fromEntries(handlers));
 }
 
 function decoded(name: string, bytes: Buffer): never {
   try {
-    return service[name]?.requestDeserialize(bytes) as never;
-  } catch {
+    return (decoders[name] ?? service[name]?.requestDeserialize)?.(bytes) as never;
+  } catch (error) {
+    if (error instanceof RestError) throw error;
     throw illegalArgument(`the request is not a valid message for ${name}`);
   }
 }

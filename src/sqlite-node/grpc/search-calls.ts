@@ -1,16 +1,19 @@
 /** The calls of DataService that search one shard. */
 import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import type { Steps } from "../../base/steps.js";
 import type { CountRequest__Output as CountRequest } from "../../generated/quidditch/data/CountRequest.js";
 import type { CountResponse } from "../../generated/quidditch/data/CountResponse.js";
 import type { SearchRequest__Output as SearchRequest } from "../../generated/quidditch/data/SearchRequest.js";
-import type { SearchResponse } from "../../generated/quidditch/data/SearchResponse.js";
-import type { SearchHit } from "../../generated/quidditch/data/SearchHit.js";
-import { wire } from "../../net/protocol/load.js";
+import { fieldHead } from "../../net/protocol/field-heads.js";
+import { dataMessages } from "../../net/protocol/load.js";
+import { nodeClock } from "../../node-library/async.js";
 import {
   coordinationMessageBytesMax,
   hitsMax,
   itemBytes,
   largeTextLength,
+  sortKeysMax,
+  structBytesPerCharacterMax,
   textBytesPerCharacter,
 } from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
@@ -18,9 +21,12 @@ import { unsupported } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { requestOf, sortOfTexts } from "../requests/options.js";
 import { searchShard } from "../requests/searches.js";
-import { largeTurn } from "../requests/sliced.js";
+import { runSliced } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
-import { structOfSource } from "./struct.js";
+import { structOfSource } from "./struct-writer.js";
+
+/** Of `SearchResponse.hits`, `SearchHits.hits` and `SearchHit.source`. */
+const tags = { hits: 0x22, hit: 0x1a, source: 0x1a };
 
 export async function count(
   request: CountRequest,
@@ -32,14 +38,13 @@ export async function count(
 }
 
 /** Go coordination nodes send no size. They sort, filter and page the hits of all shards. */
-export async function search(
-  request: SearchRequest,
-  deps: WriteDeps,
-  hold: Hold,
-): Promise<SearchResponse> {
+export async function search(request: SearchRequest, deps: WriteDeps, hold: Hold): Promise<Buffer> {
   const startMs = performance.now();
   const { from, size } = request;
   if (from < 0 || size < 0) throw illegalArgument("from and size must not be negative");
+  if (request.sort.filter((key) => key !== "").length > sortKeysMax) {
+    throw illegalArgument(`[sort] has more than ${sortKeysMax} keys`);
+  }
   const limits =
     size === 0
       ? { size: hitsMax, hitsBytesMax: coordinationMessageBytesMax }
@@ -47,18 +52,21 @@ export async function search(
   const options = { ...limits, sort: sortOfTexts(request.sort), includesSources: true };
   const found = await run(request, options, deps, hold);
   const length = found.hits.reduce((sum, { source = "" }) => sum + source.length, 0);
-  hold(textBytesPerCharacter * length + itemBytes * found.hits.length);
-  if (length > largeTextLength) await largeTurn();
-  const hits = found.hits.slice(from).map(hitOf);
-  return {
+  hold(
+    (textBytesPerCharacter + structBytesPerCharacterMax) * length + itemBytes * found.hits.length,
+  );
+  // A larger response would fail in the client, which would then omit the whole shard.
+  const steps = encodedHits(found.hits.slice(from), limits.hitsBytesMax ?? Infinity);
+  const totals = dataMessages.SearchHits.serialize({
+    total: { value: found.total, relation: "eq" },
+    max_score: found.hits.reduce((max, { score }) => Math.max(max, score ?? 0), 0),
+  });
+  const hits = [totals, ...(await runSliced(steps, nodeClock, length > largeTextLength))];
+  const others = dataMessages.SearchResponse.serialize({
     took_millis: Math.round(performance.now() - startMs),
     shards: { total: 1, successful: 1, failed: 0 },
-    hits: {
-      total: { value: found.total, relation: "eq" },
-      max_score: found.hits.reduce((max, { score }) => Math.max(max, score ?? 0), 0),
-      hits: size === 0 ? fitting(hits) : hits,
-    },
-  };
+  });
+  return Buffer.concat([others, ...fieldOf(tags.hits, hits)]);
 }
 
 async function run(
@@ -82,17 +90,26 @@ async function run(
   return result;
 }
 
-function hitOf({ id, score, source = "{}", sort }: Hit): SearchHit {
-  const numbers = sort.map((value) => Number(String(value)));
-  return { id, score: score ?? 0, source: structOfSource(source), sort: numbers };
+/** Returns the parts of the first hits that fit. */
+function* encodedHits(hits: readonly Hit[], bytesMax: number): Steps<Buffer[]> {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for (const { id, score, source = "{}", sort } of hits) {
+    const numbers = sort.map((value) => Number(String(value)));
+    const others = dataMessages.SearchHit.serialize({ id, score: score ?? 0, sort: numbers });
+    const hit = fieldOf(tags.hit, [others, ...fieldOf(tags.source, [structOfSource(source)])]);
+    bytes += lengthOf(hit);
+    if (bytes > bytesMax) break;
+    parts.push(...hit);
+    yield;
+  }
+  return parts;
 }
 
-/** A larger response would fail in the client, which would then omit the whole shard. */
-function fitting(hits: readonly SearchHit[]): SearchHit[] {
-  const encode = wire.DataService.service.Search.responseSerialize;
-  let bytes = 0;
-  return hits.filter((hit) => {
-    bytes += encode({ hits: { hits: [hit] } }).length;
-    return bytes <= coordinationMessageBytesMax;
-  });
+function fieldOf(tag: number, parts: readonly Buffer[]): Buffer[] {
+  return [fieldHead(tag, lengthOf(parts)), ...parts];
+}
+
+function lengthOf(parts: readonly Buffer[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
 }

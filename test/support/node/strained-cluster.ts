@@ -5,6 +5,8 @@
 import { request as httpRequest } from "node:http";
 import { connect, type Socket } from "node:net";
 
+import { Client, credentials, status } from "@grpc/grpc-js";
+
 import { mediaTypes } from "../../../src/api/rest/response-format.js";
 import { limitedProgram } from "../../bench/cgroups.js";
 import { Lifetime } from "../../bench/lifetime.js";
@@ -132,6 +134,24 @@ export function sendTo({ url }: StartedNode, request: HttpRequest): Promise<Resp
       });
     });
     sent.on("error", fail).end(body?.bytes);
+  });
+}
+
+/** Calls DataService with an encoded request. Returns the name of the status. */
+export function callWithBytes(
+  { grpcAddress }: StartedNode,
+  method: string,
+  request: Buffer,
+): Promise<string> {
+  const options = { "grpc.max_receive_message_length": -1, "grpc.use_local_subchannel_pool": 1 };
+  const client = new Client(grpcAddress, credentials.createInsecure(), options);
+  const path = `/quidditch.data.DataService/${method}`;
+  const same = (bytes: Buffer): Buffer => bytes;
+  return new Promise((resolve) => {
+    client.makeUnaryRequest(path, same, same, request, (error) => {
+      client.close();
+      resolve(status[error?.code ?? status.OK]);
+    });
   });
 }
 
