@@ -122,7 +122,7 @@ function lastCopyOf(
     for (const id of nodeIds) {
       const mayBeBack = mayHaveFiles(facts, { ref, shard }, id);
       const isLast = isDeleted
-        ? mayBeBack && wasCompleteAtDeletion(facts.view.state, ref, id)
+        ? mayBeBack && isNeededForUndelete(facts.view.state, ref, id)
         : hasOutdatedDataOnly(shard, id, mayBeBack);
       if (isLast) nodeSets.push([id]);
     }
@@ -141,7 +141,6 @@ function mayHaveFiles(
   { ref, shard }: { ref: ShardRef; shard: ShardRecord },
   nodeId: string,
 ): boolean {
-  if (isRemoved(state, nodeId)) return false;
   const isUp = isRunning(state, nodeId);
   const isReported = isUp ? leaderStats.hasFiles?.(nodeId, ref) : undefined;
   const mayBeClosed = (copy: ShardCopy): boolean =>
@@ -151,10 +150,11 @@ function mayHaveFiles(
   return isReported ?? shard.copies.some((copy) => copy.nodeId === nodeId && mayBeClosed(copy));
 }
 
-function wasCompleteAtDeletion(state: ClusterState, ref: ShardRef, nodeId: string): boolean {
+function isNeededForUndelete(state: ClusterState, ref: ShardRef, nodeId: string): boolean {
   const { kept, holders = {} } = state.tombstones.get(ref.indexUuid) ?? {};
   const { copies = [], inSync = [] } = kept?.shards[ref.shard] ?? {};
   return (
+    !isRemoved(state, nodeId) &&
     ownValue(holders, nodeId) !== undefined &&
     copies.some((copy) => copy.nodeId === nodeId && inSync.includes(copy.allocationId))
   );

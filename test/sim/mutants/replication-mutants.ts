@@ -133,7 +133,7 @@ const bugs: readonly Bug[] = [
     name: "slow-replica-is-removed",
     needs: "slowReplica",
     file: "replication/follower.ts",
-    find: ", respond_within_ms: busyAfterMs",
+    find: "respond_within_ms: busyAfterMs,",
     replace: "",
     foundBy: "slow disk",
   },

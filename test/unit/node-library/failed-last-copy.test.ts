@@ -6,7 +6,7 @@ import { serviceOf } from "../../support/cli/simulated-admin.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 
-type Event = "fails" | "is deleted" | "crashes" | "is erased";
+type Event = "fails" | "is deleted" | "crashes" | "is erased" | "is removed";
 
 const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
   ["stays incomplete if the only copy of a shard fails on the draining node", ["fails"], false],
@@ -25,6 +25,16 @@ const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
     ["fails", "is deleted", "crashes"],
     false,
   ],
+  [
+    "stays incomplete if a node with a failed last copy is removed",
+    ["fails", "crashes", "is removed"],
+    false,
+  ],
+  [
+    "stays complete if a node with a wiped disk is removed",
+    ["is erased", "crashes", "is removed"],
+    true,
+  ],
   ["stops waiting for a failed shard once the node's disk is wiped", ["fails", "is erased"], true],
   [
     "stops waiting for a soft-deleted index once the node's disk is wiped",
@@ -41,6 +51,8 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     return shard.resultOf(serviceOf(cluster)(method, request, caller));
   };
+  const drain = (): Promise<object> =>
+    call("SetNodeIntent", { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: "n1" });
   const actions: Readonly<Record<Event, () => unknown>> = {
     fails: () => {
       primary.isDiskFull = true;
@@ -48,6 +60,7 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
       inBackground(shard.client.write("books", [{ action: "index", id: "a", source }]));
     },
     "is deleted": () => call("DeleteIndex", { index_name: "books" }),
+    "is removed": () => call("RemoveNode", { node_id: "n1" }).then(drain),
     crashes: () => {
       primary.crash("process");
     },
@@ -59,7 +72,7 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
     },
   };
   await shard.fill(0, 1);
-  await call("SetNodeIntent", { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: "n1" });
+  await drain();
   // The node opens a failed copy again after 10 s, which is later than the last event.
   for (const event of events) {
     await actions[event]();
