@@ -2,7 +2,6 @@
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { NodeReportedCopy } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model/model.js";
@@ -47,18 +46,11 @@ function show(
   shown: Readonly<Record<string, NodeReportedCopy>>,
   listed?: readonly DanglingShard[],
 ): void {
-  const keys = Object.entries(shown);
-  harness.deps.leaderQueries.copiesByNode.set(
-    nodeId,
-    Object.fromEntries(keys.map(([key, one]) => [key, [one]])),
-  );
-  const shards = keys.map(([key, one]) => {
+  const shards = Object.entries(shown).map(([key, one]) => {
     const [indexName = "", shard] = key.split("/");
     return { ...one, indexName, shard: Number(shard) };
   });
-  const getNodeStats = (): Promise<object> =>
-    Promise.resolve({ ok: true, value: { nodeId, shards } });
-  harness.deps.leaderQueries.clients.set(nodeId, { getNodeStats } as unknown as DataNodeClient);
+  harness.deps.leaderQueries.report(nodeId, shards);
   const all = shards.map(({ indexName, indexUuid, shard }) => ({ indexName, indexUuid, shard }));
   const { epoch } = harness.controlPlane.leader();
   scene.commit({ kind: "node.dangling", epoch, nodeId, dangling: listed ?? all });

@@ -2,7 +2,7 @@
  * Fakes the queries for data that exists only in the leader's memory: node statistics, shard
  * reports and planned moves. Tests set the results in the public fields.
  */
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
+import { ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
 import {
   type LeaderStats,
@@ -14,6 +14,7 @@ import {
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
+import type { ShardRef } from "../../../src/state/model/model.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
@@ -33,6 +34,15 @@ export class FakeLeaderQueries implements LeaderQueries {
 
   constructor(controlPlane: FakeControlPlane) {
     this.#controlPlane = controlPlane;
+  }
+
+  /** The node has reported these copies, and returns them to each call. */
+  report(nodeId: string, shards: readonly (NodeReportedCopy & ShardRef)[]): void {
+    const byKey = Map.groupBy(shards, ({ indexName, shard }) => shardKey(indexName, shard));
+    this.copiesByNode.set(nodeId, Object.fromEntries(byKey));
+    const getNodeStats = (): Promise<object> =>
+      Promise.resolve({ ok: true, value: { nodeId, shards } });
+    this.clients.set(nodeId, { getNodeStats } as unknown as DataNodeClient);
   }
 
   view(): ClusterView | undefined {

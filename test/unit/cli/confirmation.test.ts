@@ -82,7 +82,7 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ],
   ["shard allocate-empty-primary logs 0 n2 --accept-data-loss", /lose all its documents/],
   ["shard allocate-stale-primary logs 0 n2 --accept-data-loss", /lose all later documents/],
-  ["shard promote-remaining n1 --accept-data-loss", /lose the documents that only the lost/],
+  ["shard promote-remaining n1 --accept-data-loss", /lose the documents that the promoted copies/],
   ["token revoke ci", /^Revoke token ci and all its secrets/],
   ["tls revoke n1 --dir {directory}/tls", /^Revoke all certificates of n1 permanently/],
 ];
@@ -93,7 +93,7 @@ describe("irreversible commands", () => {
     scene.createStartedIndex("logs", ["n1"]);
     const ref = { indexName: "old", indexUuid: "u", shard: 0 };
     const copy = { ...emptyReport, ...ref, allocationId: "a", docsCount: 3 };
-    harness.deps.leaderQueries.copiesByNode.set("n1", { "old/0": [copy] });
+    harness.deps.leaderQueries.report("n1", [copy]);
     const { epoch } = harness.controlPlane.leader();
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.commit({ kind: "node.dangling", epoch, nodeId: "n1", dangling: [ref] });

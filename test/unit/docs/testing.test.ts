@@ -23,10 +23,11 @@ beforeAll(async () => {
     (row) => /\| `([\w/-]+)` +\|[^|]+\|$/.exec(row)?.[1] ?? [],
   );
   expect(folders).toContain("sim/replication");
-  const pages = ["docs/testing.md", ...folders.map((folder) => `test/${folder}/README.md`)].filter(
-    (page) => readFileSync(join(root, page), "utf8").includes("```sh"),
-  );
+  const pages = folders
+    .map((folder) => `test/${folder}/README.md`)
+    .filter((page) => readFileSync(join(root, page), "utf8").includes("```sh"));
   const all = await recordCalls(["npm", "node", "git", "sudo"], async (variables) => {
+    await runPage("docs/testing.md", { variables });
     for (const page of pages) await runPage(page, { variables });
   });
   calls = all.map((call) => (call[0] === "sudo" ? call.slice(1) : call));
