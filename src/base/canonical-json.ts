@@ -4,7 +4,7 @@
  */
 import { compareKeys } from "./canonical-text.js";
 import { ExactNumber } from "./exact-number.js";
-import { entriesOf, isLongerThan, keysOf, smallJsonLength } from "./large-json.js";
+import { entriesOf, isLongerThan, keysOf, objectOf, smallJsonLength } from "./large-json.js";
 import { sortSteps } from "./sorted.js";
 import { filterSteps, type Steps } from "./steps.js";
 
@@ -89,10 +89,7 @@ export function* isDeeperSteps(value: unknown, depthMax: number): Steps<boolean>
   return false;
 }
 
-/**
- * Sorts keys at every level, with `Object.fromEntries` so that a key `__proto__` is kept. An object
- * that is already sorted is not copied.
- */
+/** Sorts keys at every level. An object that is already sorted is not copied. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;
@@ -103,5 +100,5 @@ function sorted(value: unknown): unknown {
   );
   if (isSame) return value;
   const entries = keys.map((key, at) => [key, members[at]] as const);
-  return Object.fromEntries(entries.sort((a, b) => (a[0] < b[0] ? -1 : 1)));
+  return objectOf(entries.sort((a, b) => (a[0] < b[0] ? -1 : 1)));
 }

@@ -11,6 +11,7 @@ export const manyKeysCount = 1_024;
 /** JSON of at most this length takes only a few milliseconds to parse, check or write. */
 export const smallJsonLength: number = 32 * 1024;
 
+const hugeIndex = 2 ** 30 - 1;
 const knownKeys = new WeakMap<object, readonly string[]>();
 
 /** The caller must keep `keys` complete while it adds members to the object. */
@@ -50,7 +51,22 @@ export function* objectSteps<Value>(
   return object;
 }
 
+/** Like `Object.fromEntries`. Must be used for keys that a client has chosen. */
+export function objectOf<Value>(
+  entries: Iterable<readonly [string, Value]>,
+): Record<string, Value> {
+  const object: Record<string, Value> = {};
+  for (const [key, value] of entries) setMember(object, key, value);
+  return object;
+}
+
 export function setMember(object: Record<string, unknown>, key: string, value: unknown): void {
+  // For the key "1000", V8 would allocate an array of 12 KB, unless the object had a huge index.
+  const first = key.charAt(0);
+  if (first >= "0" && first <= "9" && !(hugeIndex in object)) {
+    object[hugeIndex] = 0;
+    Reflect.deleteProperty(object, hugeIndex);
+  }
   if (key !== "__proto__") {
     object[key] = value;
     return;

@@ -2,6 +2,7 @@
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
+import { objectOf } from "../../base/large-json.js";
 import { filterPathLengthMax } from "../limits.js";
 import { chained, withoutRuns, LazyJson, type Member } from "./lazy-json.js";
 import type { Query } from "./parameters.js";
@@ -87,7 +88,7 @@ function selectedValue(value: unknown, filter: Filter): unknown {
     return selected === undefined ? [] : [[name, selected] as const];
   });
   if (members.length === 0) return undefined;
-  return isList ? members.map(([, member]) => member) : Object.fromEntries(members);
+  return isList ? members.map(([, member]) => member) : objectOf(members);
 }
 
 /** Yields undefined for each skipped member, so that other work can run while many are skipped. */

@@ -3,13 +3,14 @@
  * For example, it inserts `size` before `size_in_bytes`.
  */
 import { isJsonObject } from "../../base/canonical-json.js";
+import { objectOf } from "../../base/large-json.js";
 import { LazyJson, withoutRuns, type Member, type Step } from "./lazy-json.js";
 
 export function withReadable(value: unknown): unknown {
   if (value instanceof LazyJson) return new LazyJson(value.brackets, readableSteps(value));
   if (Array.isArray(value)) return value.map(withReadable);
   if (!isJsonObject(value)) return value;
-  return Object.fromEntries(Object.entries(value).flatMap(readableMembers));
+  return objectOf(Object.entries(value).flatMap(readableMembers));
 }
 
 function* readableSteps({ brackets, members }: LazyJson): Generator<Step, undefined> {

@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { isJsonNumber, parseJson, plainNumberOf } from "../../base/exact-number.js";
 import { faultText, findJsonFault } from "../../base/json-fault.js";
+import { objectOf } from "../../base/large-json.js";
 import { ownValue } from "../../base/own-value.js";
 import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
 import { documentFieldsMax, sourceBytesMax, sourceLevelsMax } from "../limits.js";
@@ -70,7 +71,7 @@ function merge(present: JsonObject, changes: JsonObject): JsonObject {
     const old = ownValue(present, key);
     return [key, isJsonObject(old) && isJsonObject(value) ? merge(old, value) : value] as const;
   });
-  return { ...present, ...Object.fromEntries(changed) };
+  return objectOf([...Object.entries(present), ...changed]);
 }
 
 /** As in OpenSearch, 0.5 equals 0.50, but the integer 2 differs from 2.0. */

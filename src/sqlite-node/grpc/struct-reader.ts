@@ -1,5 +1,6 @@
 /** Converts an encoded google.protobuf.Struct to JSON. */
 import { illegalArgument } from "../../api/rest/errors.js";
+import { objectOf } from "../../base/large-json.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import { sourceLevelsMax } from "../limits.js";
 import { structTags } from "./struct-format.js";
@@ -23,7 +24,7 @@ function readObject(reader: ProtoBytes, end: number, level: number): object {
     else reader.skip(tag);
   }
   // Go sends the fields of a map in random order.
-  return Object.fromEntries([...members].sort(([one], [other]) => (one < other ? -1 : 1)));
+  return objectOf([...members].sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
 function readEntry(reader: ProtoBytes, level: number): [string, unknown] {

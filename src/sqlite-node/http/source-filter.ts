@@ -4,6 +4,7 @@ import type { Query } from "../../api/rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJsonSteps } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";
+import { objectOf } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
 import { sourcePatternsMax } from "../limits.js";
 import { parsingError, requireKeys } from "../requests/options.js";
@@ -111,7 +112,7 @@ function* selectFields(object: JsonObject, prefix: string, rules: Rules): Steps<
     const part = isWhole ? object[key] : yield* select(object[key], { path, isIncluded }, rules);
     if (part !== undefined && (isIncluded || !isEmpty(part))) members.push([key, part]);
   }
-  return Object.fromEntries(members);
+  return objectOf(members);
 }
 
 /** Returns undefined for a scalar that is not selected. Arrays lose their empty elements. */

@@ -92,6 +92,11 @@ const documents: Readonly<Record<string, () => object>> = {
   numbers: () => ({ a: itemsWithin(documentBytes, () => 1) }),
   strings: () => ({ a: itemsWithin(documentBytes, word) }),
   objects: () => ({ a: itemsWithin(documentBytes, () => ({})) }),
+  // A number with many digits selects the parser that keeps them.
+  "numeric keys": () => ({
+    b: 2 ** 62,
+    a: itemsWithin(documentBytes - 30, () => ({ 1000: null })),
+  }),
   "long names": () => ({
     [`${"a.".repeat(limits.fieldNameLengthMax / 2 - 10)}a`]: itemsWithin(
       documentBytes - 1000,
