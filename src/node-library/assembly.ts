@@ -88,7 +88,7 @@ export async function assembleNode(
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
-      const isDiskFull = async (): Promise<boolean> => hasFullDisk(await around.hostLoad());
+      const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
       return ReplicatingNode.open({ ...parts, ...around, isDiskFull }).catch((error: unknown) => {
         if (!(error instanceof HangingDiskError)) throw error;
         throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);

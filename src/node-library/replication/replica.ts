@@ -19,7 +19,7 @@ import type { ReplicationDeps } from "./replication-deps.js";
 import type { Divergence, LogChange, ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
 
-type Deps = Pick<ReplicationDeps, "stats" | "tuning" | "clock" | "budgets">;
+type Deps = Pick<ReplicationDeps, "stats" | "tuning" | "clock" | "budgets" | "isDiskFull">;
 
 export async function append(
   deps: Deps,
@@ -93,7 +93,8 @@ async function compare(deps: Deps, log: ShardLog, request: Request<"Append">): P
     const entries = consecutiveAfter(position, request.entries);
     const response = responseOf("STATE_FOLLOWS", position);
     const isTrimmed = floor.position > own.floor.position && floor.position <= position;
-    return entries.length > 0 || isTrimmed
+    // Trimming needs space, and a failed write would close a copy that has all documents.
+    return entries.length > 0 || (isTrimmed && !(await deps.isDiskFull()))
       ? { response, change: { entries, floor } }
       : { response };
   }

@@ -99,3 +99,15 @@ it.each([{ logBytesMax: 0 }, { logAgeMsMax: 0 }])(
     expect(primary.copies[0]?.log.progress.floor.position).toBe(1);
   },
 );
+
+it("an idle replica with a full disk stays in-sync while its primary trims the log", async () => {
+  const shard = await ScriptedShard.open(2, { logAgeMsMax: 0 });
+  // A copy must be able to store the last order of the masters.
+  await shard.cluster.clock.advance(trimIntervalMs);
+  await shard.fill(0, 1);
+  const { inSync } = shard.cluster.shard("books");
+  shard.replica.isDiskFull = true;
+  await shard.cluster.clock.advance(2 * logAgeMsMin);
+  expect(shard.primary.copies[0]?.log.progress.floor.position).toBe(1);
+  expect(shard.cluster.shard("books").inSync).toEqual(inSync);
+});
