@@ -9,9 +9,9 @@ import { createLogger } from "../host/logger.js";
 import { createNotifier } from "../host/notify.js";
 import * as signals from "../host/signals.js";
 import type { LoadedConfig } from "./config/node-config.js";
-import { garbageCheckMs, relaxedResidentBytesMax, stopMsMax } from "./limits.js";
+import { garbageCheckMs, stopMsMax } from "./limits.js";
 import { startQuidditchNode } from "./node.js";
-import { limitGarbage } from "./sqlite/garbage.js";
+import { limitMainGarbage } from "./sqlite/garbage.js";
 
 export async function serve({ config, warnings, configFile }: LoadedConfig): Promise<never> {
   const { nodeId, version } = config.node;
@@ -36,9 +36,7 @@ export async function serve({ config, warnings, configFile }: LoadedConfig): Pro
   signals.listenForReload(() => {
     starting.then((node) => node.reloadCertificates()).catch(onFatal);
   });
-  setInterval(() => {
-    if (process.memoryUsage.rss() > relaxedResidentBytesMax) limitGarbage();
-  }, garbageCheckMs).unref();
+  setInterval(limitMainGarbage, garbageCheckMs).unref();
   const node = await starting;
   const { address, httpPort } = node;
   log.info({ event: "started", version, address, httpPort, configFile }, "The node has started");

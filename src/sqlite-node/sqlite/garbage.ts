@@ -5,7 +5,7 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-import { threadGarbageBytesMax } from "../limits.js";
+import { relaxedResidentBytesMax, threadGarbageBytesMax } from "../limits.js";
 
 type Collect = (options?: { readonly type: "minor" }) => void;
 
@@ -16,6 +16,11 @@ let liveBytes = 0;
 function usedBytes(): number {
   const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
   return heapBytes + bufferBytes;
+}
+
+/** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
+export function limitMainGarbage(): void {
+  if (process.memoryUsage.rss() > relaxedResidentBytesMax) limitGarbage();
 }
 
 export function limitGarbage(): void {

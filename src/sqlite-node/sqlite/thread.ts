@@ -2,8 +2,9 @@
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../host/thread-program.js";
-import { sentCallsCountMax } from "../limits.js";
+import { largeTextLength, sentCallsCountMax } from "../limits.js";
 import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { limitMainGarbage } from "./garbage.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
 
 export interface Job extends Call {
@@ -101,6 +102,9 @@ export class Thread {
     for (const path of reply.surplusPaths ?? []) this.#deps.onSurplus(this, path);
     this.#sendSome();
     if (this.#sent.length === 0) this.#worker?.unref();
+    // No timer runs while replies arrive without a pause.
+    const result = "result" in reply ? reply.result : undefined;
+    if (result instanceof Uint8Array && result.length > largeTextLength) limitMainGarbage();
     job?.resolve(reply);
   }
 
