@@ -161,8 +161,18 @@ describe("the gRPC port of a data node", { timeout: patienceMs }, () => {
       () => [dataMessages.SearchRequest.serialize({ ...place, size: 3 })],
     ],
     ["Search", "millions of sort keys", "INVALID_ARGUMENT", () => [ofShard, repeated("320161")]],
-    ["BulkIndex", "the most items", "OK", () => [ofShard, repeated("1a00", 2 * bulkItemsMax)]],
-    ["BulkIndex", "millions of items", "INVALID_ARGUMENT", () => [ofShard, repeated("1a00")]],
+    [
+      "BulkIndex",
+      "the most invalid items",
+      "OK",
+      () => [ofShard, repeated("1a00", 2 * bulkItemsMax)],
+    ],
+    [
+      "BulkIndex",
+      "millions of invalid items",
+      "INVALID_ARGUMENT",
+      () => [ofShard, repeated("1a00")],
+    ],
     ["IndexDocument", "millions of nulls", "INVALID_ARGUMENT", () => withList("0a00")],
     ["IndexDocument", "millions of objects", "INVALID_ARGUMENT", () => withList("0a022a00")],
   ])("responds to %s with %s within its memory", async (method, _, expected, parts) => {

@@ -5,7 +5,6 @@
 import { illegalArgument } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
-import type { BulkIndexResponse } from "../../generated/quidditch/data/BulkIndexResponse.js";
 import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../generated/quidditch/data/DeleteDocumentRequest.js";
 import type { DeleteDocumentResponse } from "../../generated/quidditch/data/DeleteDocumentResponse.js";
 import type { GetDocumentRequest__Output as GetDocumentRequest } from "../../generated/quidditch/data/GetDocumentRequest.js";
@@ -16,7 +15,7 @@ import { nodeClock } from "../../node-library/async.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { itemBytes, largeTextLength, structBytesPerCharacterMax } from "../limits.js";
+import { bulkItemsMax, itemBytes, largeTextLength, structBytesPerCharacterMax } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { largeTurn, runSliced } from "../requests/sliced.js";
@@ -64,32 +63,52 @@ export async function getDocument(
   return Buffer.concat([others, fieldHead(documentTag, document.length), document]);
 }
 
+/** Writes a long list in parts, which limits its memory. */
 export async function bulkIndex(
   request: BulkRequest,
   deps: WriteDeps,
   hold: Hold,
-): Promise<BulkIndexResponse> {
+): Promise<Buffer> {
   const startMs = performance.now();
-  hold(itemBytes * request.items.length);
   const index = await deps.names.forWrite(request.index_name);
-  const writes = await runSliced(writesOf(request, index), nodeClock);
-  const errors = (await applyWrites(deps, writes, {})).map((result) =>
-    "error" in result ? result.error.message : "",
-  );
-  return {
-    has_errors: errors.some((error) => error !== ""),
-    items: errors.map((error, at) => ({
-      acknowledged: error === "",
+  const encode = dataMessages.BulkIndexResponse.serialize;
+  const parts: Buffer[] = [];
+  let failedCount = 0;
+  for (let hasMore = true; hasMore;) {
+    // Later parts use the memory of the first, so a request with an effect is not rejected for it.
+    const steps = nextWrites(request, index, parts.length === 0 ? hold : undefined);
+    const writes = await runSliced(steps, nodeClock);
+    const items = (await applyWrites(deps, writes, {})).map((result, at) => ({
+      acknowledged: !("error" in result),
       doc_id: writes[at]?.id ?? "",
-      error,
-    })),
-    took_millis: Math.round(performance.now() - startMs),
-  };
+      error: "error" in result ? result.error.message : "",
+    }));
+    const failed = items.filter(({ acknowledged }) => !acknowledged);
+    failedCount += failed.length;
+    if (failedCount > bulkItemsMax) {
+      throw illegalArgument(
+        `more than ${bulkItemsMax} items have failed, and others may have been written; ` +
+          `send smaller requests to see each error. One error is: ${failed[0]?.error ?? ""}`,
+      );
+    }
+    parts.push(encode({ items }));
+    hasMore = writes.length === bulkItemsMax;
+  }
+  const tookMs = Math.round(performance.now() - startMs);
+  return Buffer.concat([...parts, encode({ has_errors: failedCount > 0, took_millis: tookMs })]);
 }
 
-function* writesOf({ shard_id: shard, items }: BulkRequest, index: IndexView): Steps<Write[]> {
+function* nextWrites(
+  { shard_id: shard, items }: BulkRequest,
+  index: IndexView,
+  hold: Hold | undefined,
+): Steps<Write[]> {
   const writes: Write[] = [];
-  for (const { doc_id: id, document } of items) {
+  while (writes.length < bulkItemsMax) {
+    const item = items.next().value;
+    if (item === undefined) break;
+    hold?.(itemBytes);
+    const { doc_id: id, document } = item;
     const write = { action: "index", index: index.name, id } as const;
     try {
       requireShard(index, shard, id);

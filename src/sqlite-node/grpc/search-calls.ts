@@ -13,7 +13,6 @@ import {
   itemBytes,
   largeTextLength,
   sortKeysMax,
-  structBytesPerCharacterMax,
   textBytesPerCharacter,
 } from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
@@ -52,11 +51,9 @@ export async function search(request: SearchRequest, deps: WriteDeps, hold: Hold
   const options = { ...limits, sort: sortOfTexts(request.sort), includesSources: true };
   const found = await run(request, options, deps, hold);
   const length = found.hits.reduce((sum, { source = "" }) => sum + source.length, 0);
-  hold(
-    (textBytesPerCharacter + structBytesPerCharacterMax) * length + itemBytes * found.hits.length,
-  );
+  hold(textBytesPerCharacter * length + itemBytes * found.hits.length);
   // A larger response would fail in the client, which would then omit the whole shard.
-  const steps = encodedHits(found.hits.slice(from), limits.hitsBytesMax ?? Infinity);
+  const steps = encodedHits(found.hits.slice(from), limits.hitsBytesMax ?? Infinity, hold);
   const totals = dataMessages.SearchHits.serialize({
     total: { value: found.total, relation: "eq" },
     max_score: found.hits.reduce((max, { score }) => Math.max(max, score ?? 0), 0),
@@ -90,8 +87,8 @@ async function run(
   return result;
 }
 
-/** Returns the parts of the first hits that fit. */
-function* encodedHits(hits: readonly Hit[], bytesMax: number): Steps<Buffer[]> {
+/** Returns the first hits that fit. */
+function* encodedHits(hits: readonly Hit[], bytesMax: number, hold: Hold): Steps<Buffer[]> {
   const parts: Buffer[] = [];
   let bytes = 0;
   for (const { id, score, source = "{}", sort } of hits) {
@@ -100,7 +97,9 @@ function* encodedHits(hits: readonly Hit[], bytesMax: number): Steps<Buffer[]> {
     const hit = fieldOf(tags.hit, [others, ...fieldOf(tags.source, [structOfSource(source)])]);
     bytes += lengthOf(hit);
     if (bytes > bytesMax) break;
-    parts.push(...hit);
+    hold(lengthOf(hit));
+    // The copy frees the spare capacity of the Struct.
+    parts.push(Buffer.concat(hit));
     yield;
   }
   return parts;

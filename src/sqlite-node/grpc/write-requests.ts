@@ -4,7 +4,6 @@
  */
 import { illegalArgument } from "../../api/rest/errors.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
-import { bulkItemsMax } from "../limits.js";
 
 interface ShardName {
   readonly index_name: string;
@@ -19,7 +18,8 @@ export interface Item {
 export interface IndexRequest extends ShardName, Item {}
 
 export interface BulkRequest extends ShardName {
-  readonly items: readonly Item[];
+  /** Decodes each item when it is read. @throws RestError */
+  readonly items: Generator<Item, undefined>;
 }
 
 const tags = { indexName: 0x0a, shardId: 0x10, items: 0x1a };
@@ -29,18 +29,21 @@ export function decodeIndexRequest(bytes: Buffer): IndexRequest {
   return { ...shardNameOf(bytes), ...itemOf(bytes, itemTags.inRequest) };
 }
 
-/** @throws RestError if the request has too many items. */
 export function decodeBulkRequest(bytes: Buffer): BulkRequest {
-  const items: Item[] = [];
-  for (const reader = new ProtoBytes(bytes); reader.hasFieldBefore(bytes.length);) {
-    const tag = reader.uint();
-    if (tag !== tags.items) reader.skip(tag);
-    else if (items.push(itemOf(reader.bytes(), itemTags.inList)) > bulkItemsMax) {
-      const text = `the request has more than ${bulkItemsMax} items; split it into smaller requests`;
-      throw illegalArgument(text);
+  return { ...shardNameOf(bytes), items: itemsOf(bytes) };
+}
+
+function* itemsOf(bytes: Buffer): Generator<Item, undefined> {
+  try {
+    for (const reader = new ProtoBytes(bytes); reader.hasFieldBefore(bytes.length);) {
+      const tag = reader.uint();
+      if (tag === tags.items) yield itemOf(reader.bytes(), itemTags.inList);
+      else reader.skip(tag);
     }
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw illegalArgument("the request is not a valid message for BulkIndex");
   }
-  return { ...shardNameOf(bytes), items };
 }
 
 function shardNameOf(bytes: Buffer): ShardName {

@@ -76,7 +76,9 @@ export async function search(
   const scope = new RequestScope();
   const failures = new Array<ShardFailure | undefined>(shards.length);
   let total = 0;
-  await forEachLimited(shards.entries(), countMax, async ([shardRank, shard]) => {
+  const searchOne = async ([shardRank, shard]: [number, Shard & SearchedIndex]): Promise<
+    RestError | undefined
+  > => {
     const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
     const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
     const result =
@@ -84,16 +86,43 @@ export async function search(
     // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
     hold(0);
     if (result instanceof RestError) {
-      // A partial result would hide from the client that it should wait and repeat the search.
-      if (result.statusCode === 429) throw result;
+      if (result.statusCode === 429) return result;
       failures[shardRank] = { ...shard, error: result };
-      return;
+      return undefined;
     }
     total += result.total;
     best.add(result, { indexName: shard.index.name, shardRank });
+    return undefined;
+  };
+  await forEachShard(shards.entries(), countMax, searchOne).catch((error: unknown) => {
+    // The calls that still run must not keep hits whose memory is no longer counted.
+    best.hits = [];
+    throw error;
   });
   const failed = failures.filter((one) => one !== undefined);
   return { shardsCount: shards.length, failures: failed, total, hits: best.hits };
+}
+
+/**
+ * The results of one search can overload a node, so it then continues with one shard at a time.
+ *
+ * @param searchOne Returns an error if the node of the shard is overloaded.
+ */
+async function forEachShard<Item>(
+  shards: Iterable<Item>,
+  countMax: number,
+  searchOne: (shard: Item) => Promise<RestError | undefined>,
+): Promise<void> {
+  const postponed: Item[] = [];
+  await forEachLimited(shards, countMax, async (shard) => {
+    const isPostponed = countMax === 1 || postponed.length > 0;
+    if (isPostponed || (await searchOne(shard)) !== undefined) postponed.push(shard);
+  });
+  for (const shard of postponed) {
+    const overload = await searchOne(shard);
+    // A partial result would hide from the client that it should wait and repeat the search.
+    if (overload !== undefined) throw overload;
+  }
 }
 
 export async function searchShard(

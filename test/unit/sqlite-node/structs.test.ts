@@ -57,7 +57,8 @@ it("a request keeps its names and documents", () => {
     const single = dataMessages.IndexDocumentRequest.serialize({ ...place, ...sent });
     expect(decodeIndexRequest(single)).toEqual({ ...place, ...item });
     const bulk = dataMessages.BulkIndexRequest.serialize({ ...place, items: [sent, {}] });
-    expect(decodeBulkRequest(bulk)).toEqual({ ...place, items: [item, { doc_id: "" }] });
+    const { items, ...rest } = decodeBulkRequest(bulk);
+    expect([rest, ...items]).toEqual([place, item, { doc_id: "" }]);
   });
   fc.assert(property, { seed: 2, numRuns: 50 });
 });
