@@ -136,6 +136,8 @@ export const nodeWalBytesMax: number = 128 * 2 ** 20;
 export const threadGarbageBytesMax: number = 32 * 2 ** 20;
 /** The main thread has more objects, so it does that only above this resident memory. */
 export const relaxedResidentBytesMax: number = 448 * 2 ** 20;
+/** Per thread: size of the pages that its heap keeps after it has shrunk. */
+export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
 export const garbageCheckMs = 50;
 /** Calls that a thread has received and not answered. */
 export const sentCallsCountMax = 3;

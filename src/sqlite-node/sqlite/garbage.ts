@@ -5,34 +5,57 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-import { relaxedResidentBytesMax, threadGarbageBytesMax } from "../limits.js";
+import {
+  relaxedResidentBytesMax,
+  threadFreePagesBytesMax,
+  threadGarbageBytesMax,
+} from "../limits.js";
 
-type Collect = (options?: { readonly type: "minor" }) => void;
+interface Collection {
+  readonly type: "major" | "minor";
+  readonly flavor?: "last-resort";
+}
 
-let collect: Collect | undefined;
+let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
 let liveBytes = 0;
-
-function usedBytes(): number {
-  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
-  return heapBytes + bufferBytes;
-}
+/** The largest size of the heap since it last returned its free pages to the system. */
+let peakHeapBytes = 0;
 
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(): void {
   if (process.memoryUsage.rss() > relaxedResidentBytesMax) limitGarbage();
+  else measure();
 }
 
 export function limitGarbage(): void {
-  const bytes = usedBytes();
-  liveBytes = Math.min(liveBytes, bytes);
-  if (bytes - liveBytes <= threadGarbageBytesMax) return;
-  if (collect === undefined) {
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as Collect;
+  let now = measure();
+  if (now.usedBytes - liveBytes > threadGarbageBytesMax) {
+    collect({ type: "major" });
+    // V8 frees the buffers of one collection at the latest when the next one starts.
+    collect({ type: "minor" });
+    now = measure();
+    liveBytes = now.usedBytes;
   }
-  collect();
-  // V8 frees the buffers of one collection at the latest when the next one starts.
-  collect({ type: "minor" });
-  liveBytes = usedBytes();
+  if (peakHeapBytes - now.heapBytes > threadFreePagesBytesMax) {
+    // After other kinds of collections, V8 keeps the free pages, and buffers cannot use them.
+    collect({ type: "major", flavor: "last-resort" });
+    peakHeapBytes = 0;
+  }
+}
+
+function measure(): { readonly usedBytes: number; readonly heapBytes: number } {
+  const heap = getHeapStatistics();
+  const usedBytes = heap.used_heap_size + heap.external_memory;
+  liveBytes = Math.min(liveBytes, usedBytes);
+  peakHeapBytes = Math.max(peakHeapBytes, heap.total_heap_size);
+  return { usedBytes, heapBytes: heap.total_heap_size };
+}
+
+function collect(collection: Collection): void {
+  if (collector === undefined) {
+    setFlagsFromString("--expose-gc");
+    collector = runInNewContext("gc") as typeof collect;
+  }
+  collector(collection);
 }

@@ -1,0 +1,15 @@
+/** Measures the memory of the process, so no other test may run in it. */
+import { expect, it } from "vitest";
+
+import { limitGarbage } from "../../../src/sqlite-node/sqlite/garbage.js";
+import { collectGarbage } from "../../support/garbage.js";
+
+it("the memory of many small objects returns to the system", { timeout: 60_000 }, async () => {
+  const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
+  limitGarbage();
+  const peakBytes = process.memoryUsage.rss();
+  objects.length = 0;
+  await collectGarbage();
+  limitGarbage();
+  expect(peakBytes - process.memoryUsage.rss()).toBeGreaterThan(200 * 2 ** 20);
+});
