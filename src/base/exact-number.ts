@@ -2,6 +2,7 @@
  * JSON numbers without loss. A JavaScript number has 53 bits and no trailing zeros, so it would
  * turn 1524753829371840599 into 1524753829371840500, 1.0 into 1, and 1e400 into null.
  */
+import { findJsonFault } from "./json-fault.js";
 import { jsonValueSteps } from "./json-values.js";
 import { smallJsonLength } from "./large-json.js";
 import { runToEnd, type Steps } from "./steps.js";
@@ -52,8 +53,14 @@ const sourceJson = JSON as unknown as SourceJson;
 const mayNeedExactNumbers =
   /(?:^|[[,:])\s*-?(?:(?<=-)0|0\.0{6}|\d[\d.]{15}|\d+\.\d*0(?!\d)|[\d.]+[eE])/;
 
+/** For an object with such a key, `JSON.parse` can need almost twice as much memory. */
+const smallNumericKey = /"\d\d"\s*:/;
+
 /** Like `JSON.parse`, but keeps every digit. @throws SyntaxError */
 export function parseJson(text: string): unknown {
+  const isCostly = text.length > smallJsonLength && smallNumericKey.test(text);
+  if (isCostly && findJsonFault(text, Infinity) === undefined)
+    return runToEnd(parseJsonSteps(text));
   const value = JSON.parse(text) as unknown;
   return mayNeedExactNumbers.test(text) ? runToEnd(jsonValueSteps(text, exactNumberOf)) : value;
 }

@@ -1,5 +1,6 @@
 /** Reads a mapping in OpenSearch's format, which the masters have validated. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { objectOf } from "../../base/large-json.js";
 import { isSupportedDateFormat } from "./dates.js";
 import { kindOfType, type FieldRule } from "./values.js";
 
@@ -104,8 +105,8 @@ export class Mapping {
     const parameters = ruleParameters.filter((key) => (json[key] ?? null) !== null);
     const rule = {
       type: json["type"],
-      ...Object.fromEntries(parameters.map((key) => [key, json[key]])),
-      ...(fields.length > 0 && { fields: Object.fromEntries(fields) }),
+      ...objectOf(parameters.map((key) => [key, json[key]])),
+      ...(fields.length > 0 && { fields: objectOf(fields) }),
     };
     return { is: "indexed", rule: rule as FieldRule };
   }

@@ -11,7 +11,7 @@ import {
 } from "../../base/canonical-json.js";
 import { canonicalMembers, parsedMembers } from "../../base/canonical-text.js";
 import { parseJson, parseJsonSteps } from "../../base/exact-number.js";
-import { entriesOf, objectSteps, smallJsonLength } from "../../base/large-json.js";
+import { entriesOf, objectSteps, smallJsonLength, objectOf } from "../../base/large-json.js";
 import { ownValue } from "../../base/own-value.js";
 import { lastSteps, runToEnd, type Steps } from "../../base/steps.js";
 import { limits } from "../limits.js";
@@ -84,7 +84,7 @@ export function toFields(parent: JsonObject): Readonly<Record<string, FieldMappi
     };
     return [name, mapping] as const;
   });
-  return Object.fromEntries(fields);
+  return objectOf(fields);
 }
 
 function toTree(fields: Readonly<Record<string, FieldMapping>>): MappingTree {
@@ -99,7 +99,7 @@ function toTree(fields: Readonly<Record<string, FieldMapping>>): MappingTree {
     };
     return [name, parameters] as const;
   });
-  return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
+  return entries.length === 0 ? {} : { properties: objectOf(entries) };
 }
 
 type Defaults = Readonly<Record<string, unknown>>;

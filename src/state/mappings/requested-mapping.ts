@@ -10,7 +10,7 @@ import {
   type JsonObject,
 } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { entriesOf, keysOf, objectSteps } from "../../base/large-json.js";
+import { entriesOf, keysOf, objectSteps, objectOf } from "../../base/large-json.js";
 import { ownValue } from "../../base/own-value.js";
 import { filterSteps, mapSteps, type Steps } from "../../base/steps.js";
 import {
@@ -79,7 +79,7 @@ function expandDots(parent: JsonObject): JsonObject {
     const known = fields.get(head);
     fields.set(head, known === undefined ? field : mergeDefinitions(head, known, field));
   }
-  return fields.size === 0 ? parent : { ...parent, properties: Object.fromEntries(fields) };
+  return fields.size === 0 ? parent : { ...parent, properties: objectOf(fields) };
 }
 
 /** Checks and normalizes the `properties` of a group (the root, an object or a nested field). */
@@ -153,7 +153,7 @@ function partsOf(name: string): string[] {
 }
 
 function nestUnder(field: JsonObject, name: string): JsonObject {
-  return { properties: Object.fromEntries([[name, field]]) };
+  return { properties: objectOf([[name, field]]) };
 }
 
 function mergeDefinitions(name: string, known: JsonObject, field: JsonObject): JsonObject {
@@ -185,7 +185,7 @@ function* checkedProperty(name: string, given: unknown): Steps<JsonObject> {
 }
 
 function withoutMultiFields(field: JsonObject): JsonObject {
-  return Object.fromEntries(Object.entries(field).filter(([key]) => key !== "fields"));
+  return objectOf(Object.entries(field).filter(([key]) => key !== "fields"));
 }
 
 /** PHP writes an empty object as an empty list. */
@@ -208,7 +208,7 @@ function* checkedObject(name: string, type: string, given: JsonObject): Steps<Js
     return flag && type === "nested" ? [[key, flag]] : [];
   });
   const isTypeImplied = type === "object" && group["properties"] !== undefined;
-  return { ...(isTypeImplied ? {} : { type }), ...Object.fromEntries(normalized), ...group };
+  return { ...(isTypeImplied ? {} : { type }), ...objectOf(normalized), ...group };
 }
 
 function* checkedMultiFields(name: string, given: unknown): Steps<JsonObject> {

@@ -97,6 +97,9 @@ const documents: Readonly<Record<string, () => object>> = {
     b: 2 ** 62,
     a: itemsWithin(documentBytes - 30, () => ({ 1000: null })),
   }),
+  "nested numeric keys": () => ({
+    a: itemsWithin(documentBytes, () => nested(18, null, (inner) => ({ 34: inner }))),
+  }),
   "long names": () => ({
     [`${"a.".repeat(limits.fieldNameLengthMax / 2 - 10)}a`]: itemsWithin(
       documentBytes - 1000,

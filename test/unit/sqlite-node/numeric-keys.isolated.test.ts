@@ -1,6 +1,7 @@
 /** Measures the heap, so no other test may run in this process. */
 import { expect, it } from "vitest";
 
+import { nestedSettings } from "../../../src/api/opensearch/responses/settings.js";
 import { filtered } from "../../../src/api/rest/filter-path.js";
 import { parseJson } from "../../../src/base/exact-number.js";
 import { objectOf } from "../../../src/base/large-json.js";
@@ -9,6 +10,7 @@ import { collectGarbage } from "../../support/garbage.js";
 const builders: Readonly<Record<string, (key: string) => unknown>> = {
   "the exact parser": (key) => parseJson(`{"${key}":1.0}`),
   filter_path: (key) => filtered({ [key]: 1, x: 1 }, { filter_path: "-x" }),
+  nestedSettings: (key) => nestedSettings({ [key]: "x" }),
   objectOf: (key) => objectOf([[key, 1]]),
 };
 
@@ -19,6 +21,16 @@ it.each(Object.entries(builders))("%s needs little memory for numeric keys", asy
   await collectGarbage();
   expect((process.memoryUsage().heapUsed - beforeBytes) / objects.length).toBeLessThan(600);
   expect(Object.keys(objects[404] as object)).toEqual(["404"]);
+});
+
+it("a large text with small numeric keys needs little memory", async () => {
+  const text = JSON.stringify(Array(50_000).fill({ 34: null }));
+  await collectGarbage();
+  const beforeBytes = process.memoryUsage().heapUsed;
+  const objects = parseJson(text) as object[];
+  await collectGarbage();
+  expect((process.memoryUsage().heapUsed - beforeBytes) / objects.length).toBeLessThan(280);
+  expect(() => parseJson(`${text},`)).toThrow(SyntaxError);
 });
 
 it("objectOf keeps each key, in the order of Object.fromEntries", () => {

@@ -2,6 +2,7 @@
  * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
  * Also has helpers for updates of settings.
  */
+import { objectOf } from "../../../base/large-json.js";
 import { sortedBy } from "../../../base/sorted.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { knownSettingsOf } from "../../../state/opensearch/known-settings.js";
@@ -27,7 +28,7 @@ export function openSearchSettingsOf(index: IndexRecord): Texts {
 export function shownSettings(flat: Texts, query: Query): object {
   if (!flagOf(query, "flat_settings")) return nestedSettings(flat);
   const entries = sortedBy(Object.entries(flat), ([name]) => name);
-  return Object.fromEntries(entries.map(([name, text]) => [name, listOrText(name, text)]));
+  return objectOf(entries.map(([name, text]) => [name, listOrText(name, text)]));
 }
 
 const defaultsOfScope = new Map<SettingScope, Texts>();
@@ -36,7 +37,7 @@ export function unsetDefaults(explicit: Texts, scope: SettingScope): Texts {
   const defaults = defaultsOfScope.get(scope) ?? allDefaults(scope);
   defaultsOfScope.set(scope, defaults);
   const all = scope === "index" ? { ...defaults, ...dependentDefaults(explicit) } : defaults;
-  return Object.fromEntries(Object.entries(all).filter(([key]) => !Object.hasOwn(explicit, key)));
+  return objectOf(Object.entries(all).filter(([key]) => !Object.hasOwn(explicit, key)));
 }
 
 function dependentDefaults({
@@ -52,7 +53,7 @@ function dependentDefaults({
 function allDefaults(scope: SettingScope): Texts {
   const known = [...knownSettingsOf(scope).byKey.values()];
   const plain = known.filter(({ key }) => !key.includes("*"));
-  return Object.fromEntries(plain.map(({ key, fallback }) => [key, fallback]));
+  return objectOf(plain.map(({ key, fallback }) => [key, fallback]));
 }
 
 type Nested = Map<string, unknown>;
@@ -93,7 +94,7 @@ function insertNested(root: Nested, name: string, value: unknown): void {
 }
 
 function toObject(nested: Nested): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(
+  return objectOf(
     [...nested].map(([name, value]) => [
       name,
       value instanceof Map ? toObject(value as Nested) : value,
