@@ -2,7 +2,7 @@
  * The calls of DataService for single documents. A call waits for the primary of its shard, on
  * whichever node that is, because Go coordination nodes repeat no call.
  */
-import { illegalArgument } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../api/rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
 import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../generated/quidditch/data/DeleteDocumentRequest.js";
@@ -15,7 +15,7 @@ import { nodeClock } from "../../node-library/async.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
-import { bulkItemsMax, itemBytes, largeTextLength, structBytesPerCharacterMax } from "../limits.js";
+import { bulkItemsMax, itemBytes, largeTextLength } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { largeTurn, runSliced } from "../requests/sliced.js";
@@ -56,9 +56,9 @@ export async function getDocument(
   if ("reason" in result) throw errorOfFailure(result, index);
   const encode = dataMessages.GetDocumentResponse.serialize;
   if (result.result === "missing") return encode({ found: false, doc_id: id });
-  hold(structBytesPerCharacterMax * result.body.length);
   if (result.body.length > largeTextLength) await largeTurn();
   const document = structOfSource(textOf(sourceOf(result.body)));
+  hold(document.length);
   const others = encode({ found: true, doc_id: id, version: result.version });
   return Buffer.concat([others, fieldHead(documentTag, document.length), document]);
 }
@@ -78,24 +78,29 @@ export async function bulkIndex(
     // Later parts use the memory of the first, so a request with an effect is not rejected for it.
     const steps = nextWrites(request, index, parts.length === 0 ? hold : undefined);
     const writes = await runSliced(steps, nodeClock);
-    const items = (await applyWrites(deps, writes, {})).map((result, at) => ({
+    const results = await applyWrites(deps, writes, {});
+    const items = results.map((result, at) => ({
       acknowledged: !("error" in result),
       doc_id: writes[at]?.id ?? "",
       error: "error" in result ? result.error.message : "",
     }));
-    const failed = items.filter(({ acknowledged }) => !acknowledged);
-    failedCount += failed.length;
-    if (failedCount > bulkItemsMax) {
-      throw illegalArgument(
-        `more than ${bulkItemsMax} items have failed, and others may have been written; ` +
-          `send smaller requests to see each error. One error is: ${failed[0]?.error ?? ""}`,
-      );
+    for (const { error } of results.filter((result) => "error" in result)) {
+      failedCount += 1;
+      if (failedCount > bulkItemsMax) throw tooManyFailures(error);
     }
     parts.push(encode({ items }));
     hasMore = writes.length === bulkItemsMax;
   }
   const tookMs = Math.round(performance.now() - startMs);
   return Buffer.concat([...parts, encode({ has_errors: failedCount > 0, took_millis: tookMs })]);
+}
+
+/** Keeps the status, which tells the client if a repetition can succeed. */
+function tooManyFailures({ statusCode, type, message }: RestError): RestError {
+  const text =
+    `more than ${bulkItemsMax} items have failed, and others may have been written; ` +
+    `send smaller requests to see each error. One error is: ${message}`;
+  return new RestError(statusCode, type, text);
 }
 
 function* nextWrites(

@@ -42,7 +42,9 @@ function* itemsOf(bytes: Buffer): Generator<Item, undefined> {
     }
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw illegalArgument("the request is not a valid message for BulkIndex");
+    throw illegalArgument(
+      "the request is not a valid message for BulkIndex; earlier items may have been written",
+    );
   }
 }
 

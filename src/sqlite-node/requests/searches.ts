@@ -13,6 +13,7 @@ import {
   largeTextLength,
   responseBytesMax,
   searchedShardsCountMax,
+  searchMsMax,
   searchWaitMs,
   sentQueryBytesMax,
   shardBytes,
@@ -66,7 +67,8 @@ export async function search(
     Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
   );
   const common = encodeRequest(request);
-  const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
+  const startMs = deps.clock.monotonicMs();
+  const endMs = startMs + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
   const best = new BestHits(request.size, hold);
   const fittingCount = Math.ceil(sentQueryBytesMax / common.length);
   const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
@@ -94,7 +96,8 @@ export async function search(
     best.add(result, { indexName: shard.index.name, shardRank });
     return undefined;
   };
-  await forEachShard(shards.entries(), countMax, searchOne).catch((error: unknown) => {
+  const hasTime = (): boolean => deps.clock.monotonicMs() - startMs < (timeoutMs ?? searchMsMax);
+  await forEachShard(shards.entries(), { countMax, hasTime }, searchOne).catch((error: unknown) => {
     // The calls that still run must not keep hits whose memory is no longer counted.
     best.hits = [];
     throw error;
@@ -110,16 +113,18 @@ export async function search(
  */
 async function forEachShard<Item>(
   shards: Iterable<Item>,
-  countMax: number,
+  { countMax, hasTime }: { readonly countMax: number; readonly hasTime: () => boolean },
   searchOne: (shard: Item) => Promise<RestError | undefined>,
 ): Promise<void> {
   const postponed: Item[] = [];
+  let firstOverload: RestError | undefined;
   await forEachLimited(shards, countMax, async (shard) => {
-    const isPostponed = countMax === 1 || postponed.length > 0;
-    if (isPostponed || (await searchOne(shard)) !== undefined) postponed.push(shard);
+    const overload = firstOverload ?? (await searchOne(shard));
+    firstOverload ??= overload;
+    if (overload !== undefined) postponed.push(shard);
   });
   for (const shard of postponed) {
-    const overload = await searchOne(shard);
+    const overload = countMax > 1 && hasTime() ? await searchOne(shard) : firstOverload;
     // A partial result would hide from the client that it should wait and repeat the search.
     if (overload !== undefined) throw overload;
   }

@@ -2,14 +2,13 @@
 import { expect, it } from "vitest";
 
 import { dataMessages } from "../../../src/net/protocol/load.js";
-import { bulkIndex } from "../../../src/sqlite-node/grpc/document-calls.js";
+import { bulkIndex, getDocument } from "../../../src/sqlite-node/grpc/document-calls.js";
 import { search as searchCall } from "../../../src/sqlite-node/grpc/search-calls.js";
 import { decodeBulkRequest } from "../../../src/sqlite-node/grpc/write-requests.js";
 import { bulkItemsMax } from "../../../src/sqlite-node/limits.js";
 import { encodeResult, type Hit } from "../../../src/sqlite-node/queries/messages.js";
 import { MemoryBudget } from "../../../src/sqlite-node/requests/memory-budget.js";
 import { type Found, search } from "../../../src/sqlite-node/requests/searches.js";
-import { VirtualClock } from "../../support/virtual-clock.js";
 
 const index = { name: "books", uuid: "u", shardsCount: 1, version: 0, settings: { custom: {} } };
 const find = (): Promise<object> => Promise.resolve(index);
@@ -22,20 +21,22 @@ function resultWith(total: number): object {
   return { result: "found", bytes: encodeResult({ kind: "hits", total, hits }) };
 }
 
-/** Searches 12 shards on a node that accepts `countMax` calls at a time. */
-function searchBusyNode(countMax: number): Promise<Found> {
+/** Searches 12 shards on a node that accepts `countMax` calls at a time. Each takes 100 ms. */
+function searchBusyNode(countMax: number, timeoutMs?: number): Promise<Found> {
   let count = 0;
+  let nowMs = 0;
   const searchShard = async (): Promise<object> => {
     if (count === countMax) return { result: "unavailable", reason: "busy", isOverloaded: true };
     count += 1;
     await Promise.resolve();
     count -= 1;
+    nowMs += 100;
     return resultWith(1);
   };
   return search(
-    { router: { searchShard }, clock: new VirtualClock() } as never,
+    { router: { searchShard }, clock: { monotonicMs: () => nowMs } } as never,
     [{ index: { ...index, shardsCount: 12 }, filters: [] }] as never,
-    { size: 20, includesSources: true },
+    { size: 20, includesSources: true, timeoutMs },
     new MemoryBudget().lease().hold,
   );
 }
@@ -50,29 +51,57 @@ it("a search gets 429 if a node accepts none of its calls", async () => {
   await expect(searchBusyNode(0)).rejects.toMatchObject({ statusCode: 429 });
 });
 
-it("ten searches of a Go coordination node each get a full message", async () => {
-  const result = resultWith(3800);
-  const deps = { names, router: { searchShard: () => Promise.resolve(result) } };
-  const { serialize, deserialize } = dataMessages.SearchRequest;
-  const request = deserialize(serialize({ index_name: index.name, query: Buffer.from("{}") }));
-  const budget = new MemoryBudget();
-  const calls = Array.from({ length: 10 }, () =>
-    budget.holding((hold) => searchCall(request, deps as never, hold)),
-  );
-  for (const response of await Promise.all(calls)) {
-    expect(dataMessages.SearchResponse.deserialize(response).hits?.hits).toHaveLength(3800);
-  }
+it("a search gets 429 if a busy node would let it exceed its time limit", async () => {
+  await expect(searchBusyNode(1, 500)).rejects.toMatchObject({ statusCode: 429 });
 });
 
-it("BulkIndex accepts more items than _bulk", { timeout: 60_000 }, async () => {
-  const ids = ["", ...Array.from({ length: bulkItemsMax + 1 }, (_, at) => String(at))];
+it("twelve reads of a large document succeed at the same time", async () => {
+  const body = Buffer.from(`{}\n{"text":"${"x".repeat(4_000_000)}"}`);
+  const read = (): Promise<object> => Promise.resolve([{ result: "found", body, ...numbers }]);
+  const request = { index_name: index.name, shard_id: 0, doc_id: "a" };
+  const budget = new MemoryBudget();
+  const calls = Array.from({ length: 12 }, () =>
+    budget.holding((hold) => getDocument(request, { names, router: { read } } as never, hold)),
+  );
+  for (const { length } of await Promise.all(calls)) expect(length).toBeGreaterThan(4_000_000);
+});
+
+it(
+  "ten searches of a Go coordination node each get a full message",
+  { timeout: 60_000 },
+  async () => {
+    const result = resultWith(3800);
+    const deps = { names, router: { searchShard: () => Promise.resolve(result) } };
+    const { serialize, deserialize } = dataMessages.SearchRequest;
+    const request = deserialize(serialize({ index_name: index.name, query: Buffer.from("{}") }));
+    const budget = new MemoryBudget();
+    const calls = Array.from({ length: 10 }, () =>
+      budget.holding((hold) => searchCall(request, deps as never, hold)),
+    );
+    for (const response of await Promise.all(calls)) {
+      expect(dataMessages.SearchResponse.deserialize(response).hits?.hits).toHaveLength(3800);
+    }
+  },
+);
+
+const ids = ["", ...Array.from({ length: bulkItemsMax + 1 }, (_, at) => String(at))];
+
+function writeAll(outcome: object): Promise<Buffer> {
   const items = ids.map((id) => ({ doc_id: id, document: {} }));
   const request = dataMessages.BulkIndexRequest.serialize({ index_name: index.name, items });
   const write = (_: string, writes: readonly unknown[]): Promise<object[]> =>
-    Promise.resolve(writes.map(() => ({ result: "created", ...numbers })));
+    Promise.resolve(writes.map(() => outcome));
   const deps = { names, router: { write }, view: { activeNodeIds: () => [] } };
-  const { hold } = new MemoryBudget().lease();
-  const bytes = await bulkIndex(decodeBulkRequest(request), deps as never, hold);
+  return bulkIndex(decodeBulkRequest(request), deps as never, new MemoryBudget().lease().hold);
+}
+
+it("BulkIndex has the status of its items if too many fail", { timeout: 60_000 }, async () => {
+  const call = writeAll({ result: "unavailable", reason: "no primary" });
+  await expect(call).rejects.toMatchObject({ statusCode: 503 });
+});
+
+it("BulkIndex accepts more items than _bulk", { timeout: 60_000 }, async () => {
+  const bytes = await writeAll({ result: "created", ...numbers });
   const response = dataMessages.BulkIndexResponse.deserialize(bytes);
   expect(response.has_errors).toBe(true);
   expect(response.items.map(({ doc_id: id }) => id).join()).toBe(ids.join());
