@@ -69,16 +69,26 @@ export class Router implements Documents {
     });
   }
 
-  read(index: string, ids: readonly string[], limits?: ReadLimits): Promise<ReadResult[]> {
+  async read(index: string, ids: readonly string[], limits?: ReadLimits): Promise<ReadResult[]> {
     const items = ids.map((id) => ({ id }));
-    return this.#byShard<{ readonly id: string }, ReadResult>(index, items, {
-      resultOf: ({ id }) => (idProblem(id) === undefined ? undefined : { result: "missing" }),
-      run: (name, some) =>
-        this.#read(
-          { ...name, ...limits },
-          some.map(({ id }) => id),
-        ),
-    });
+    const results = new Map<string, ReadResult>();
+    try {
+      const routed = await this.#byShard(index, items, {
+        resultOf: (item) => (idProblem(item.id) === undefined ? undefined : item),
+        run: async (name, some) => {
+          for (let rest = some.map(({ id }) => id); rest.length > 0;) {
+            rest = await this.#readSome({ ...name, ...limits }, rest, results);
+          }
+          return some;
+        },
+      });
+      return routed.map((one) =>
+        "reason" in one ? one : (results.get(one.id) ?? { result: "missing" }),
+      );
+    } finally {
+      // After an error, the calls to other shards still run, and would keep these documents.
+      results.clear();
+    }
   }
 
   async search(indexName: string, query: Uint8Array): Promise<SearchResult[]> {
@@ -95,20 +105,20 @@ export class Router implements Documents {
     return "reason" in response ? response : { result: "found", bytes: response.result };
   }
 
-  async #read(name: ShardName & ReadLimits, ids: readonly string[]): Promise<ReadResult[]> {
-    const results: ReadResult[] = [];
-    while (results.length < ids.length) {
-      const part = ids.slice(results.length, results.length + readIdsCountMax);
-      const response = await this.#ask(name, "Read", { ids: part });
-      if ("reason" in response) return ids.map((_, at) => results[at] ?? response);
-      name.onBytes?.(bytesOf(response.documents));
-      const found = new Map(response.documents.map(({ id, ...rest }) => [id, rest]));
-      for (const id of part.slice(0, response.ids_count)) {
-        const document = found.get(id);
-        results.push(document ? { result: "found", ...document } : { result: "missing" });
-      }
+  /** Adds documents and failures to `results`. Returns the IDs that need another call. */
+  async #readSome(
+    name: ShardName & ReadLimits,
+    ids: readonly string[],
+    results: Map<string, ReadResult>,
+  ): Promise<string[]> {
+    const response = await this.#ask(name, "Read", { ids: ids.slice(0, readIdsCountMax) });
+    if ("reason" in response) {
+      for (const id of ids) results.set(id, response);
+      return [];
     }
-    return results;
+    name.onBytes?.(bytesOf(response.documents));
+    for (const { id, ...rest } of response.documents) results.set(id, { result: "found", ...rest });
+    return ids.slice(response.ids_count);
   }
 
   async #ask<Name extends "Read" | "Search">(
