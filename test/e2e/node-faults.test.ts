@@ -141,6 +141,8 @@ describe("a data node killed during shard creation, writes, recovery or deletion
       await crashDuring(crashing, step, recovery);
       await untilGreen(cluster, index);
       await requireAll(index);
+      // The crashes have also started recoveries of the earlier indices, which create folders.
+      await untilGreen(cluster, "crash-*");
       const names = readdirSync(join(crashing.dataDir, "shards"));
       expect(names).toHaveLength((await copiesIn(crashing.dataDir)).length);
     },
