@@ -2,7 +2,7 @@
  * The addresses of the pages, such as `#/nodes/n1`. They are in the fragment of the URL, because
  * the paths of the server belong to OpenSearch's API.
  */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 
 export interface Address {
   /** The parts of the path. Empty for the first page. */
@@ -43,7 +43,8 @@ function currentAddress(): Address {
 /** `visit` increases with each navigation. */
 export function useAddress(): Address & { readonly visit: number } {
   const [address, setAddress] = useState(() => ({ ...currentAddress(), visit: 0 }));
-  useEffect(() => {
+  // A later effect would miss a change of the address directly after the first rendering.
+  useLayoutEffect(() => {
     const onChange = (): void => {
       setAddress(({ visit }) => ({ ...currentAddress(), visit: visit + 1 }));
       scrollTo(0, 0);

@@ -168,6 +168,20 @@ it("the token that a user enters after a 401 survives a page reload", async (con
   await page.close();
 }, 120_000);
 
+it("a change of the address directly after the first rendering is followed", async (context) => {
+  if (noBrowser !== undefined) context.skip(noBrowser);
+  const page = await browser.newPage();
+  await page.addInitScript(() => {
+    addEventListener("DOMContentLoaded", () => {
+      history.replaceState(null, "", "#/nodes");
+      dispatchEvent(new Event("hashchange"));
+    });
+  });
+  await page.goto(`http://127.0.0.1:${String(scene.cluster.config(0).httpPort)}/`);
+  await expect.poll(() => page.locator("#nodes").count(), { timeout: 30_000 }).toBe(1);
+  await page.close();
+}, 120_000);
+
 it("open pages keep updating through a drain, a lost node and a lost leader", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { cluster, admin } = scene;
