@@ -241,6 +241,10 @@ describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
       new Set(["pairs", "solos"]),
     );
 
+    // Parallel moves of equal copies end together, which would leave too few samples.
+    await admin.setClusterSettings({
+      "cluster.routing.allocation.cluster_concurrent_recoveries": "1",
+    });
     await admin.drain("n3");
     const first = await sampleDrain(started, "n3", ({ trueLeft }) => trueLeft <= atStart - 2);
     // The watcher has exited. The drain continues without it, and finishes under a new watcher.
