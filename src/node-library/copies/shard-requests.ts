@@ -96,6 +96,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
         mustNotBeOlder(present, record);
         if (this.#isLate(present, creation)) throw lateCreation(present, record);
         if (found === "stale") await reopen(present, record);
+        else if (present.removed) await this.#recreate(present, record, found);
         else await this.#supersede(present, record, found);
       }
       const copy = this.#registry.find(order.index_uuid, request.shard_id);
@@ -236,6 +237,12 @@ export class ShardRequests<Copy extends ControlledCopy> {
     if (copy.recovery !== undefined && !isNewTerm) return;
     await copy.change({ primaryTerm: record.primaryTerm, source });
     this.#deps.recoveries.recover(copy, source);
+  }
+
+  /** A copy whose deletion has failed accepts no writes again, so the deletion must end first. */
+  async #recreate(copy: Copy, record: ShardRecord, found: FoundDocuments): Promise<void> {
+    await this.#registry.delete(copy);
+    await this.#createCopy(record, found);
   }
 
   /** Replaces a copy that has another allocation ID with the copy in the order. */
