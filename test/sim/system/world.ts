@@ -11,6 +11,7 @@ export interface World {
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly traps: Traps;
+  readonly emptiedFolders: readonly string[];
   readonly state: ClusterState;
   readonly nowMs: number;
   note(text: string): void;
