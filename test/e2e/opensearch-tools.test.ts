@@ -163,8 +163,6 @@ it("Curator rolls over, moves, closes and deletes indices", async (context) => {
     { alias: "audit", index: "audit-next", is_write_index: "true" },
     { alias: "recent", index: "logs-2020.01.04", is_write_index: "-" },
   ]);
-  // Curator asks only for running moves, so it can end before the leader has started one.
-  await call("GET", "/_cluster/health?wait_for_no_relocating_shards=true");
   const started = { node, state: "STARTED" };
   expect(await call("GET", shardsPath)).toEqual([started, started]);
   expect(await call("GET", "/logs-*/_settings/index.blocks.*,index.refresh_interval")).toEqual({

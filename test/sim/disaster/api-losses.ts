@@ -73,7 +73,7 @@ export class ApiLosses {
         if (isStray) this.#strays.add(position);
         else this.#strays.delete(position);
       }
-      if (isFirstSnapshot(object.spec)) this.#onNewLog(object.spec as { position: number });
+      if (isFirstSnapshot(object.spec)) this.#onNewLog();
       this.#releaseIfRecorded();
     };
     site.history.beforeAnswer.push((master, state) => {
@@ -229,11 +229,9 @@ export class ApiLosses {
   }
 
   /** The positions of a new log are lower than before if etcd has lost the old ones. */
-  #onNewLog({ position }: { readonly position: number }): void {
+  #onNewLog(): void {
     const { server, entries, isApiDamaged } = this.#site;
     if (!isApiDamaged) return;
-    // The deleted copy of a cancelled move can have had the same positions.
-    entries.forgetApiLog(position);
     const highest = new StoredObjects(server).highestPosition();
     if (this.#rollback === undefined && highest >= this.#endPosition) return;
     this.#endPosition = highest;

@@ -13,8 +13,6 @@ interface Observer {
   readonly traps: Traps;
   /** True after a disk was reset to an old image. */
   readonly hasOldDisk?: boolean;
-  /** Folders whose files an empty primary may delete before it can create new ones. */
-  readonly emptiedFolders?: readonly string[];
   note(text: string): void;
 }
 
@@ -44,11 +42,7 @@ function loggerOf(scene: Observer, nodeId: string): Logger {
         text,
       );
     const isReset = scene.hasOldDisk === true && text.includes("its own files have lost");
-    const isEmptied = (scene.emptiedFolders ?? []).some((name) =>
-      text.endsWith(`/${name}/store: its files are missing`),
-    );
-    if (event === "shard-failed" && !isExpected && !isReset && !isEmptied)
-      scene.findings.add("copies", text);
+    if (event === "shard-failed" && !isExpected && !isReset) scene.findings.add("copies", text);
     if (/assert/i.test(text)) scene.findings.add("crash", text);
   };
   const child = (fields: Readonly<Record<string, unknown>>): Logger =>

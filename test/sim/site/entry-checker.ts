@@ -63,10 +63,8 @@ export class EntryChecker {
   }
 
   /** After an allowed loss, the log on the Kubernetes API may use its positions again. */
-  forgetApiLog(fromPosition = 0): void {
-    for (const key of this.#podHashes.keys()) {
-      if (Number(key.split("/").at(-1)) >= fromPosition) this.#podHashes.delete(key);
-    }
+  forgetApiLog(): void {
+    this.#podHashes.clear();
   }
 
   /** Call this when the object of a position is replaced. Later readers must agree again. */

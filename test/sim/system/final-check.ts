@@ -42,14 +42,15 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
   const isUsable = shard.copies.some(isActive);
   const waiting = shard.copies.filter((copy) => copy.state === "UNASSIGNED");
   const free = freeNodeFor(scene, index, shard);
-  const returned = waiting.find(({ allocationId, nodeId }) => {
-    if (!shard.inSync.includes(allocationId) || !state.nodes.has(nodeId)) return false;
-    const node = cluster.node(nodeId);
-    if (node instanceof LibraryMachine && node.lacksFiles(allocationId)) return false;
-    return node
-      .heldShards()
-      .some((one) => one.allocationId === allocationId && one.state === "STARTED");
-  });
+  const returned = waiting.find(
+    (copy) =>
+      shard.inSync.includes(copy.allocationId) &&
+      state.nodes.has(copy.nodeId) &&
+      cluster
+        .node(copy.nodeId)
+        .heldShards()
+        .some((one) => one.allocationId === copy.allocationId && one.state === "STARTED"),
+  );
   const isOnGo = shard.copies.some((copy) => isActive(copy) && machines.isGo(copy.nodeId));
   const conditions: readonly (readonly [boolean, string])[] = [
     [index.settings.custom["index.blocks.read_only_allow_delete"] === "true", "is blocked"],

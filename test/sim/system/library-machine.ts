@@ -120,12 +120,6 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     return documentLinesOf(this.#stored(indexUuid, shard));
   }
 
-  /** True if an empty primary has deleted the files of this copy, but has not replaced it. */
-  lacksFiles(allocationId: string): boolean {
-    const copy = this.#node.copies.find(({ record }) => record.allocationId === allocationId);
-    return copy?.failure.endsWith("its files are missing") === true;
-  }
-
   /** A ballast of the size of the disk makes each write to it fail. */
   setFaults(faults: Partial<Faults>): void {
     this.#faults = faults;

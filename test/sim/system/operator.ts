@@ -2,7 +2,6 @@
  * The actions of a careless operator. The tables are keyed by the methods of the API and by the
  * kinds of commands, so a new one does not compile without an entry.
  */
-import { folderName } from "../../../src/node-library/copies/copy-registry.js";
 import type { wire } from "../../../src/net/protocol/load.js";
 import type { ListSettingsHistoryResponse__Output } from "../../../src/generated/quidditch/master/ListSettingsHistoryResponse.js";
 import type { PlanAllocationResponse__Output } from "../../../src/generated/quidditch/master/PlanAllocationResponse.js";
@@ -48,9 +47,6 @@ function rerouteCommand(scene: Scene, step: Step): object | undefined {
   if (shard.everStarted && !shard.copies.some(isActive) && chance(step.random, 0.3)) {
     scene.excuse(index.uuid, shard.number);
     const kind = pick(step.random, ["allocate_stale_primary", "allocate_empty_primary"]);
-    if (kind === "allocate_empty_primary") {
-      scene.emptiedFolders.push(folderName(index.uuid, shard.number));
-    }
     return { [kind]: { ...ref, node_id: to, accept_data_loss: true } };
   }
   return pick(step.random, [

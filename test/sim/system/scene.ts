@@ -66,7 +66,6 @@ export class Scene extends ControllerRun<SystemConfig> {
   blockedSinceMs = 0;
   /** True during a restore that began before the leader could deliver the last block. */
   isBlockHeld = false;
-  readonly emptiedFolders: string[] = [];
   readonly backups: ClusterState[] = [];
   readonly #service: DirectCall;
   #monitor: FindingsMonitor | undefined;

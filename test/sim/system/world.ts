@@ -11,7 +11,6 @@ export interface World {
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly traps: Traps;
-  readonly emptiedFolders: readonly string[];
   readonly state: ClusterState;
   readonly nowMs: number;
   note(text: string): void;

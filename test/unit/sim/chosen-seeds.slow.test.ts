@@ -62,8 +62,6 @@ describe("the simulator", () => {
     ["a rollback with `join` meets released and unknown volumes", "chart", 98661046],
     ["a Job ends between the Service and the StatefulSet", "chart", 442888195],
     ["the operator removes `join` without adding the masters", "chart", 442888332],
-    ["a move repeats the position of a cancelled and deleted copy", "disaster", 477658109],
-    ["an empty primary is forced on a full disk", "system", 887269311],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
   ] as const)(
     "passes a run in which %s (--mode %s --seed %i)",
