@@ -51,7 +51,7 @@ export function* objectSteps<Value>(
   return object;
 }
 
-/** Like `Object.fromEntries`. Must be used for keys that a client has chosen. */
+/** Like `Object.fromEntries`. Keeps the object small if a client has chosen numeric keys. */
 export function objectOf<Value>(
   entries: Iterable<readonly [string, Value]>,
 ): Record<string, Value> {

@@ -1,7 +1,7 @@
 /**
  * The reads, or the searches, of one primary. Only a few of them are in the engine at a time, so
  * that writes do not wait behind all of them. The size of a result is unknown in advance, so the
- * last result serves as an estimate for those that wait.
+ * smallest of the last few results serves as an estimate for those that wait.
  */
 import type { Clock } from "../../base/clock.js";
 import { overloadedNode } from "../call-error.js";
@@ -11,7 +11,7 @@ export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   #runningCount = 0;
-  #lastBytes = 0;
+  readonly #lastSizes = Array.from({ length: runningReadsCountMax }, () => 0);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -25,10 +25,11 @@ export class ReadQueue {
     if (this.#runningCount < runningReadsCountMax) this.#runningCount += 1;
     else await this.#turn();
     try {
-      const waitingBytes = this.#waiting.size * this.#lastBytes;
+      const waitingBytes = this.#waiting.size * Math.min(...this.#lastSizes);
       if (waitingBytes > queuedReadBytesMax) throw overloadedNode();
       const result = await read();
-      this.#lastBytes = bytesOf(result);
+      this.#lastSizes.shift();
+      this.#lastSizes.push(bytesOf(result));
       return result;
     } finally {
       const [next] = this.#waiting;

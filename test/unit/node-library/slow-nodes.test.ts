@@ -151,7 +151,7 @@ it("all primaries of a node share one limit for writes, with a reserve for small
 
 it.each([
   ["serves all waiting reads with small results", 1000, 1, 0],
-  ["rejects most waiting reads with large results", queuedReadBytesMax / 2, 1, 44],
+  ["rejects most waiting reads with large results", queuedReadBytesMax / 2, 1, 42],
   ["rejects the reads that have waited too long", 1000, busyMsMax / 2 + 1, 44],
 ])("a primary %s", async (_, bytes, readMs, rejectedCount) => {
   const clock = new VirtualClock();
@@ -204,6 +204,20 @@ it("a large write gets its turn beside a bulk request, with few attempts", async
   expect(await shard.write([{ ...large, id: "b" }])).toMatchObject([{ result: "created" }]);
   expect(hasBulkEnded()).toBe(false);
   expect(handle.mock.calls.filter(([method]) => method === "Write").length).toBeLessThan(20);
+});
+
+it.each([1, 2])("small reads succeed behind %i large ones", async (largeCount) => {
+  const clock = new VirtualClock();
+  const queue = new ReadQueue(clock);
+  const sizes = Array.from({ length: 50 }, (_, at) => (at < largeCount ? sourceBytesMax : 10));
+  const reads = sizes.map((size) =>
+    queue.run(
+      () => pause(clock, 1).then(() => size),
+      (bytes) => bytes,
+    ),
+  );
+  const [results] = await Promise.all([Promise.all(reads), clock.advance(sizes.length)]);
+  expect(results).toEqual(sizes);
 });
 
 it("the reads behind hanging ones end at their deadline", async () => {
