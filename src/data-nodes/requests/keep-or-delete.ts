@@ -11,6 +11,7 @@ import {
   formerPrimaries,
   hasCapability,
   isActive,
+  isRelocationTarget,
   moveKey,
   type ClusterState,
   type DanglingShard,
@@ -264,7 +265,17 @@ function supersededFate(
       (copy.nodeId !== context.node.nodeId || hasCapability(context.node, "peer_recovery")),
   );
   if (!isSafe) return { kind: "keep" };
+  if (isRebuildingSecondCopy(shard)) return { kind: "keep" };
   return { kind: "delete", indexUuid: place.index.uuid, allocationId: old.allocationId };
+}
+
+/** Until that recovery ends, old files are the only protection against the loss of one disk. */
+function isRebuildingSecondCopy({ copies }: ShardRecord): boolean {
+  const active = copies.filter(isActive);
+  const isRebuilding = copies.some(
+    (copy) => copy.state === "INITIALIZING" && !isRelocationTarget(copy),
+  );
+  return active.length === 1 && isRebuilding;
 }
 
 /** True if the reported ID equals the known one, or is empty (some nodes do not know IDs). */

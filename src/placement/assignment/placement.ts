@@ -4,6 +4,7 @@
  * the fewest copies are checked first. Between equal nodes, the lower ID decides, so that equal
  * inputs give equal decisions.
  */
+import { prefersLastNode } from "../../state/nodes/mass-loss.js";
 import { compareStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model/model.js";
 import { copyInSlot, shardRefOf } from "../../state/indices/shard-copies.js";
@@ -155,10 +156,10 @@ function resumableOn(question: CopyQuestion): NodeRecord | undefined {
   return held ? node : undefined;
 }
 
-/** Returns the node whose loss made the copy unassigned. The node's files speed up the recovery. */
+/** Returns the node that still has the files of the copy, which speed up the recovery. */
 function formerNode(question: CopyQuestion): NodeRecord | undefined {
   const { copy, view, key } = question;
-  if (copy.state !== "UNASSIGNED" || copy.reason !== "node_left") return undefined;
+  if (!prefersLastNode(copy)) return undefined;
   const node = view.state.nodes.get(copy.nodeId);
   if (node === undefined || !hasCapability(node, "peer_recovery")) return undefined;
   return view.load(node.nodeId).returning.has(key) ? node : undefined;

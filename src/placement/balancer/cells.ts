@@ -14,7 +14,7 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../../state/model/model.js";
-import { isUnassignedByNodeLoss } from "../../state/nodes/mass-loss.js";
+import { prefersLastNode } from "../../state/nodes/mass-loss.js";
 import { willBePrimary } from "../view/cluster-view.js";
 import type { FeedItem } from "./planner-port.js";
 
@@ -80,7 +80,7 @@ function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
   if (copy.allocationId !== "" && shard.inSync.includes(copy.allocationId)) {
     flags |= cellBits.inSync;
   }
-  if (isUnassignedByNodeLoss(copy)) flags |= cellBits.returning;
+  if (prefersLastNode(copy)) flags |= cellBits.returning;
   if (shard.everStarted) flags |= cellBits.everStarted;
   if (isRelocationTarget(copy)) flags |= cellBits.moving;
   return flags;
@@ -217,7 +217,7 @@ export class Packer {
         continue;
       }
       assert(at < end, "the shard has no more copies than there are cells");
-      const hasHome = copy.state !== "UNASSIGNED" || isUnassignedByNodeLoss(copy);
+      const hasHome = copy.state !== "UNASSIGNED" || prefersLastNode(copy);
       const home = hasHome ? this.#numberOf(copy.nodeId) : -1;
       if (copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId !== "") {
         const node = this.#numberOf(copy.nodeId);

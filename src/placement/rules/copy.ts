@@ -9,7 +9,7 @@ import {
   indexAllocationSettings,
   type AllocationSettings,
 } from "../../state/settings/allocation-settings.js";
-import { canWaitLonger, massLossDelayMs } from "../../state/nodes/mass-loss.js";
+import { canWaitLonger, massLossDelayMs, prefersLastNode } from "../../state/nodes/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
@@ -134,7 +134,7 @@ export function decideDelayed(question: CopyQuestion): Decision {
   // Before the feature `absences`, the loss of the node does not change this reason.
   const isFailed = copy.reason === "primary_failed";
   if (isFailed && isRunning(view.state, nodeId)) return awaitProbe(question);
-  return isFailed || copy.reason === "node_left" ? awaitNode(question) : yes;
+  return isFailed || prefersLastNode(copy) ? awaitNode(question) : yes;
 }
 
 function awaitNode(question: CopyQuestion): Decision {

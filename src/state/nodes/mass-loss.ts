@@ -55,6 +55,13 @@ export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy 
   return copy.state === "UNASSIGNED" && copy.reason === "node_left" && copy.nodeId !== "";
 }
 
+/** True if the copy should return to its last node, because that node still has its files. */
+export function prefersLastNode(copy: ShardCopy): boolean {
+  if (copy.state !== "UNASSIGNED" || copy.nodeId === "") return false;
+  const isAdoptedReplica = copy.reason === "index_adopted" && copy.role === "replica";
+  return isAdoptedReplica || copy.reason === "node_left";
+}
+
 /**
  * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss, longer
  * than the index's usual delay. A shard with fewer than two assigned copies, or whose index has no
