@@ -105,8 +105,6 @@ export abstract class ControlledCopy {
    * Until then, a crash loses nothing, because the master repeats its request.
    */
   abstract changeWithNextDocument(patch: Partial<ShardRecord>): void;
-  /** Deletes all documents, but keeps the record. */
-  abstract clear(): Promise<void>;
   /** Sets damaged files aside, so that they can be examined, and starts without documents. */
   abstract replaceDamaged(): Promise<void>;
 

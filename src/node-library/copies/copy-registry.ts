@@ -33,6 +33,8 @@ export abstract class CopyRegistry<Copy extends ControlledCopy> {
   ): Promise<Copy>;
   /** After a crash, the copy is either complete or deleted. */
   abstract delete(copy: Copy): Promise<void>;
+  /** Replaces a copy with one that has no documents. */
+  abstract replaceWithEmpty(copy: Copy, record: ShardRecord): Promise<void>;
 
   get size(): number {
     return this.copies.size;

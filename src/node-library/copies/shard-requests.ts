@@ -95,9 +95,13 @@ export class ShardRequests<Copy extends ControlledCopy> {
       } else {
         mustNotBeOlder(present, record);
         if (this.#isLate(present, creation)) throw lateCreation(present, record);
-        if (found === "stale") await reopen(present, record);
-        else if (present.removed) await this.#recreate(present, record, found);
-        else await this.#supersede(present, record, found);
+        try {
+          if (found === "stale") await reopen(present, record);
+          else if (present.removed) await this.#recreate(present, record, found);
+          else await this.#supersede(present, record, found);
+        } finally {
+          if (present.removed) this.#noteDeletion(present, order);
+        }
       }
       const copy = this.#registry.find(order.index_uuid, request.shard_id);
       if (copy !== undefined && !this.#isLate(copy, creation)) {
@@ -142,9 +146,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
       if (order.allocation_id !== "" && order.allocation_id !== copy.record.allocationId) return;
       await this.#deps.passStep?.("delete-ordered");
       await this.#registry.delete(copy);
-      this.#deletions.set(copy.record.allocationId, order.epoch);
-      const [oldest = ""] = this.#deletions.keys();
-      if (this.#deletions.size > deletedIdsCountMax) this.#deletions.delete(oldest);
+      this.#noteDeletion(copy, order);
     });
   }
 
@@ -191,6 +193,12 @@ export class ShardRequests<Copy extends ControlledCopy> {
       await fence.admit(leader);
       await act(order);
     });
+  }
+
+  #noteDeletion({ record }: Copy, { epoch }: ShardOrder__Output): void {
+    this.#deletions.set(record.allocationId, epoch);
+    const [oldest = ""] = this.#deletions.keys();
+    if (this.#deletions.size > deletedIdsCountMax) this.#deletions.delete(oldest);
   }
 
   #requireCopy(request: WireShardName, order: ShardOrder__Output): Copy {
@@ -260,10 +268,9 @@ export class ShardRequests<Copy extends ControlledCopy> {
     }
     copy.standDown();
     copy.stopRecovery();
-    if (found === "peer") await copy.replaceDamaged();
-    else await copy.clear();
-    const everStarted = found === "peer" && copy.record.everStarted;
-    await copy.change({ ...record, everStarted });
+    if (found !== "peer") return this.#registry.replaceWithEmpty(copy, record);
+    await copy.replaceDamaged();
+    await copy.change({ ...record, everStarted: copy.record.everStarted });
     this.#recoverIfNeeded(copy);
   }
 

@@ -77,9 +77,16 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await files.remove(trash);
     // A rename that has hung in an earlier attempt can have succeeded since.
     await unlessMissing(files.rename(copy.folder, trash));
-    this.copies.delete(name);
+    // The masters forget a copy that is not listed, so a crash must not bring it back.
     await files.syncDirectory(this.#directory);
+    this.copies.delete(name);
     await files.remove(trash);
+  }
+
+  /** Deletes the old record together with its documents, because the creation can fail. */
+  async replaceWithEmpty(copy: StoredCopy, record: ShardRecord): Promise<void> {
+    await this.delete(copy);
+    await this.create(record, "empty");
   }
 
   ofIndex(indexUuid: string): StoredCopy[] {
