@@ -16,7 +16,7 @@ import {
   readLeaseHolder,
   readLeaseRecords,
 } from "../log/lease-records.js";
-import { planNewLog } from "../log/log-fences.js";
+import { type NewLogPlan, planNewLog } from "../log/log-fences.js";
 import { encodeBatch, LogRing } from "../log/log-ring.js";
 import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
 import {
@@ -76,6 +76,8 @@ export class ApiLog {
   readonly #place: ClusterPlace;
   readonly #self: MasterIdentity;
   readonly #notice: TakeoverNotice;
+  /** First position of the last copy of this process. A user may have deleted its objects. */
+  #lastClaimPosition = 0;
 
   constructor(place: ApiLogPlace, self: Copier, deps: ApiLogDeps) {
     const { ringSize = ringObjectsCount } = place;
@@ -272,12 +274,13 @@ export class ApiLog {
         "the Kubernetes API was unreachable; reading the log again",
       );
     };
-    const plan = planNewLog(found.survey, this.ring.size);
+    const plan = this.#planCopy(found);
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
     const place = await writeFences(this.#store, plan, { data: claim, cluster });
     const { position } = plan.claim;
+    this.#lastClaimPosition = position;
     for (;;) {
       requireNoOutage();
       try {
@@ -292,6 +295,13 @@ export class ApiLog {
     }
     requireNoOutage();
     return new LogCopy(this.ring, clock, { ...place, position, cluster });
+  }
+
+  /** A copy is shorter than the ring, so one leader never gives a position to two states. */
+  #planCopy({ survey }: FoundLog): NewLogPlan {
+    const { size } = this.ring;
+    const deletedCount = Math.max(0, this.#lastClaimPosition - planNewLog(survey, size).end);
+    return planNewLog(survey, size + deletedCount);
   }
 
   /**
