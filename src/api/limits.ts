@@ -335,6 +335,9 @@ export const metricVersionsMax = 20;
 /** Interval at which a waiting health request reads the plans of the leader. */
 export const upcomingMovesPollMs = 100;
 
+/** A change of an allocation filter responds after this time, even if no move has started yet. */
+export const firstMovesWaitMs = 3000;
+
 /** Every master can hold a state of this size, so its growth needs no check (memory-guard.ts). */
 export const smallStateBytes: number = 16 * 1024 * 1024;
 /** Time for which a master remembers how large a state the other masters can hold. */

@@ -1,12 +1,22 @@
 /**
- * Lets a health request wait for the moves that the leader has not started yet. Directly after a
+ * Lets a request wait for the moves that the leader has not started yet. Directly after a
  * node was excluded, no copy is moving, but the node is not empty.
  */
 import { errorTable, MasterError } from "../../../base/errors.js";
 import { awaitState } from "../../await-state.js";
-import { callBudgetMinMs, indexNamesPerRequestMax, upcomingMovesPollMs } from "../../limits.js";
+import {
+  callBudgetMinMs,
+  firstMovesWaitMs,
+  indexNamesPerRequestMax,
+  upcomingMovesPollMs,
+} from "../../limits.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
-import { type HttpDeps, readModeOf, type RouteRequest } from "../../rest/route.js";
+import {
+  type ChangeRequest,
+  type HttpDeps,
+  readModeOf,
+  type RouteRequest,
+} from "../../rest/route.js";
 
 interface Wait {
   /** Version of the state at the start of the request. Later changes are not awaited. */
@@ -37,6 +47,22 @@ export async function awaitUpcomingMoves(
     if (kind !== "expired") return false;
   }
   return true;
+}
+
+/**
+ * Waits briefly until the leader has started the first moves that a committed change causes.
+ * Programs such as Curator then poll `relocating_shards`, and take 0 for the end of all moves.
+ */
+export async function awaitFirstMoves(change: ChangeRequest, deps: HttpDeps): Promise<void> {
+  const limitMs = deps.clock.monotonicMs() + firstMovesWaitMs;
+  const deadlineMs = Math.min(limitMs, change.context.deadlineMs);
+  try {
+    const { version } = (await change.read()).state;
+    await awaitUpcomingMoves({ version, indexNames: undefined, deadlineMs }, change, deps);
+  } catch (thrown) {
+    // The change has taken effect, so its request must not fail.
+    if (!(thrown instanceof MasterError)) throw thrown;
+  }
 }
 
 async function hasUpcomingMoves(

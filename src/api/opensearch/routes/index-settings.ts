@@ -20,6 +20,7 @@ import {
 } from "../requests/index-selection.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
+import { awaitFirstMoves } from "../requests/upcoming-moves.js";
 import {
   changeRoute,
   readRoute,
@@ -159,6 +160,10 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
     updates.push({ index, custom });
   }
   await writeSettings(updates, change, deps);
+  const canMoveCopies = [...given.keys()].some((name) =>
+    name.startsWith("index.routing.allocation."),
+  );
+  if (canMoveCopies) await awaitFirstMoves(change, deps);
   return { acknowledged: true };
 }
 
