@@ -50,6 +50,8 @@ export interface NodeContext {
    * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
    */
   readonly isFullOfDeleted: () => boolean;
+  /** Returns true if one more copy of this size leaves the node below its limits. */
+  readonly hasSpaceFor: (copy: ReportedShard) => boolean;
   /** Returns true if this leader has requested the copy, and it ended before it started. */
   readonly wasAbandoned: (allocationId: string) => boolean;
   /** Returns true if the node must keep its record of the index until the leader has read it. */
@@ -87,7 +89,7 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
       (candidate) =>
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
-    if (old !== undefined) return supersededFate(context, { index, shard }, old);
+    if (old !== undefined) return replacedFate(context, { index, shard }, { old, entry });
     if (isLateCopy(context, entry, shard)) {
       return lateFate(context, { index, shard }, entry.allocationId);
     }
@@ -265,17 +267,36 @@ function supersededFate(
       (copy.nodeId !== context.node.nodeId || hasCapability(context.node, "peer_recovery")),
   );
   if (!isSafe) return { kind: "keep" };
-  if (isRebuildingSecondCopy(shard)) return { kind: "keep" };
   return { kind: "delete", indexUuid: place.index.uuid, allocationId: old.allocationId };
 }
 
-/** Until that recovery ends, old files are the only protection against the loss of one disk. */
-function isRebuildingSecondCopy({ copies }: ShardRecord): boolean {
-  const active = copies.filter(isActive);
-  const isRebuilding = copies.some(
-    (copy) => copy.state === "INITIALIZING" && !isRelocationTarget(copy),
-  );
-  return active.length === 1 && isRebuilding;
+/**
+ * Until a lost second copy is rebuilt, only the old files protect against the loss of one disk. They
+ * stay if they are complete, and if their node does not need the space.
+ */
+function replacedFate(
+  context: NodeContext,
+  place: IndexAndShard,
+  { old, entry }: { readonly old: SupersededCopy; readonly entry: ReportedShard },
+): ShardDisposition {
+  const { copies } = place.shard;
+  const awaitsSecondCopy =
+    copies.filter(isActive).length === 1 &&
+    copies.some((copy) => !isActive(copy) && !isRelocationTarget(copy) && copy.nodeId !== "");
+  const isComplete = entry.phase === "started" && entry.failure === "";
+  const isUseful = awaitsSecondCopy && isComplete && !wasForced(context.state, place.shard);
+  if (isUseful && context.hasSpaceFor(entry)) return { kind: "keep" };
+  return supersededFate(context, place, old);
+}
+
+/** True if the recent history has a forced primary, for which an operator gave up the old files. */
+function wasForced({ moves }: ClusterState, shard: ShardRecord): boolean {
+  for (let seq = shard.lastMoveSeq; ;) {
+    const move = moves.get(moveKey(seq));
+    if (move?.seq !== seq) return false;
+    if (move.event === "stale_primary" || move.event === "empty_primary") return true;
+    seq = move.previous;
+  }
 }
 
 /** True if the reported ID equals the known one, or is empty (some nodes do not know IDs). */

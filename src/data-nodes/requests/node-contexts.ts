@@ -1,5 +1,6 @@
 /** Creates the input of `reconcileShard` from the state, a node's report, and earlier requests. */
 import { ownValue } from "../../base/own-value.js";
+import { diskStage } from "../../placement/rules/capacity.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { Change } from "../../state/changes.js";
 import type { ShardRecord } from "../../state/model/model.js";
@@ -72,7 +73,16 @@ export class NodeContexts {
       wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
       hasUnreadRecord: (indexUuid) => tracker.unreadRecords.has(indexUuid),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
+      hasSpaceFor: ({ sizeBytes }) => this.#hasSpace(tracker, sizeBytes),
     };
+  }
+
+  #hasSpace({ record, held, disk }: NodeTracker, bytes: number): boolean {
+    const { maxShards } = record.attributes;
+    if (maxShards > 0 && (held?.count ?? 0) >= maxShards) return false;
+    if (disk === undefined) return true;
+    const { settings } = this.#session.view.state;
+    return diskStage({ ...disk, usedBytes: disk.usedBytes + bytes }, settings) === "roomy";
   }
 
   /**

@@ -131,6 +131,8 @@ export function isOpen(
   found: Reconciled,
 ): boolean {
   if (Object.keys(found).length > 0) return true;
+  // Old files that are kept must go when the disk fills up.
+  if (shard?.superseded.some((old) => old.nodeId === node.nodeId) === true) return true;
   return shard?.copies.some((copy) => copy.nodeId === node.nodeId && !isActive(copy)) === true;
 }
 

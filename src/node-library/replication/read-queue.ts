@@ -1,17 +1,19 @@
 /**
  * The reads, or the searches, of one primary. Only a few of them are in the engine at a time, so
  * that writes do not wait behind all of them. The size of a result is unknown in advance, so the
- * smallest of the last few results serves as an estimate for those that wait.
+ * median of the last few results serves as an estimate for those that wait.
  */
 import type { Clock } from "../../base/clock.js";
 import { overloadedNode } from "../call-error.js";
 import { busyMsMax, queuedReadBytesMax, runningReadsCountMax } from "./limits.js";
 
+const sampledReadsCount = 5;
+
 export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   #runningCount = 0;
-  readonly #lastSizes = Array.from({ length: runningReadsCountMax }, () => 0);
+  readonly #lastSizes = Array.from({ length: sampledReadsCount }, () => 0);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -25,7 +27,7 @@ export class ReadQueue {
     if (this.#runningCount < runningReadsCountMax) this.#runningCount += 1;
     else await this.#turn();
     try {
-      const waitingBytes = this.#waiting.size * Math.min(...this.#lastSizes);
+      const waitingBytes = this.#waiting.size * this.#medianBytes;
       if (waitingBytes > queuedReadBytesMax) throw overloadedNode();
       const result = await read();
       this.#lastSizes.shift();
@@ -36,6 +38,10 @@ export class ReadQueue {
       if (next === undefined) this.#runningCount -= 1;
       next?.();
     }
+  }
+
+  get #medianBytes(): number {
+    return this.#lastSizes.toSorted((a, b) => a - b)[Math.floor(sampledReadsCount / 2)] ?? 0;
   }
 
   #turn(): Promise<void> {

@@ -177,7 +177,7 @@ export class ReplicatingNode implements NodeBehaviour {
   onRegistered(): void {
     if (this.#wasRegistered) return;
     this.#wasRegistered = true;
-    for (const copy of this.copies.all()) if (!copy.readable) this.#onFailed(copy);
+    for (const copy of this.copies.all()) if (!copy.readable && !copy.removed) this.#onFailed(copy);
   }
 
   halt(): void {

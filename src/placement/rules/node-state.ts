@@ -11,6 +11,7 @@ import {
   type NodeIntentKind,
   type NodeRecord,
 } from "../../state/model/model.js";
+import { prefersLastNode } from "../../state/nodes/mass-loss.js";
 import type { NodeAttributes } from "../../state/nodes/node-facts.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ClusterView } from "../view/cluster-view.js";
@@ -99,7 +100,7 @@ function blocksReplacement({ view, node, key }: NodeQuestion): boolean {
 }
 
 function isReturning({ copy, node }: NodeQuestion): boolean {
-  return copy.state === "UNASSIGNED" && copy.reason === "node_left" && copy.nodeId === node.nodeId;
+  return prefersLastNode(copy) && copy.nodeId === node.nodeId;
 }
 
 const intentTexts: Readonly<Record<NodeIntentKind, string>> = {

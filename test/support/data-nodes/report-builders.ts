@@ -124,6 +124,7 @@ export function nodeContextOf(
     showsFilesOf: () => options.showsFiles ?? false,
     isIdle: (allocationId) => options.idleIds?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
+    hasSpaceFor: () => true,
     wasAbandoned: () => false,
     hasUnreadRecord: () => false,
   };

@@ -1,7 +1,10 @@
-/** A health request waits for the moves that the leader has not started yet. */
-import { afterEach, beforeEach, expect, it } from "vitest";
+/** A request waits for the moves that the leader has not started yet. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 
+import { firstMovesWaitMs, upcomingMovesPollMs } from "../../../src/api/limits.js";
+import { MasterError } from "../../../src/base/errors.js";
 import { HttpHarness } from "../../support/api/http-harness.js";
+import { settledProbe } from "../../support/virtual-clock.js";
 
 let http: HttpHarness;
 
@@ -44,3 +47,39 @@ it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as co
     expect((await http.sendJson(`GET /_cluster/health${request}&timeout=0s`)).status).toBe(status);
   },
 );
+
+it.each([
+  ["index.routing.allocation.exclude._name", "n1", 3],
+  ["routing.allocation.require.zone", "a", 3],
+  ["index.refresh_interval", "5s", 0],
+])("a change of %s to %s responds after %i reads of the plans", async (name, value, count) => {
+  const { leaderQueries } = http.deps;
+  const pending = { unplannedVersion: 0, indexNames: new Set<string>() };
+  const plans = vi
+    .spyOn(leaderQueries, "plannedMoves", "get")
+    .mockReturnValue({ ...pending, unplannedVersion: undefined })
+    .mockReturnValueOnce(pending)
+    .mockReturnValueOnce(pending);
+  const response = http.sendJson("PUT /logs/_settings", { [name]: value });
+  const isSettled = settledProbe(response);
+  await vi.waitUntil(() => {
+    if (plans.mock.calls.length > 0) http.clock.advanceSync(upcomingMovesPollMs);
+    return isSettled();
+  }, 20_000);
+  expect((await response).status).toBe(200);
+  expect(plans).toHaveBeenCalledTimes(count);
+});
+
+it("a change of a filter succeeds in time if the leader is lost after its commit", async () => {
+  const { reader } = http.deps;
+  const read = reader.read.bind(reader);
+  const { version } = http.controlPlane.state;
+  const spy = vi.spyOn(reader, "read").mockImplementation((...parameters) => {
+    if (http.controlPlane.state.version === version) return read(...parameters);
+    return Promise.reject(new MasterError("no_leader", "no leader"));
+  });
+  const body = { "index.routing.allocation.exclude._name": "n1" };
+  expect((await http.sendJson("PUT /logs/_settings", body)).status).toBe(200);
+  const deadlineMs = http.clock.monotonicMs() + firstMovesWaitMs;
+  expect(spy.mock.lastCall?.[1]).toMatchObject({ deadlineMs });
+});

@@ -251,12 +251,22 @@ describe("the cleanup of shard copies", () => {
     cluster.ok(nodeOffline("n2"));
     cluster.assign("logs", 1, "n3");
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
+    const rebuilding = nodeContextOf(cluster, "n2", [old]);
+    expect(shardDispositionOf(rebuilding, old)).toEqual({ kind: "keep" });
+    const uselessFates = [
+      shardDispositionOf(rebuilding, { ...old, phase: "initializing" }),
+      shardDispositionOf(rebuilding, { ...old, failure: "damaged" }),
+      shardDispositionOf({ ...rebuilding, hasSpaceFor: () => false }, old),
+    ];
+    expect(uselessFates.map(({ kind }) => kind)).toEqual(["delete", "delete", "delete"]);
+    cluster.start("logs", 1);
     const picture = nodeContextOf(cluster, "n2", [old]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({
       kind: "delete",
       allocationId: old.allocationId,
     });
     cluster.ok(nodeOffline("n1"));
+    cluster.ok(nodeOffline("n3"));
     const unsafe = nodeContextOf(cluster, "n2", [old]);
     expect(shardDispositionOf(unsafe, old)).toEqual({ kind: "keep" });
     expect(reconcileShard(unsafe, "logs/0").shardRequest).toBeUndefined();

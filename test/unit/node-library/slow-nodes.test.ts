@@ -220,6 +220,19 @@ it.each([1, 2])("small reads succeed behind %i large ones", async (largeCount) =
   expect(results).toEqual(sizes);
 });
 
+it("a few small reads do not hide that many large ones wait", async () => {
+  const clock = new VirtualClock();
+  const queue = new ReadQueue(clock);
+  const reads = Array.from({ length: 50 }, (_, at) =>
+    queue.run(
+      () => pause(clock, 1),
+      () => (at % 3 === 0 ? 0 : sourceBytesMax),
+    ),
+  );
+  const [results] = await Promise.all([Promise.allSettled(reads), clock.advance(reads.length)]);
+  expect(results.filter(({ status }) => status === "rejected").length).toBeGreaterThan(25);
+});
+
 it("the reads behind hanging ones end at their deadline", async () => {
   const clock = new VirtualClock();
   const queue = new ReadQueue(clock);

@@ -57,7 +57,8 @@ export async function awaitFirstMoves(change: ChangeRequest, deps: HttpDeps): Pr
   const limitMs = deps.clock.monotonicMs() + firstMovesWaitMs;
   const deadlineMs = Math.min(limitMs, change.context.deadlineMs);
   try {
-    const { version } = (await change.read()).state;
+    const { state } = await deps.reader.read("linearizable", { ...change.context, deadlineMs });
+    const { version } = state;
     await awaitUpcomingMoves({ version, indexNames: undefined, deadlineMs }, change, deps);
   } catch (thrown) {
     // The change has taken effect, so its request must not fail.
