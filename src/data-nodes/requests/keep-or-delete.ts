@@ -50,6 +50,8 @@ export interface NodeContext {
    * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
    */
   readonly isFullOfDeleted: () => boolean;
+  /** Returns true if the primary has acknowledged the current record of its shard. */
+  readonly isConfirmed: (place: IndexAndShard) => boolean;
   /** Returns true if one more copy of this size leaves the node below its limits. */
   readonly hasSpaceFor: (copy: ReportedShard) => boolean;
   /** Returns true if this leader has requested the copy, and it ended before it started. */
@@ -284,6 +286,8 @@ function replacedFate(
     copies.filter(isActive).length === 1 &&
     copies.some((copy) => !isActive(copy) && !isRelocationTarget(copy) && copy.nodeId !== "");
   const isComplete = entry.phase === "started" && entry.failure === "";
+  // The node of the primary can have failed a moment ago, without the leader's knowledge.
+  if (isComplete && !context.isConfirmed(place)) return { kind: "keep" };
   const isUseful = awaitsSecondCopy && isComplete && !wasForced(context.state, place.shard);
   if (isUseful && context.hasSpaceFor(entry)) return { kind: "keep" };
   return supersededFate(context, place, old);

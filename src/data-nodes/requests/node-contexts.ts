@@ -1,9 +1,9 @@
 /** Creates the input of `reconcileShard` from the state, a node's report, and earlier requests. */
 import { ownValue } from "../../base/own-value.js";
 import { diskStage } from "../../placement/rules/capacity.js";
-import { shardKey } from "../../placement/view/cluster-view.js";
+import { type IndexAndShard, shardKey } from "../../placement/view/cluster-view.js";
 import type { Change } from "../../state/changes.js";
-import type { ShardRecord } from "../../state/model/model.js";
+import { hasCapability, primaryOf, type ShardRecord } from "../../state/model/model.js";
 import { AbandonedCopies } from "./abandoned-copies.js";
 import type { CreateCopyRequest } from "./data-node.js";
 import { deletedCopiesOn } from "../restore/deleted-copies.js";
@@ -14,7 +14,7 @@ import type { NodeContext } from "./keep-or-delete.js";
 
 export class NodeContexts {
   readonly #abandoned = new AbandonedCopies();
-  readonly #session: Pick<Session, "view" | "clock">;
+  readonly #session: Pick<Session, "view" | "clock" | "trackers">;
   /**
    * Allocation IDs of copies that this or an earlier leader may have requested a node to create.
    */
@@ -25,7 +25,7 @@ export class NodeContexts {
    */
   readonly #deletionVersions = new Map<string, number>();
 
-  constructor(session: Pick<Session, "view" | "clock">, maybeRequested: Set<string>) {
+  constructor(session: Pick<Session, "view" | "clock" | "trackers">, maybeRequested: Set<string>) {
     this.#session = session;
     this.#maybeRequested = maybeRequested;
     const { state } = session.view;
@@ -73,8 +73,20 @@ export class NodeContexts {
       wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
       hasUnreadRecord: (indexUuid) => tracker.unreadRecords.has(indexUuid),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
+      isConfirmed: (place) => this.#isConfirmed(place),
       hasSpaceFor: ({ sizeBytes }) => this.#hasSpace(tracker, sizeBytes),
     };
+  }
+
+  #isConfirmed({ index, shard }: IndexAndShard): boolean {
+    const primary = primaryOf(shard);
+    const tracker = this.#session.trackers.get(primary?.nodeId ?? "");
+    if (tracker?.held === undefined) return false;
+    // Other nodes get no updates to acknowledge.
+    if (!hasCapability(tracker.record, "peer_recovery")) return true;
+    const entries = tracker.held.of(shardKey(index.name, shard.number));
+    const entry = entries.find(({ allocationId }) => allocationId === primary?.allocationId);
+    return entry?.failure === "" && entry.shardVersion >= shard.version;
   }
 
   #hasSpace({ record, held, disk }: NodeTracker, bytes: number): boolean {

@@ -14,7 +14,8 @@
  *   update or delete a copy marks its shard when it ends.
  * - The record of the node. Its status affects copies that are not active, and its list of dangling
  *   shards affects only the shards in that list.
- * - The free space of the node. It only matters for a superseded copy, whose shard is open.
+ * - The free space of the node, and the report of the primary. They only matter for a superseded
+ *   copy, whose shard is open.
  * - Time, the age of the report, failed requests, and the addresses of other nodes. These inputs
  *   only matter if the result contains an action, or if a copy is not active. Such a shard is open:
  *   it is due again with each report, and whenever a proposal about a started, failed or deleted

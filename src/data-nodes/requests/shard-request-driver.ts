@@ -28,7 +28,7 @@ import type { Change } from "../../state/changes.js";
 import type { ReportingProcess, ShardStartedItem } from "../../state/commands/shard-reports.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { leadershipOf } from "../../state/model/adopted-cluster.js";
-import { hasCapability, type DanglingShard } from "../../state/model/model.js";
+import { hasCapability, primaryOf, type DanglingShard } from "../../state/model/model.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ControllerOptions, Session } from "../session.js";
 import { type CleanedItems, NewShardStartGate, type ShardEvents } from "./shard-events.js";
@@ -159,6 +159,16 @@ export class ShardRequestDriver {
     // node has reported it.
     if (view.load(tracker.nodeId).returning.has(key)) view.pending.touch(key);
     this.#applyResult(tracker, key, { reconciled, cleaned });
+    this.#markSuperseded(tracker, key);
+  }
+
+  /** The deletion of a superseded copy waits for a response from the node of the primary. */
+  #markSuperseded({ nodeId }: NodeTracker, key: string): void {
+    const { view, trackers } = this.#session;
+    const shard = view.place(key)?.shard;
+    if (shard === undefined || primaryOf(shard)?.nodeId !== nodeId) return;
+    for (const old of shard.superseded)
+      if (old.nodeId !== nodeId) trackers.get(old.nodeId)?.mark(key);
   }
 
   #reconcile(

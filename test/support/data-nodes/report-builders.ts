@@ -125,6 +125,7 @@ export function nodeContextOf(
     isIdle: (allocationId) => options.idleIds?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
     hasSpaceFor: () => true,
+    isConfirmed: () => true,
     wasAbandoned: () => false,
     hasUnreadRecord: () => false,
   };

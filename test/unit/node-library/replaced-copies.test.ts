@@ -75,3 +75,23 @@ it("a node gets a working replica after the deletion of its copy has hung", asyn
   await shard.fill(4, 5);
   expect(await shard.contentOn(replica)).toHaveLength(5);
 });
+
+it.each(["has crashed", "is cut off"])(
+  "a removed replica keeps its files while its primary %s",
+  async (event) => {
+    const shard = await openWithSpareNodes(0);
+    const { cluster, primary, replica } = shard;
+    if (event === "has crashed") primary.crash("power");
+    else cluster.cut(primary.nodeId, "master");
+    await cluster.setReplicas("books", 0);
+    await cluster.clock.advance(60_000);
+    expect(await shard.contentOn(replica)).toHaveLength(4);
+  },
+);
+
+it("a removed replica is deleted as soon as its primary has responded", async () => {
+  const { cluster, replica } = await openWithSpareNodes(0);
+  await cluster.setReplicas("books", 0);
+  await cluster.clock.advance(100);
+  expect(replica.copies).toEqual([]);
+});
