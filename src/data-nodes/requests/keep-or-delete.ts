@@ -273,8 +273,8 @@ function supersededFate(
 }
 
 /**
- * Until a lost second copy is rebuilt, only the old files protect against the loss of one disk. They
- * stay if they are complete, and if their node does not need the space.
+ * Until a lost second copy is rebuilt, only the old files protect against the loss of one disk.
+ * They stay if they are complete, and if their node does not need the space.
  */
 function replacedFate(
   context: NodeContext,

@@ -139,7 +139,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   const { body, query } = change;
   const inner = isJsonObject(body) && isJsonObject(body["settings"]) ? body["settings"] : body;
   await change.slicer.runAll(requireSmallSettings(inner));
-  const given = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
+  const given: FlatSettings = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
   if (given.size === 0) throw invalidRequest("no settings to update");
   const keepsExisting = flagOf(query, "preserve_existing");
   const { state } = deps.controlPlane.local();
