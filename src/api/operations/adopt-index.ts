@@ -306,7 +306,9 @@ function nothingToAdopt({
     const text = `${shardText(name, shard)} is on no data node that responds: start the node that has it`;
     return new MasterError("wrong_state", text, { index: name, shard });
   }
-  const text = `no data node reports a dangling shard of index [${name}]; GET /_dangling lists them`;
+  const text =
+    `no data node reports a dangling shard of index [${name}]; GET /_dangling lists them. ` +
+    "If these masters replace lost ones, run `quidditch-admin index adopt --all --dry-run`";
   return new MasterError("index_not_found", text, { index: name });
 }
 

@@ -56,6 +56,8 @@ function olderMasterError(flag: string): FatalError {
   return new FatalError(refusedExit, text);
 }
 
+const dryRunText = "Nothing was changed. To continue, repeat the command without --dry-run.";
+
 const notRestoredText =
   "Only the lost masters had these, so create them again: templates, access tokens, cluster " +
   "settings, and drains and exclusions of nodes.";
@@ -64,7 +66,7 @@ export async function adoptAll(consent: Consent, given: CommandContext): Promise
   const timed = withDefaultTimeout(given, adoptionTimeoutMs);
   const plan = await adoptPages({ ...consent, dry_run: true }, timed);
   if (consent.dry_run) {
-    show(plan, () => planLines(plan), timed);
+    show(plan, () => [...planLines(plan), dryRunText], timed);
     return;
   }
   for (const line of planLines(plan)) say(line, timed);
@@ -80,11 +82,7 @@ export async function adoptAll(consent: Consent, given: CommandContext): Promise
   const context = isIdle ? timed : await confirmed("Continue?", timed);
   const result = isIdle ? plan : await adoptPages(consent, context);
   const count = counted(withOutcome(result, "OUTCOME_ADOPTED").length, "index", "indices");
-  show(
-    result,
-    () => [`adopted ${count}. To follow their recovery: quidditch-admin status`],
-    context,
-  );
+  show(result, () => [`adopted ${count}. To follow the recovery: quidditch-admin status`], context);
   const known = new Set(warningsOf(plan));
   warn(
     warningsOf(result).filter((text) => !known.has(text)),

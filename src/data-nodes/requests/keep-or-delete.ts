@@ -288,17 +288,19 @@ function replacedFate(
   const isComplete = entry.phase === "started" && entry.failure === "";
   // The node of the primary can have failed a moment ago, without the leader's knowledge.
   if (isComplete && !context.isConfirmed(place)) return { kind: "keep" };
-  const isUseful = awaitsSecondCopy && isComplete && !wasForced(context.state, place.shard);
+  const isUseful = awaitsSecondCopy && isComplete && !wasGivenUp(context.state, place.shard, old);
   if (isUseful && context.hasSpaceFor(entry)) return { kind: "keep" };
   return supersededFate(context, place, old);
 }
 
-/** True if the recent history has a forced primary, for which an operator gave up the old files. */
-function wasForced({ moves }: ClusterState, shard: ShardRecord): boolean {
+/** True if the recent history shows that an operator forced a primary after this copy was made. */
+function wasGivenUp({ moves }: ClusterState, shard: ShardRecord, old: SupersededCopy): boolean {
   for (let seq = shard.lastMoveSeq; ;) {
     const move = moves.get(moveKey(seq));
     if (move?.seq !== seq) return false;
-    if (move.event === "stale_primary" || move.event === "empty_primary") return true;
+    const isOwn = move.allocationId === old.allocationId;
+    if (move.event === "stale_primary" || move.event === "empty_primary") return !isOwn;
+    if (isOwn && (move.event === "assigned" || move.event === "relocating")) return false;
     seq = move.previous;
   }
 }

@@ -25,10 +25,26 @@ async function admin(shard: ScriptedShard, line: string): Promise<void> {
   expect({ exit, output }).toMatchObject({ exit: 0 });
 }
 
-it.each(["runs", "crashes"])(
+async function forceStalePrimary(shard: ScriptedShard): Promise<void> {
+  const [primary, replica] = [shard.primary, replicaOf(shard)];
+  const { clock } = shard.cluster;
+  replica.crash("process");
+  await shard.fill(4, 5);
+  primary.crash("process");
+  await clock.advance(40_000);
+  shard.start(replica);
+  await clock.advance(10_000);
+  await admin(shard, `shard allocate-stale-primary books 0 ${replica.nodeId} --accept-data-loss`);
+  shard.start(primary);
+  await shard.untilAllStarted();
+  await clock.advance(30_000);
+}
+
+it.each(["runs", "crashes", "runs long after a forced primary"])(
   "old files stay while the node of their replacement %s",
   async (event) => {
     const shard = await openWithSpareNodes(1);
+    if (event.includes("forced")) await forceStalePrimary(shard);
     const { cluster } = shard;
     const old = replicaOf(shard);
     const spare = assertDefined(
