@@ -128,8 +128,7 @@ function doubtOf(
 ): Doubt | undefined {
   const { shard } = best;
   const result = `which uses the copy on ${best.nodeId}`;
-  // Any of these nodes may have been promoted since.
-  const peers = found.peersOf(best).filter((nodeId) => !found.hasReported(nodeId));
+  const peers = possibleSuccessors(found, best).filter((nodeId) => !found.hasReported(nodeId));
   const [nodeId] = [...found.absentHoldersOf(shard), ...peers];
   if (nodeId !== undefined) {
     const problem = `is also on node [${nodeId}], which does not answer and may have the latest documents`;
@@ -146,6 +145,16 @@ function doubtOf(
   const nodes = listed(ranked.map((copy) => copy.nodeId));
   const problem = `is on ${nodes}, but it is unknown if ${ranked.length === 1 ? "that" : "one"} copy has all documents`;
   return { shard, problem, remedy: "start the node of its last primary", result };
+}
+
+/**
+ * Any peer may have been promoted since. An outdated copy also knows nodes that the best one has
+ * dropped, on which an operator may have forced a primary.
+ */
+function possibleSuccessors({ copies, peersOf }: FoundCopies, best: ShardHolding): string[] {
+  const peers = peersOf(best);
+  const outdated = copies.filter((copy) => copy !== best && !peers.includes(copy.nodeId));
+  return [...peers, ...outdated.flatMap(peersOf)];
 }
 
 function keptWarning(name: string, shard: number, kept: readonly ShardHolding[]): string {

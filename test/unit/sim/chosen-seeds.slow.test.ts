@@ -63,6 +63,7 @@ describe("the simulator", () => {
     ["a Job ends between the Service and the StatefulSet", "chart", 442888195],
     ["the operator removes `join` without adding the masters", "chart", 442888332],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
+    ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a replica is removed just after its primary has stopped", "documents", 385147235],
     ["a node deletes a copy while it registers", "system", 542746675],
     ["the disk of a primary is erased right after an adoption", "documents", 889301995],
