@@ -177,6 +177,8 @@ export async function outdateRestartedPrimary(scene: Scene, { random }: Step): P
   await scene.wait(25_000);
   const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", expires_in_ms: 40_000 };
   await scene.call("SetNodeIntent", { ...drain, node_id: primaryNode() });
+  // While the shard waits for its replica, the drained node would keep its files.
+  await scene.propose({ kind: "index.settings", name: "d1", patch: { numberOfReplicas: 0 } });
   await scene.wait(25_000);
   writeEverywhere(scene);
 }
