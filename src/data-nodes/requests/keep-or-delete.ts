@@ -293,7 +293,7 @@ function replacedFate(
   return supersededFate(context, place, old);
 }
 
-/** True if the recent history shows that an operator forced a primary after this copy was made. */
+/** True if the recent history has a forced primary that is newer than this copy. */
 function wasGivenUp({ moves }: ClusterState, shard: ShardRecord, old: SupersededCopy): boolean {
   for (let seq = shard.lastMoveSeq; ;) {
     const move = moves.get(moveKey(seq));
