@@ -7,6 +7,7 @@ import { defineConfig } from "oxlint";
 /** Synchronous code without I/O. tsconfig.pure.json has the same list. */
 const pure = [
   "src/base/**/*.ts",
+  "src/dates/date-{formats,patterns}.ts",
   "src/state/**/*.ts",
   "src/raft/**/*.ts",
   "src/placement/**/*.ts",

@@ -19,7 +19,7 @@ import {
 import type { TokenVerdict } from "../security/access/tokens.js";
 import { MasterError } from "../base/errors.js";
 import { peerNameOf } from "../base/host-port.js";
-import { clientAddressField, clientChainField, forwardedMarker } from "./request-origin.js";
+import { clientAddressField, clientChainField, forwardedMarker } from "../rest/request-origin.js";
 import type { Clock } from "../base/clock.js";
 import { TokenBuckets } from "../base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";

@@ -2,7 +2,7 @@
 import { methodFacts, type MethodName } from "../net/protocol/methods.js";
 import { audited, type RequestedChange } from "../security/audit/audited-change.js";
 import type { ServerDeps } from "./deps.js";
-import { trustedOriginalClient } from "./request-origin.js";
+import { trustedOriginalClient } from "../rest/request-origin.js";
 import type { CallContext } from "./call-context.js";
 
 /**

@@ -244,10 +244,6 @@ export const heartbeatForwardMs = 2_000;
 export const firstReportWaitMs = 3_000;
 export const firstReportRetryMs = 100;
 
-export const httpBodyBytesMax: number = 1024 * 1024;
-/** A longer text in an HTTP error loses its middle, and a longer list its end. */
-export const errorTextLengthMax: number = 32 * 1024;
-export const errorItemsCountMax = 10_000;
 /** Objects in nested settings: the most settings, each with a name of 20 parts. */
 export const settingGroupsCountMax = 20_000;
 /**
@@ -259,8 +255,6 @@ export const standardRequestBytesMax: number = 16 * 1024;
 export const bodyLevelsCountMax = 100;
 /** Maximum characters of a number in a body. Converting a longer number to binary is slow. */
 export const bodyNumberLengthMax = 1_000;
-/** Total length of the names with date math in one list. They are resolved without a pause. */
-export const dateMathLengthMax = 16_384;
 /** Lower than `httpBodyBytesMax`, because YAML takes much longer to parse than JSON. */
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */
@@ -280,18 +274,8 @@ export const healthWaitMaxMs = 60_000;
 /** Default timeout of `/_cluster/health`, as in OpenSearch. */
 export const healthWaitDefaultMs = 30_000;
 export const healthWaitersMax = 256;
-/** An index expression in a path must fit into the header of a request. */
-export const httpPathPartLengthMax: number = 16 * 1024;
-/**
- * Maximum number of parts with `*` in an index expression, because each is compared with all
- * indices.
- */
-export const indexPatternsMax = 32;
-export const filterPathLengthMax = 1_024;
 /** Maximum number of rows of a sorted HTTP table, because sorting needs all rows in memory. */
 export const sortedRowsMax = 10_000;
-/** Longer values in an HTTP response are filtered and written member by member. */
-export const wholeValueLengthMax: number = 8 * 1024;
 /** Number of rows of a JSON table that are written without a pause. */
 export const rowsPerRunCount = 16;
 /** Compressing a shorter response takes longer than sending it. */

@@ -62,7 +62,7 @@ import { EventJournal } from "../api/event-journal.js";
 import { EventRecorder } from "../api/timeline/recorder.js";
 import type { FindingsMonitor } from "../api/findings/monitor.js";
 import { withFindings } from "../api/operations/with-findings.js";
-import { requestIdMaker } from "../api/request-origin.js";
+import { requestIdMaker } from "../rest/request-origin.js";
 import { withLeaderLink } from "../api/grpc/leader-link.js";
 import { refusalsOf } from "../api/refused-nodes.js";
 import { createGrpcServer, type GrpcApiServer } from "../api/grpc/server.js";

@@ -6,7 +6,7 @@ import { runToEnd } from "../../src/base/steps.js";
 import { hashOfSecret, newSecret } from "../../src/security/access/tokens.js";
 import { tokenAt } from "../support/security/access/token-at.js";
 import { MasterError } from "../../src/base/errors.js";
-import { RestError } from "../../src/api/rest/errors.js";
+import { RestError } from "../../src/rest/errors.js";
 import { actionsOf } from "../../src/api/opensearch/requests/alias-bodies.js";
 import { bodySteps } from "../../src/api/rest/body.js";
 import { encodedWhole } from "../../src/api/rest/response-format.js";

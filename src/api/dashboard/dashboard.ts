@@ -4,7 +4,7 @@ import { MasterError } from "../../base/errors.js";
 import type { Steps } from "../../base/steps.js";
 import type { ClusterState, IndexRecord } from "../../state/model/model.js";
 import { indexNotFound } from "../operations/convert.js";
-import { choiceOf, type Query } from "../rest/parameters.js";
+import { choiceOf, type Query } from "../../rest/parameters.js";
 import type { HttpDeps } from "../rest/route.js";
 import { Slicer } from "../slicer.js";
 import { deletedIndexPage, settingPage } from "./changes.js";

@@ -7,7 +7,7 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 
 import type { Permission } from "../../security/access/callers.js";
 import { Slicer } from "../slicer.js";
-import { queryOf, type Query } from "../rest/parameters.js";
+import { queryOf, type Query } from "../../rest/parameters.js";
 import { addRoutes, signalOf, type HttpDeps, type Route } from "../rest/route.js";
 import { Dashboard } from "./dashboard.js";
 import { onClusterTime } from "./overview.js";

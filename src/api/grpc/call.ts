@@ -35,7 +35,7 @@ import {
   internalErrorText,
   originOf,
   requestIdField,
-} from "../request-origin.js";
+} from "../../rest/request-origin.js";
 import { errorForClient } from "../retirement.js";
 import { isLarge, type LargeResponses } from "./large-responses.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";

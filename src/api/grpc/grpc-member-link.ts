@@ -14,7 +14,7 @@ import { unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { MemberLink, MemberReport } from "../findings/member-link.js";
-import { forwardedMarker } from "../request-origin.js";
+import { forwardedMarker } from "../../rest/request-origin.js";
 import type { JournalLink } from "../timeline/recorder.js";
 import { LeaderConnection } from "./leader-link.js";
 

@@ -13,7 +13,7 @@ import { wire } from "../../net/protocol/load.js";
 import { type HandlerRequest, methodDefinitions } from "../../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import { responseBytesMax, heartbeatForwardMs, heartbeatsForwardedMax } from "../limits.js";
-import { forwardedMarker, requestIdField } from "../request-origin.js";
+import { forwardedMarker, requestIdField } from "../../rest/request-origin.js";
 import { fromStatus } from "./call.js";
 import { bytesOfLongRequest } from "./bounded-requests.js";
 import type { ForwardedCall, HeartbeatForwarder, LeaderLink } from "../operations/leader-calls.js";

@@ -49,7 +49,7 @@ import { StateResponses } from "../operations/cluster-state.js";
 import { Watches } from "./watch.js";
 import { grpcPermissions } from "../../security/access/permissions.js";
 import type { Caller } from "../../security/access/callers.js";
-import { givenRequestId } from "../request-origin.js";
+import { givenRequestId } from "../../rest/request-origin.js";
 import { clusterMovedError, whileRetired } from "../retirement.js";
 
 export interface GrpcApiServerOptions {

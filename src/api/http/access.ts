@@ -1,14 +1,14 @@
 /**
- * Access control of the HTTP port: checks the origin and the permission of each request, and
+ * Access control of the HTTP port: checks the permission of each request, and
  * records changes in the audit log. Without TLS and tokens, the port accepts changes only from its
  * own host, unless the operator enables `http_writes`. The port was read-only in earlier releases,
  * so operators have opened it to monitoring hosts, which must not gain write access.
  */
-import { isIP } from "node:net";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { MasterError } from "../../base/errors.js";
-import { isLoopback, splitAddress, peerNameOf } from "../../base/host-port.js";
+import { peerNameOf } from "../../base/host-port.js";
+import { isFromThisHost, type OriginOptions } from "../../rest/origins.js";
 import { type Caller, connectionCaller } from "../../security/access/callers.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
@@ -18,8 +18,8 @@ import {
   nodeClusterField,
   nodeVersionField,
   trustedOriginalClient,
-} from "../request-origin.js";
-import { RestError } from "../rest/errors.js";
+} from "../../rest/request-origin.js";
+import { RestError } from "../../rest/errors.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { awaitsTakeover, mayNeedTakeover } from "../../state/nodes/awaited-takeover.js";
 import { publicUuidOf } from "../../state/model/adopted-cluster.js";
@@ -36,12 +36,9 @@ declare module "fastify" {
   }
 }
 
-export interface HttpAccessOptions {
+export interface HttpAccessOptions extends OriginOptions {
   /** True if other hosts may send changes without TLS or a token (`http_writes`). */
   readonly takesWrites: boolean;
-  /** Origins of other web pages that may send requests (`http_cors_origins`). */
-  readonly corsOrigins: readonly string[];
-  readonly advertiseHost: string;
 }
 
 export const defaultHttpAccess: HttpAccessOptions = {
@@ -49,37 +46,6 @@ export const defaultHttpAccess: HttpAccessOptions = {
   corsOrigins: [],
   advertiseHost: "",
 };
-
-/** Browsers cache the response to a CORS preflight request for 600 s. */
-const preflightHeaders = {
-  "access-control-allow-methods": "GET, HEAD, POST, PUT, DELETE, OPTIONS",
-  "access-control-allow-headers": "Authorization, Content-Type",
-  "access-control-max-age": "600",
-};
-
-/** Rejects requests from web pages of other origins (CORS). Call it before adding other checks. */
-export function checkOrigins(app: FastifyInstance, options: HttpAccessOptions): void {
-  app.addHook("onRequest", (request, reply, done) => {
-    const { origin } = request.headers;
-    if (origin === undefined) {
-      done();
-      return;
-    }
-    reply.header("vary", "Origin");
-    const isListed = options.corsOrigins.includes(origin.toLowerCase());
-    if (!isListed && !isOwnPage(origin, request.headers.host, options)) {
-      done(originRejected(origin));
-      return;
-    }
-    if (isListed) reply.header("access-control-allow-origin", origin);
-    const isPreflight = request.headers["access-control-request-method"] !== undefined;
-    if (isListed && request.method === "OPTIONS" && isPreflight) {
-      reply.headers(preflightHeaders).code(204).send();
-    } else {
-      done();
-    }
-  });
-}
 
 /**
  * Checks the permission of the route for every request, and sets `request.caller`. A route without
@@ -214,51 +180,6 @@ function codeOf(error: Error): string {
   return error instanceof MasterError ? error.code : error.name;
 }
 
-const proxyHeaders = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
-
-/**
- * True if the request came from a loopback address and not through a proxy, and its header `Host`
- * names a loopback host such as `localhost`.
- */
-export function isFromThisHost({
-  peer,
-  headers,
-}: {
-  readonly peer: string;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-}): boolean {
-  if (proxyHeaders.some((name) => headers[name] !== undefined)) return false;
-  const { host } = headers;
-  return isLoopback(`${peer}:0`) && typeof host === "string" && isLoopback(withPort(host));
-}
-
-/**
- * True if the web page at `origin` was loaded from this server. An attacker can point a public
- * domain at this host (DNS rebinding), so a host name with a dot is trusted only if it is
- * `advertiseHost`.
- */
-export function isOwnPage(
-  origin: string,
-  hostHeader: string | undefined,
-  { advertiseHost }: Pick<HttpAccessOptions, "advertiseHost">,
-): boolean {
-  if (hostHeader === undefined) return false;
-  const [, originHost] = /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase()) ?? [];
-  if (originHost !== hostHeader.toLowerCase()) return false;
-  const { host } = splitAddress(withPort(originHost));
-  const cannotBeRebound =
-    isIP(host) !== 0 || !host.includes(".") || isLoopback(withPort(originHost));
-  return cannotBeRebound || host === advertiseHost.toLowerCase();
-}
-
-/**
- * Adds port 0 if `host` has none, because the address helpers expect host:port. The colons of an
- * IPv6 address are not a port.
- */
-function withPort(host: string): string {
-  return /:\d+$/.test(host) && !/^[^[]*:.*:/.test(host) ? host : `${host}:0`;
-}
-
 function changeRejected({ method, url }: FastifyRequest): RestError {
   const [path = ""] = url.split("?", 1);
   const text =
@@ -266,11 +187,4 @@ function changeRejected({ method, url }: FastifyRequest): RestError {
     "sent to localhost. To accept them from other hosts, use certificates or tokens, or set " +
     "http_writes: true (QUIDDITCH_HTTP_WRITES, --http-writes)";
   return new RestError(403, "security_exception", text, { setting: "http_writes" });
-}
-
-function originRejected(origin: string): RestError {
-  const text =
-    `requests from web pages of [${origin.slice(0, 200)}] are not allowed; to allow them, add the ` +
-    "origin to http_cors_origins (QUIDDITCH_HTTP_CORS_ORIGINS, --http-cors-origins)";
-  return new RestError(403, "security_exception", text, { setting: "http_cors_origins" });
 }

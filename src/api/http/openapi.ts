@@ -1,5 +1,5 @@
 /** Generates the document for `/_openapi.json` from the route definitions. */
-import { commonParameters, describedParameter } from "../rest/parameters.js";
+import { commonParameters, describedParameter } from "../../rest/parameters.js";
 import type { ApiRoute } from "../rest/route.js";
 import { count, listOf, object, open, text, type Schema } from "../rest/schema.js";
 

@@ -1,7 +1,7 @@
 /** All routes of the HTTP API, except those of the dashboard. */
-import { lazyIfLarge } from "../rest/lazy-json.js";
+import { lazyIfLarge } from "../../rest/lazy-json.js";
 import { openApiDocument } from "./openapi.js";
-import type { Query } from "../rest/parameters.js";
+import type { Query } from "../../rest/parameters.js";
 import { responseFormat } from "../rest/response-format.js";
 import { apiRoute, PlainText, responseText, type ApiRoute } from "../rest/route.js";
 import { aliasRoutes } from "../opensearch/routes/aliases.js";

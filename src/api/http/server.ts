@@ -13,33 +13,33 @@ import type { WithFindings } from "../findings/monitor.js";
 import type { AllocationDeps } from "../operations/allocation-deps.js";
 import { LocalApi } from "../operations/local-api.js";
 import {
-  httpBodyBytesMax,
   httpConnectionsMax,
   httpConnectionsPerHostMax,
   httpIdleNoticeMs,
-  httpPathPartLengthMax,
   httpRequestMs,
 } from "../limits.js";
-import { givenRequestId, opaqueIdField, requestIdField } from "../request-origin.js";
+import { httpBodyBytesMax, httpPathPartLengthMax } from "../../rest/limits.js";
+import { givenRequestId, opaqueIdField, requestIdField } from "../../rest/request-origin.js";
 import { retiredTo, whileRetired } from "../retirement.js";
 import {
   auditChanges,
-  checkOrigins,
   checkPermissions,
   defaultHttpAccess,
   type HttpAccessOptions,
   rejectOtherClusters,
 } from "./access.js";
+import { checkOrigins } from "../../rest/origins.js";
 import { acceptBodies } from "../rest/body.js";
-import { addTlsGate, limitConnectionsPerHost } from "../rest/connections.js";
+import { addTlsGate, limitConnectionsPerHost } from "../../rest/connections.js";
 import { addDashboard } from "../dashboard/routes.js";
-import { resolveNames } from "../opensearch/dates/date-math.js";
-import { respondToErrors, respondToMalformed } from "../rest/errors.js";
+import { resolveNames } from "../../rest/dated-names.js";
+import { respondToMalformed } from "../../rest/errors.js";
+import { respondToErrors } from "../rest/error-responses.js";
 import { RestStats } from "../rest/stats.js";
-import { filtered } from "../rest/filter-path.js";
-import { respondToInvalidHttp } from "./invalid-http.js";
+import { filtered } from "../../rest/filter-path.js";
+import { respondToInvalidHttp } from "../../rest/invalid-http.js";
 import { LongResponses } from "../rest/long-responses.js";
-import { flagOf } from "../rest/parameters.js";
+import { flagOf } from "../../rest/parameters.js";
 import { encodedWhole, mediaTypes, responseFormat } from "../rest/response-format.js";
 import { addRoutes, type HttpDeps } from "../rest/route.js";
 import { routes } from "./routes.js";

@@ -6,9 +6,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { MasterError } from "../../base/errors.js";
-import { coordinationError, invalidRequest, listOfPaths } from "../rest/errors.js";
+import { coordinationError, invalidRequest, listOfPaths } from "../../rest/errors.js";
 import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
-import { startsWithUnderscore } from "./requests/index-expressions.js";
+import { startsWithUnderscore } from "../../rest/index-expressions.js";
 
 interface KnownPath {
   /** Segments of the path, in which `:` stands for a parameter such as an index name. */

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { createDeflate, createGzip, deflate, gzip } from "node:zlib";
 import type { Transform } from "node:stream";
 
-import type { Piece } from "./lazy-json.js";
+import type { Piece } from "../../rest/lazy-json.js";
 
 type Coding = "gzip" | "deflate";
 

@@ -19,7 +19,7 @@ import {
   portionTextLength,
 } from "../limits.js";
 import { acceptedCoding, compressed, compressor } from "./compression.js";
-import type { Piece } from "./lazy-json.js";
+import type { Piece } from "../../rest/lazy-json.js";
 import { addVary } from "./vary.js";
 
 export interface ResponseText {

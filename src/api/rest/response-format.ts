@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import { binaryPieces } from "./formats/binary-json.js";
 import { cborEncoding } from "./formats/cbor.js";
-import { jsonPieces, yamlPieces, type Piece } from "./lazy-json.js";
+import { jsonPieces, yamlPieces, type Piece } from "../../rest/lazy-json.js";
 import type { ResponseText } from "./long-responses.js";
 import { smileEncoding } from "./formats/smile.js";
 

@@ -12,14 +12,14 @@ import {
 } from "node:http";
 import { TLSSocket } from "node:tls";
 
-import { isFromThisHost } from "../../api/http/access.js";
+import { isFromThisHost } from "../../rest/origins.js";
 import {
   clientAddressField,
   clientChainField,
   nodeClusterField,
   nodeVersionField,
-} from "../../api/request-origin.js";
-import { RestError } from "../../api/rest/errors.js";
+} from "../../rest/request-origin.js";
+import { RestError } from "../../rest/errors.js";
 import { MasterError } from "../../base/errors.js";
 import { hostPortText, peerNameOf, splitAddress } from "../../base/host-port.js";
 import { pause } from "../../host/pause.js";

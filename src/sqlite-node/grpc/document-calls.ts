@@ -2,7 +2,7 @@
  * The calls of DataService for single documents. A call waits for the primary of its shard, on
  * whichever node that is, because Go coordination nodes repeat no call.
  */
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
 import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../generated/quidditch/data/DeleteDocumentRequest.js";

@@ -1,7 +1,7 @@
 /** Adds the calls for documents to the gRPC port: their permissions, and their errors. */
 import { type sendUnaryData, type Server, type ServiceDefinition, status } from "@grpc/grpc-js";
 
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
 import { wire } from "../../net/protocol/load.js";

@@ -1,5 +1,5 @@
 /** The calls of DataService that search one shard. */
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { Steps } from "../../base/steps.js";
 import type { CountRequest__Output as CountRequest } from "../../generated/quidditch/data/CountRequest.js";
 import type { CountResponse } from "../../generated/quidditch/data/CountResponse.js";

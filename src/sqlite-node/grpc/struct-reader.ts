@@ -1,5 +1,5 @@
 /** Converts an encoded google.protobuf.Struct to JSON. */
-import { illegalArgument } from "../../api/rest/errors.js";
+import { illegalArgument } from "../../rest/errors.js";
 import { objectOf } from "../../base/large-json.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import { sourceLevelsMax } from "../limits.js";

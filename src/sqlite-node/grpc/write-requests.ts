@@ -2,7 +2,7 @@
  * Decodes the requests that have documents, and leaves each document encoded. The functions throw a
  * RangeError for a malformed message.
  */
-import { illegalArgument } from "../../api/rest/errors.js";
+import { illegalArgument } from "../../rest/errors.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 
 interface ShardName {

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { createUnzip } from "node:zlib";
 
-import { illegalArgument, parseError, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import { largeTextLength } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";

@@ -2,7 +2,7 @@
  * `_bulk`. An invalid action line rejects the whole request, because the meaning of the next line
  * is unknown. An invalid document rejects only its own item.
  */
-import { illegalArgument, invalidRequest, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Steps } from "../../base/steps.js";

@@ -3,9 +3,9 @@ import type { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { RestError } from "../../api/rest/errors.js";
-import { filtered } from "../../api/rest/filter-path.js";
-import { type Query, queryOf } from "../../api/rest/parameters.js";
+import { RestError } from "../../rest/errors.js";
+import { filtered } from "../../rest/filter-path.js";
+import { type Query, queryOf } from "../../rest/parameters.js";
 import { bodyBytesMax, largeTextLength, requestBytes, responseMsMax } from "../limits.js";
 import { preview } from "../request-error.js";
 import { unsupported } from "../requests/errors.js";

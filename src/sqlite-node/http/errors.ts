@@ -7,7 +7,7 @@ import {
   type ErrorCause,
   RestError,
   shortened,
-} from "../../api/rest/errors.js";
+} from "../../rest/errors.js";
 import { AssertionError } from "../../base/assert.js";
 import type { Logger } from "../../base/log.js";
 import { restErrorOf } from "../requests/errors.js";

@@ -6,8 +6,8 @@ import { text } from "node:stream/consumers";
 
 import type { FastifyReply, FastifyRequest } from "fastify";
 
-import { RestError } from "../../api/rest/errors.js";
-import { httpBodyBytesMax } from "../../api/limits.js";
+import { RestError } from "../../rest/errors.js";
+import { httpBodyBytesMax } from "../../rest/limits.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { callGraceMs, requestMsMax } from "../../node-library/replication/limits.js";
 import { denialOf } from "../../security/access/callers.js";

@@ -1,6 +1,6 @@
 /** The routes that read documents by their IDs. */
-import { illegalArgument, invalidRequest, parseError, RestError } from "../../api/rest/errors.js";
-import type { Query } from "../../api/rest/parameters.js";
+import { illegalArgument, invalidRequest, parseError, RestError } from "../../rest/errors.js";
+import type { Query } from "../../rest/parameters.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import type { Steps } from "../../base/steps.js";

@@ -2,9 +2,9 @@
 import { Readable } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 
-import { filtered } from "../../api/rest/filter-path.js";
-import { jsonPieces, lazyIfLarge, LazyJson, type Step } from "../../api/rest/lazy-json.js";
-import { flagOf, type Query } from "../../api/rest/parameters.js";
+import { filtered } from "../../rest/filter-path.js";
+import { jsonPieces, lazyIfLarge, LazyJson, type Step } from "../../rest/lazy-json.js";
+import { flagOf, type Query } from "../../rest/parameters.js";
 import type { JsonObject } from "../../base/canonical-json.js";
 import type { Clock } from "../../base/clock.js";
 import { parseJson, parseJsonSteps } from "../../base/exact-number.js";

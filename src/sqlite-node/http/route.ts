@@ -1,7 +1,7 @@
 /** The type of the routes for documents and searches. */
 import type { HTTPMethods } from "fastify";
 
-import type { Query } from "../../api/rest/parameters.js";
+import type { Query } from "../../rest/parameters.js";
 import type { NodePermission } from "../../node-library/network/call-access.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import type { Hold } from "../requests/memory-budget.js";

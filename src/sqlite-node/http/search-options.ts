@@ -1,6 +1,6 @@
 /** Parses the body and the parameters of `_search`. The shards parse its query and sort keys. */
-import { illegalArgument, invalidRequest } from "../../api/rest/errors.js";
-import { durationMsOf } from "../../api/rest/parameters.js";
+import { illegalArgument, invalidRequest } from "../../rest/errors.js";
+import { durationMsOf } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { trackedHitsCount } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";

@@ -1,7 +1,7 @@
 /** `_search`, `_count`, and the routes that only count copies: `_refresh` and `_flush`. */
-import { RestError } from "../../api/rest/errors.js";
-import { selectionParameters } from "../../api/opensearch/requests/index-expressions.js";
-import type { Query } from "../../api/rest/parameters.js";
+import { RestError } from "../../rest/errors.js";
+import { selectionParameters } from "../../rest/index-expressions.js";
+import type { Query } from "../../rest/parameters.js";
 import type { Steps } from "../../base/steps.js";
 import { largeTextLength } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";

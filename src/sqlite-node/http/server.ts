@@ -3,12 +3,12 @@ import { Server } from "node:net";
 
 import fastify, { type FastifyInstance } from "fastify";
 
-import { checkOrigins } from "../../api/http/access.js";
-import { addTlsGate, limitConnectionsPerHost } from "../../api/rest/connections.js";
-import { respondToMalformed } from "../../api/rest/errors.js";
-import { respondToInvalidHttp } from "../../api/http/invalid-http.js";
-import { httpPathPartLengthMax } from "../../api/limits.js";
-import { opaqueIdField } from "../../api/request-origin.js";
+import { checkOrigins } from "../../rest/origins.js";
+import { addTlsGate, limitConnectionsPerHost } from "../../rest/connections.js";
+import { respondToMalformed } from "../../rest/errors.js";
+import { respondToInvalidHttp } from "../../rest/invalid-http.js";
+import { httpPathPartLengthMax } from "../../rest/limits.js";
+import { opaqueIdField } from "../../rest/request-origin.js";
 import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
@@ -43,7 +43,7 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
   limitConnections(app, deps);
   let isStopping = false;
   respondToErrors(app, deps.log);
-  checkOrigins(app, { ...options, takesWrites: true });
+  checkOrigins(app, options);
   app.addHook("onRequest", (request, reply, done) => {
     closeIfUnread(request.raw, reply.raw);
     done();

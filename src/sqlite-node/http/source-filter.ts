@@ -1,6 +1,6 @@
 /** Selects fields of a document: `_source` with includes and excludes. */
-import type { RestError } from "../../api/rest/errors.js";
-import type { Query } from "../../api/rest/parameters.js";
+import type { RestError } from "../../rest/errors.js";
+import type { Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJsonSteps } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";

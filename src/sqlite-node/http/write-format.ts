@@ -1,6 +1,6 @@
 /** The options and results that single writes and bulk requests share. */
-import { invalidRequest, RestError } from "../../api/rest/errors.js";
-import { durationMsOf, type Query } from "../../api/rest/parameters.js";
+import { invalidRequest, RestError } from "../../rest/errors.js";
+import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";

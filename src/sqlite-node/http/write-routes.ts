@@ -1,5 +1,5 @@
 /** The routes that write one document. */
-import { invalidRequest } from "../../api/rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Operation } from "../../node-library/documents.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";

@@ -1,6 +1,6 @@
 /** The errors of requests for documents, with OpenSearch's types and statuses. */
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
-import { noSuchIndex } from "../../api/opensearch/requests/index-expressions.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
+import { noSuchIndex } from "../../rest/index-expressions.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import type { Failure } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";

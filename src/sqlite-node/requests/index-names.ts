@@ -1,14 +1,14 @@
 /** Finds the indices that a request names, and checks that the request may use them. */
-import { resolveNames } from "../../api/opensearch/dates/date-math.js";
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import { resolveNames } from "../../rest/dated-names.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import {
   expandWildcardsOf,
   isHidden,
   isVisibleTo,
   noSuchIndex,
   selectNames,
-} from "../../api/opensearch/requests/index-expressions.js";
-import { flagOf, type Query } from "../../api/rest/parameters.js";
+} from "../../rest/index-expressions.js";
+import { flagOf, type Query } from "../../rest/parameters.js";
 import { MasterError } from "../../base/errors.js";
 import { parseJson } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";

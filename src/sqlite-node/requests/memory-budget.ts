@@ -1,5 +1,5 @@
 /** Limits the memory of all running requests together, on both ports. */
-import { RestError } from "../../api/rest/errors.js";
+import { RestError } from "../../rest/errors.js";
 import { heldBytesMax, reservedHeldBytes, smallRequestBytesMax } from "../limits.js";
 
 /** Counts more bytes as used, or fewer if the number is negative. @throws RestError with status 429 */

@@ -1,7 +1,7 @@
 /** Parses JSON bodies and the options in bodies and parameters. Each function throws a RestError. */
 import { isUtf8 } from "node:buffer";
 
-import { illegalArgument, parseError, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { isJsonNumber, parseJson } from "../../base/exact-number.js";
 import {

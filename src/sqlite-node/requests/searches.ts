@@ -1,5 +1,5 @@
 /** Runs a search on the primaries of some indices, and merges their hits. */
-import { illegalArgument, RestError } from "../../api/rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../host/for-each-limited.js";

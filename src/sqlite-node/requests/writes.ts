@@ -1,7 +1,7 @@
 /** Applies the writes of one request, which can be for several indices. */
 import { randomFillSync } from "node:crypto";
 
-import { RestError } from "../../api/rest/errors.js";
+import { RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../host/for-each-limited.js";

@@ -1,6 +1,6 @@
 /** Checks and normalizes the top-level parameters of a mapping, such as `dynamic` and `_source`. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { dateFormatProblem } from "./date-formats.js";
+import { dateFormatProblem } from "../../dates/date-formats.js";
 import { booleanOf, illegalArgument, mappingError, unsupported } from "./field-types.js";
 import { MasterError } from "../../base/errors.js";
 import { keysOf } from "../../base/large-json.js";

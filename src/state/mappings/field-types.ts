@@ -7,7 +7,7 @@ import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { isJsonNumber, parseJson } from "../../base/exact-number.js";
 import { jsonStart, keysOf } from "../../base/large-json.js";
-import { dateFormatProblem } from "./date-formats.js";
+import { dateFormatProblem } from "../../dates/date-formats.js";
 
 /**
  * Parameters of a type: `NAME:KIND`, followed by `=DEFAULT` if responses omit the parameter while

@@ -1,5 +1,5 @@
 /** Large and malformed requests for each route of quidditch-node, and valid ones at its limits. */
-import { commonParameters } from "../../../src/api/rest/parameters.js";
+import { commonParameters } from "../../../src/rest/parameters.js";
 import type { Schema } from "../../../src/api/rest/schema.js";
 import { routes, unsupportedPaths } from "../../../src/sqlite-node/http/routes.js";
 import * as limits from "../../../src/sqlite-node/limits.js";

@@ -1,5 +1,6 @@
 /** Builds texts and JSON values that are expensive for their size. */
-import { bodyLevelsCountMax, indexPatternsMax } from "../../../src/api/limits.js";
+import { bodyLevelsCountMax } from "../../../src/api/limits.js";
+import { indexPatternsMax } from "../../../src/rest/limits.js";
 
 /** Returns a value whose JSON has at most `bytes` bytes. */
 type Shape = (bytes: number) => unknown;

@@ -11,7 +11,7 @@ import { Metadata, status, type ServiceError } from "@grpc/grpc-js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Fragments } from "../../../src/api/operations/encoded-records.js";
-import { forwardedMarker } from "../../../src/api/request-origin.js";
+import { forwardedMarker } from "../../../src/rest/request-origin.js";
 import { withSharedCalls } from "../../../src/api/operations/allocation-deps.js";
 import { LateCapabilities } from "../../../src/api/operations/node-registration.js";
 import type { LeaderLink, ForwardedCall } from "../../../src/api/operations/leader-calls.js";

@@ -24,7 +24,7 @@ import { withLeaderLink } from "../../../src/api/grpc/leader-link.js";
 import { createGrpcServer, type GrpcApiServer } from "../../../src/api/grpc/server.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import { Reader } from "../../../src/api/read-policy.js";
-import { requestIdMaker } from "../../../src/api/request-origin.js";
+import { requestIdMaker } from "../../../src/rest/request-origin.js";
 import type { ClusterStateChange__Output } from "../../../src/generated/quidditch/master/ClusterStateChange.js";
 import type { ClusterStateEvent__Output } from "../../../src/generated/quidditch/master/ClusterStateEvent.js";
 import type { WatchClusterStateRequest } from "../../../src/generated/quidditch/master/WatchClusterStateRequest.js";

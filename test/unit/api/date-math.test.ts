@@ -1,8 +1,8 @@
 /** Date math in names of indices gives the same names as in OpenSearch. */
 import { describe, expect, it, vi } from "vitest";
 
-import { resolveNames } from "../../../src/api/opensearch/dates/date-math.js";
-import { RestError } from "../../../src/api/rest/errors.js";
+import { resolveNames } from "../../../src/rest/dated-names.js";
+import { RestError } from "../../../src/rest/errors.js";
 import { MasterError } from "../../../src/base/errors.js";
 import { recordedDates } from "../../opensearch/recorded-dates.js";
 

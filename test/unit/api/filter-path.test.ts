@@ -1,8 +1,8 @@
 /** `filter_path` includes and excludes the same fields as in OpenSearch. */
 import { describe, expect, it, vi } from "vitest";
 
-import { filtered } from "../../../src/api/rest/filter-path.js";
-import { jsonPieces, LazyJson, type Member } from "../../../src/api/rest/lazy-json.js";
+import { filtered } from "../../../src/rest/filter-path.js";
+import { jsonPieces, LazyJson, type Member } from "../../../src/rest/lazy-json.js";
 
 const answer = {
   status: "green",

@@ -5,7 +5,7 @@ import {
   clientAddressField,
   nodeClusterField,
   nodeVersionField,
-} from "../../../src/api/request-origin.js";
+} from "../../../src/rest/request-origin.js";
 import { HttpHarness } from "../../support/api/http-harness.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 

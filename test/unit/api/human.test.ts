@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { withReadable } from "../../../src/api/rest/human.js";
-import { jsonPieces, LazyJson } from "../../../src/api/rest/lazy-json.js";
+import { jsonPieces, LazyJson } from "../../../src/rest/lazy-json.js";
 
 it.each([
   ["shows 0 bytes as 0b", { size_in_bytes: 0 }, { size: "0b" }],

@@ -7,7 +7,7 @@ import {
   longResponsesMax,
   longResponsesWaitingCountMax,
 } from "../../../src/api/limits.js";
-import { respondToErrors } from "../../../src/api/rest/errors.js";
+import { respondToErrors } from "../../../src/api/rest/error-responses.js";
 import { LongResponses } from "../../../src/api/rest/long-responses.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { eventually } from "../../support/processes.js";

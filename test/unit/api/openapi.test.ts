@@ -127,7 +127,7 @@ describe("the OpenAPI document", () => {
   it("describes a parameter as ignored only if it is known to have no effect", () => {
     const names = JSON.stringify(document).matchAll(/"name":"(\w+)"[^{}]*"Accepted for compat/g);
     const ignored = [...new Set([...names].map(([, name]) => name))].sort();
-    expect(ignored, "describe new parameters in src/api/rest/parameters.ts").toEqual(ignoredNames);
+    expect(ignored, "describe new parameters in src/rest/parameters.ts").toEqual(ignoredNames);
   });
 
   it("has no reference to a missing component", () => {

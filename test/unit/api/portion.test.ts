@@ -1,7 +1,7 @@
 /** Chunks of long responses contain every piece in order, whatever its content and length. */
 import { describe, expect, it } from "vitest";
 
-import type { Piece } from "../../../src/api/rest/lazy-json.js";
+import type { Piece } from "../../../src/rest/lazy-json.js";
 import { ChunkBuffer } from "../../../src/api/rest/long-responses.js";
 import { responsePortionLength, portionTextLength } from "../../../src/api/limits.js";
 

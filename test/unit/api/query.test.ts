@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { choiceOf, durationMsOf, flagOf, queryOf } from "../../../src/api/rest/parameters.js";
+import { choiceOf, durationMsOf, flagOf, queryOf } from "../../../src/rest/parameters.js";
 import { selectIndices } from "../../../src/api/opensearch/requests/index-selection.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

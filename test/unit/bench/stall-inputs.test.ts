@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 
-import { httpBodyBytesMax, requestBytesMax } from "../../../src/api/limits.js";
+import { requestBytesMax } from "../../../src/api/limits.js";
+import { httpBodyBytesMax } from "../../../src/rest/limits.js";
 import { EncodedBody, type Request } from "../../bench/stalls/input.js";
 import { allInputs, targets, targetsWithoutInput, titleOf } from "../../bench/stalls/inputs.js";
 import { limitInputs } from "../../bench/stalls/limit-inputs.js";

@@ -3,7 +3,7 @@ import { text } from "node:stream/consumers";
 
 import { describe, expect, it } from "vitest";
 
-import { filtered } from "../../../src/api/rest/filter-path.js";
+import { filtered } from "../../../src/rest/filter-path.js";
 import { payloadOf, withItems } from "../../../src/sqlite-node/http/responses.js";
 import { heldBytesMax, smallRequestBytesMax } from "../../../src/sqlite-node/limits.js";
 import { MemoryBudget } from "../../../src/sqlite-node/requests/memory-budget.js";

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { nestedSettings } from "../../../src/api/opensearch/responses/settings.js";
-import { filtered } from "../../../src/api/rest/filter-path.js";
+import { filtered } from "../../../src/rest/filter-path.js";
 import { parseJson } from "../../../src/base/exact-number.js";
 import { objectOf } from "../../../src/base/large-json.js";
 import { collectGarbage } from "../../support/garbage.js";

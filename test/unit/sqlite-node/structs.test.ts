@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 
-import { RestError } from "../../../src/api/rest/errors.js";
+import { RestError } from "../../../src/rest/errors.js";
 import { dataMessages } from "../../../src/net/protocol/load.js";
 import { sourceOfStruct } from "../../../src/sqlite-node/grpc/struct-reader.js";
 import { structOfSource } from "../../../src/sqlite-node/grpc/struct-writer.js";

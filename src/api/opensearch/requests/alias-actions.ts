@@ -8,9 +8,9 @@ import { parseAlias, requireExactFilters } from "../../../state/indices/requeste
 import { isEnabled } from "../../../state/versions.js";
 import type { RequestedAction } from "./alias-bodies.js";
 import { aliasMatcher, requireAliasName, requireNoIndexNamed } from "./alias-checks.js";
-import { resolveNames } from "../dates/date-math.js";
-import { RestError } from "../../rest/errors.js";
-import { noSuchIndex } from "./index-expressions.js";
+import { resolveNames } from "../../../rest/dated-names.js";
+import { RestError } from "../../../rest/errors.js";
+import { noSuchIndex } from "../../../rest/index-expressions.js";
 import {
   requireExplicitIndexNames,
   requireUnblocked,

@@ -4,7 +4,7 @@ import { parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps, withConvertedErrors } from "../../../base/steps.js";
 import type { GivenAlias } from "../../../state/indices/requested-aliases.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
 import {
   anyObject,
   type Field,

@@ -9,7 +9,7 @@ import { filterSteps, type Steps } from "../../../base/steps.js";
 import { aliasNameProblem } from "../../../state/commands/aliases.js";
 import type { MappingTree } from "../../../state/mappings/mapping.js";
 import type { ClusterState } from "../../../state/model/model.js";
-import { RestError } from "../../rest/errors.js";
+import { RestError } from "../../../rest/errors.js";
 import { requireFilter } from "./query-check.js";
 
 /** @throws RestError `invalid_alias_name_exception` */

@@ -6,7 +6,7 @@ import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { isJsonNumber } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../../rest/body.js";
-import { RestError, type ErrorCause } from "../../rest/errors.js";
+import { RestError, type ErrorCause } from "../../../rest/errors.js";
 
 const parserError = "x_content_parse_exception";
 

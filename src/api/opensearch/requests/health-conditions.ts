@@ -1,7 +1,7 @@
 /** Parses the `wait_for_` parameters of `/_cluster/health`. */
 import type { HealthStatus, ShardTotals } from "../../../state/health.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
-import { choiceOf, flagOf, type Query } from "../../rest/parameters.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
+import { choiceOf, flagOf, type Query } from "../../../rest/parameters.js";
 
 /** The `wait_for_*` conditions, which must hold at the same time. Named indices must also exist. */
 export interface Conditions {

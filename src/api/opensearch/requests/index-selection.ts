@@ -13,10 +13,10 @@ import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { clusterSettings, settingValue } from "../../../state/settings/settings-table.js";
 import { nextIteration } from "../../slicer.js";
 import { indexChangesCountMax, longValidationMs } from "../../limits.js";
-import { RestError } from "../../rest/errors.js";
-import { type IndexCatalog, selectNames } from "./index-expressions.js";
-import { LazyJson, membersInSteps } from "../../rest/lazy-json.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { RestError } from "../../../rest/errors.js";
+import { type IndexCatalog, selectNames } from "../../../rest/index-expressions.js";
+import { LazyJson, membersInSteps } from "../../../rest/lazy-json.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import type { ReadRequest, RouteResponse } from "../../rest/route.js";
 
 /**

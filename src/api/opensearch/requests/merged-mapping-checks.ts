@@ -24,7 +24,7 @@ import type { ClusterState } from "../../../state/model/model.js";
 import { fieldAt, mappingOfTemplate, overlaid } from "../../../state/mappings/requested-mapping.js";
 import { listOf } from "../../../state/settings/setting-values.js";
 import type { Template } from "../../../state/model/template.js";
-import { illegalArgument } from "../../rest/errors.js";
+import { illegalArgument } from "../../../rest/errors.js";
 import { analysisWarnings } from "./analysis-warnings.js";
 import {
   requireValidReferences,

@@ -8,7 +8,7 @@ import { isJsonNumber, parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { ownValue } from "../../../base/own-value.js";
 import { shown } from "../../rest/body.js";
-import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../../rest/errors.js";
 
 type Kind = "text" | "number" | "flag" | "object" | "list" | "null";
 

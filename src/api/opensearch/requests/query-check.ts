@@ -12,7 +12,7 @@ import { words } from "../../../state/mappings/field-types.js";
 import { type MappingTree, typeOf } from "../../../state/mappings/mapping.js";
 import { fieldAt } from "../../../state/mappings/requested-mapping.js";
 import { shown } from "../../rest/body.js";
-import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../../rest/errors.js";
 import {
   failureBecauseOf,
   type Fields,

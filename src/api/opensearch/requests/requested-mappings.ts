@@ -6,7 +6,7 @@ import { type Steps, withConvertedErrors } from "../../../base/steps.js";
 import { aliasProblem, parseMapping } from "../../../state/mappings/requested-mapping.js";
 import { requireDefined } from "../../../state/mappings/mapping-references.js";
 import type { MappingTree } from "../../../state/mappings/mapping.js";
-import { RestError, type ErrorCause } from "../../rest/errors.js";
+import { RestError, type ErrorCause } from "../../../rest/errors.js";
 
 /**
  * Returns the mapping as JSON text, for a command of the state machine.

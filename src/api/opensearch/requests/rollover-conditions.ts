@@ -1,9 +1,9 @@
 /** Parses the body of a rollover request, with its conditions on age, documents and size. */
 import type { JsonObject } from "../../../base/canonical-json.js";
-import { parseError, RestError } from "../../rest/errors.js";
-import { durationText, sizeText } from "../../rest/human.js";
+import { parseError, RestError } from "../../../rest/errors.js";
+import { durationText, sizeText } from "../../../rest/units.js";
 import { anyObject, integerField, parseObject, type Field } from "./object-parser.js";
-import { durationMsOf } from "../../rest/parameters.js";
+import { durationMsOf } from "../../../rest/parameters.js";
 
 /** The values that conditions test. Documents and bytes are those of the primaries. */
 export interface IndexAmounts {

@@ -14,7 +14,7 @@ import { knownSetting, knownSettingsOf } from "../../../state/opensearch/known-s
 import { valueProblem, type ValueProblem } from "../../../state/opensearch/setting-kinds.js";
 import type { SettingScope } from "../../../state/settings/setting-names.js";
 import type { FlatSettings } from "../../../state/settings/setting-values.js";
-import { RestError } from "../../rest/errors.js";
+import { RestError } from "../../../rest/errors.js";
 
 /** Limits the time for the suggestions, which compare a name with all known ones. */
 const listedProblemsMax = 10;

@@ -1,7 +1,7 @@
 /** Checks the fields by which an index is sorted, with the errors of OpenSearch. */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { isGroup, typeOf } from "../../../state/mappings/mapping.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
 
 const withoutDocValuesByDefault = ["binary", "completion", "match_only_text", "text", "wildcard"];
 

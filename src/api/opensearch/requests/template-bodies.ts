@@ -15,7 +15,7 @@ import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setti
 import type { Template, TemplateKind } from "../../../state/model/template.js";
 import { shownAlias } from "./alias-bodies.js";
 import { objectAt, requireKnown, shown } from "../../rest/body.js";
-import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../../rest/errors.js";
 import {
   anyObject,
   failureBecauseOf,
@@ -24,7 +24,7 @@ import {
   parseObject,
   textsField,
 } from "./object-parser.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import { requireShortTemplateLists, requireSmallIndexParts } from "./request-sizes.js";
 import { nestedSettings } from "../responses/settings.js";
 

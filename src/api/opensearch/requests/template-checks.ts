@@ -22,7 +22,7 @@ import { newIndexSettings } from "../../../state/settings/requested-settings.js"
 import { indexSettingsOf } from "../../../state/settings/setting-values.js";
 import { outlineOf, type Template, templateKey } from "../../../state/model/template.js";
 import { requireAliasName, requireNewAliases } from "./alias-checks.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
 import { failureBecauseOf, rootReasonOf } from "./object-parser.js";
 import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf, requireValidReferences, withRestErrors } from "./requested-mappings.js";

@@ -10,7 +10,7 @@ import {
   indexNamesPerRequestMax,
   upcomingMovesPollMs,
 } from "../../limits.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import {
   type ChangeRequest,
   type HttpDeps,

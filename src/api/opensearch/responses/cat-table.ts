@@ -8,10 +8,10 @@ import { globOf } from "../../../base/glob.js";
 import { compareStrings, sortSteps } from "../../../base/sorted.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import { rowsPerRunCount, sortedRowsMax } from "../../limits.js";
-import { RestError } from "../../rest/errors.js";
-import { durationText, sizeText, sizeUnits, timeUnits } from "../../rest/human.js";
-import { LazyJson, TextRun, type Member } from "../../rest/lazy-json.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { RestError } from "../../../rest/errors.js";
+import { durationText, sizeText, sizeUnits, timeUnits } from "../../../rest/units.js";
+import { LazyJson, TextRun, type Member } from "../../../rest/lazy-json.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import {
   PlainText,
   readRoute,

@@ -7,8 +7,8 @@ import { sortedBy } from "../../../base/sorted.js";
 import { isActive, type ShardCopy, type ShardRecord } from "../../../state/model/model.js";
 import { constantMembers, zeros } from "./joined-properties.js";
 import type { CopyStats } from "../../rest/stats.js";
-import type { Query } from "../../rest/parameters.js";
-import { LazyJson, type Member, type Step, type TextRun } from "../../rest/lazy-json.js";
+import type { Query } from "../../../rest/parameters.js";
+import { LazyJson, type Member, type Step, type TextRun } from "../../../rest/lazy-json.js";
 import { relocationPartnerOf } from "./shard-routing.js";
 
 const uploadOfSegments = {

@@ -2,7 +2,7 @@
  * Helpers that speed up large statistics responses: they build objects of zeros, and encode several
  * members (properties of a JSON object) at once, as a `TextRun`.
  */
-import { compactText, TextRun, type Member, type Piece } from "../../rest/lazy-json.js";
+import { compactText, TextRun, type Member, type Piece } from "../../../rest/lazy-json.js";
 
 export function zeros(names: string): Readonly<Record<string, number>> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));

@@ -3,7 +3,7 @@
  * compare them between nodes, so they are the same for all nodes.
  */
 import { constantMembers } from "./joined-properties.js";
-import type { TextRun } from "../../rest/lazy-json.js";
+import type { TextRun } from "../../../rest/lazy-json.js";
 import { threadPools } from "./thread-pools.js";
 
 const aggregationsByTypes: readonly (readonly [types: string, names: string])[] = [

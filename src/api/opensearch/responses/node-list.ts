@@ -14,7 +14,7 @@ import type { ServerDeps } from "../../deps.js";
 import { memberSilentMs } from "../../limits.js";
 import { globOf } from "../../../base/glob.js";
 import type { Steps } from "../../../base/steps.js";
-import { illegalArgument } from "../../rest/errors.js";
+import { illegalArgument } from "../../../rest/errors.js";
 
 export interface ListedNode {
   readonly id: string;

@@ -4,9 +4,9 @@
  * OpenSearch node that was never used.
  */
 import { constantMembers, joinedMembers, zeros } from "./joined-properties.js";
-import type { ConnectionCounts } from "../../rest/connections.js";
-import { sizeText } from "../../rest/human.js";
-import type { Member, TextRun } from "../../rest/lazy-json.js";
+import type { ConnectionCounts } from "../../../rest/connections.js";
+import { sizeText } from "../../../rest/units.js";
+import type { Member, TextRun } from "../../../rest/lazy-json.js";
 import { unknownMachine, type MachineStats } from "./machine-stats.js";
 import { unknownProcess, type ProcessStats } from "./process-stats.js";
 import { hasWaitTime, threadPools } from "./thread-pools.js";

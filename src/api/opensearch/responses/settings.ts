@@ -11,7 +11,7 @@ import type { SettingScope } from "../../../state/settings/setting-names.js";
 import { listOrText } from "../../../state/settings/setting-values.js";
 import { indexFields } from "../../../state/settings/settings-table.js";
 import { providedNameKey } from "../../operations/indices.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import { flatSettingsOf } from "../../operations/flat-settings.js";
 
 type Texts = Readonly<Record<string, string>>;

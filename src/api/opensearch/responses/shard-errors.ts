@@ -1,6 +1,6 @@
 /** Errors for requests that name one shard of one index: reroute and allocation explain. */
 import type { IndexRecord } from "../../../state/model/model.js";
-import { RestError } from "../../rest/errors.js";
+import { RestError } from "../../../rest/errors.js";
 
 /** `resource` contains further fields of the error, which OpenSearch adds for some requests. */
 export function missingIndex(index: string, resource: object = {}): RestError {

@@ -23,7 +23,7 @@ import {
   lazyObject,
   type Member,
   type Step,
-} from "../../rest/lazy-json.js";
+} from "../../../rest/lazy-json.js";
 import type { TextCache } from "../../rest/text-cache.js";
 import type { ListedNode } from "./node-list.js";
 

@@ -17,9 +17,9 @@ import {
   aliasNamesIn,
   missingAliasNames,
 } from "../requests/alias-checks.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { eachIndexInSteps, selectedIndices } from "../requests/index-selection.js";
-import { LazyJson, chained, type Member } from "../../rest/lazy-json.js";
+import { LazyJson, chained, type Member } from "../../../rest/lazy-json.js";
 import {
   changeRoute,
   readRoute,

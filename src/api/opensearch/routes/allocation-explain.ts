@@ -15,10 +15,10 @@ import type { ExplainShardResponse__Output } from "../../../generated/quidditch/
 import type { NodeExplanation__Output } from "../../../generated/quidditch/master/NodeExplanation.js";
 import { bodyFields, flagField, integerField, textField } from "../requests/content-fields.js";
 import { shownDeciders, decisionWordOf, rebalanceDeciderOf } from "../responses/deciders.js";
-import { RestError } from "../../rest/errors.js";
+import { RestError } from "../../../rest/errors.js";
 import type { NodeStatsById } from "../../rest/stats.js";
 import { attributesOf, knownNodes, soleNode, type ListedNode } from "../responses/node-list.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   readRoute,
   type ApiRoute,

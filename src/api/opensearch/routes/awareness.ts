@@ -8,7 +8,7 @@ import { entriesOf, keysOf } from "../../../base/large-json.js";
 import { allocationSettings } from "../../../state/settings/allocation-settings.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { shown } from "../../rest/body.js";
-import { invalidRequest, parseError, RestError } from "../../rest/errors.js";
+import { invalidRequest, parseError, RestError } from "../../../rest/errors.js";
 import { changeRoute, readRoute, type ApiRoute, type RouteResponse } from "../../rest/route.js";
 import {
   acknowledged,

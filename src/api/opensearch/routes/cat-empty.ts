@@ -15,10 +15,10 @@ import {
   type Row,
   type Table,
 } from "../responses/cat-table.js";
-import { invalidRequest, RestError } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { invalidRequest, RestError } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { object, open, optionalBody } from "../../rest/schema.js";
 

@@ -17,14 +17,14 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { coordinationError } from "../../rest/errors.js";
+import { coordinationError } from "../../../rest/errors.js";
 import {
   indexTotals,
   shownTotals,
   type IndexTotals,
   type ShardStatsByIndex,
 } from "../../rest/stats.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
 

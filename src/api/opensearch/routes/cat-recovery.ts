@@ -1,8 +1,8 @@
 /** `/_cat/recovery`: running and completed recoveries. */
 import { left, Quantity, tableRoute } from "../responses/cat-table.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   bytesToCopy,
   copiedBytes,

@@ -8,7 +8,7 @@ import {
   type ShardRecord,
 } from "../../../state/model/model.js";
 import { whyUnassigned } from "../../../state/health.js";
-import { isHidden } from "../requests/index-expressions.js";
+import { isHidden } from "../../../rest/index-expressions.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {
   left,

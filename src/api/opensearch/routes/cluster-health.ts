@@ -28,9 +28,9 @@ import {
   healthWaitersMax,
   healthWaitMaxMs,
 } from "../../limits.js";
-import { invalidRequest } from "../../rest/errors.js";
-import { LazyJson, type Member } from "../../rest/lazy-json.js";
-import { durationMsOf, flagOf, type Query } from "../../rest/parameters.js";
+import { invalidRequest } from "../../../rest/errors.js";
+import { LazyJson, type Member } from "../../../rest/lazy-json.js";
+import { durationMsOf, flagOf, type Query } from "../../../rest/parameters.js";
 import {
   apiRoute,
   type ApiRoute,
@@ -51,7 +51,7 @@ import {
   text,
 } from "../../rest/schema.js";
 import { type Conditions, conditionsOf, statusRank } from "../requests/health-conditions.js";
-import { expandWildcardsOf, selectionParameters } from "../requests/index-expressions.js";
+import { expandWildcardsOf, selectionParameters } from "../../../rest/index-expressions.js";
 import { matcherOf, plainNames, selectIndices } from "../requests/index-selection.js";
 import { awaitUpcomingMoves, coversUpcomingMoves } from "../requests/upcoming-moves.js";
 

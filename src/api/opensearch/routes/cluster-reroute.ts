@@ -17,10 +17,10 @@ import {
   textField,
 } from "../requests/content-fields.js";
 import { shownDeciders } from "../responses/deciders.js";
-import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
-import { LazyJson } from "../../rest/lazy-json.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../../rest/errors.js";
+import { LazyJson } from "../../../rest/lazy-json.js";
 import { knownNodes, soleNode, type ListedNode } from "../responses/node-list.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import {
   count,

@@ -17,8 +17,8 @@ import { permanentSettings } from "../../../state/settings/settings-history.js";
 import { forcePrefix } from "../../../state/settings/settings-table.js";
 import { isEnabled } from "../../../state/versions.js";
 import { isExclusionKey } from "../../../state/settings/voting-exclusions.js";
-import { invalidRequest } from "../../rest/errors.js";
-import { flagOf } from "../../rest/parameters.js";
+import { invalidRequest } from "../../../rest/errors.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
 import {
   changeRoute,

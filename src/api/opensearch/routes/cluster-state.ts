@@ -11,8 +11,8 @@ import { isBlockOn } from "../../../state/settings/protections.js";
 import { protectiveSettings } from "../../../state/settings/settings-table.js";
 import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
-import { illegalArgument } from "../../rest/errors.js";
-import { expandWildcardsOf, selectionParameters } from "../requests/index-expressions.js";
+import { illegalArgument } from "../../../rest/errors.js";
+import { expandWildcardsOf, selectionParameters } from "../../../rest/index-expressions.js";
 import { selectIndices } from "../requests/index-selection.js";
 import {
   lazyIfLarge,
@@ -24,9 +24,9 @@ import {
   lazyObject,
   type Member,
   type Step,
-} from "../../rest/lazy-json.js";
+} from "../../../rest/lazy-json.js";
 import { attributesOf, listedNodes, type ListedNode } from "../responses/node-list.js";
-import { durationMsOf, flagOf, type Query } from "../../rest/parameters.js";
+import { durationMsOf, flagOf, type Query } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "../../rest/route.js";
 import {
   count,

@@ -4,13 +4,13 @@
  */
 import { clusterHealth, indexHealth } from "../../../state/health.js";
 import { isActive, type IndexRecord } from "../../../state/model/model.js";
-import { illegalArgument } from "../../rest/errors.js";
+import { illegalArgument } from "../../../rest/errors.js";
 import { indexTotals, type NodeStatsById, type ShardStatsByIndex } from "../../rest/stats.js";
 import { idleStatistics, noTimestamp } from "../responses/index-statistics.js";
 import { MappingStats } from "../responses/mapping-stats.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
 import { measureProcess, unknownProcess, type ProcessStats } from "../responses/process-stats.js";
-import { durationMsOf } from "../../rest/parameters.js";
+import { durationMsOf } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import {
   all,

@@ -7,8 +7,8 @@
 import { MasterError } from "../../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../../base/sorted.js";
 import type { ClusterState, DanglingShard } from "../../../state/model/model.js";
-import { LazyJson, lazyObject, type Member } from "../../rest/lazy-json.js";
-import { flagOf } from "../../rest/parameters.js";
+import { LazyJson, lazyObject, type Member } from "../../../rest/lazy-json.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   changeRoute,
   readRoute,

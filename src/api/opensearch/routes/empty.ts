@@ -2,8 +2,8 @@
  * Routes of OpenSearch features that masters do not have, such as snapshots and task queues.
  * Clients call them anyway, so the responses are empty.
  */
-import { RestError } from "../../rest/errors.js";
-import { noSuchIndex, selectionParameters } from "../requests/index-expressions.js";
+import { RestError } from "../../../rest/errors.js";
+import { noSuchIndex, selectionParameters } from "../../../rest/index-expressions.js";
 import { plainNames } from "../requests/index-selection.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import {

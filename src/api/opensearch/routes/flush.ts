@@ -3,10 +3,10 @@
  * such calls, so the routes only count the copies, and warn that they have no effect.
  */
 import { indexHealth } from "../../../state/health.js";
-import { invalidRequest } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { invalidRequest } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices, withoutClosed } from "../requests/index-selection.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   readRoute,
   type ApiRoute,

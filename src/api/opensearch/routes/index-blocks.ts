@@ -1,7 +1,7 @@
 /** `/{index}/_block`: blocks requests to indices. `PUT /{index}/_settings` removes the block. */
 import { MasterError } from "../../../base/errors.js";
-import { invalidRequest } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { invalidRequest } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { requireExplicitIndexNames, selectedIndices } from "../requests/index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";

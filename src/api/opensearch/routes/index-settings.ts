@@ -9,8 +9,8 @@ import {
   indexSettingsOf,
 } from "../../../state/settings/setting-values.js";
 import type { IndexRecord } from "../../../state/model/model.js";
-import { invalidRequest } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { invalidRequest } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
@@ -18,7 +18,7 @@ import {
   requireUnblocked,
   selectedIndices,
 } from "../requests/index-selection.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
 import { awaitFirstMoves } from "../requests/upcoming-moves.js";
 import {

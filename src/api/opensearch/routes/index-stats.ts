@@ -12,7 +12,7 @@ import {
   type IndexTotals,
   type ShardStatsByIndex,
 } from "../../rest/stats.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices, withoutClosed } from "../requests/index-selection.js";
 import {
   hasFields,
@@ -21,9 +21,9 @@ import {
   routingOf,
   activeCopiesByNode,
 } from "../responses/index-statistics.js";
-import { LazyJson, lazyObject, type Member, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Member, type Step } from "../../../rest/lazy-json.js";
 import { selectMetrics } from "../requests/metric-selection.js";
-import { choiceOf } from "../../rest/parameters.js";
+import { choiceOf } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import {
   count,

@@ -24,8 +24,8 @@ import {
 import { activeShardsWaitMaxMs } from "../../limits.js";
 import { aliasConflictOf, requireNewAliases } from "../requests/alias-checks.js";
 import { objectAt, requireKnown } from "../../rest/body.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
@@ -35,7 +35,7 @@ import {
   selectNamedIndices,
 } from "../requests/index-selection.js";
 import { requireValidMergedMapping } from "../requests/merged-mapping-checks.js";
-import { durationMsOf, type Query } from "../../rest/parameters.js";
+import { durationMsOf, type Query } from "../../../rest/parameters.js";
 import { requireSmallIndexParts } from "../requests/request-sizes.js";
 import {
   changeRoute,

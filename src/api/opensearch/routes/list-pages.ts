@@ -11,10 +11,10 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { illegalArgument, invalidNumber, parseError } from "../../rest/errors.js";
+import { illegalArgument, invalidNumber, parseError } from "../../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { LazyJson, chained, lazyObject } from "../../rest/lazy-json.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { LazyJson, chained, lazyObject } from "../../../rest/lazy-json.js";
+import { flagOf, type Query } from "../../../rest/parameters.js";
 import {
   PlainText,
   readRoute,

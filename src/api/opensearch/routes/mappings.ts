@@ -18,8 +18,8 @@ import {
 import { requireDefined, requireWithinLimits } from "../../../state/mappings/mapping-references.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
-import { RestError } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { RestError } from "../../../rest/errors.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
@@ -27,7 +27,7 @@ import {
   selectedIndices,
   writeIndexNameOf,
 } from "../requests/index-selection.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { mappingOf, mapperParsingError, withRestErrors } from "../requests/requested-mappings.js";
 import {
   changeRoute,

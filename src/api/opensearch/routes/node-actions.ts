@@ -6,11 +6,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
-import { invalidNumber, RestError } from "../../rest/errors.js";
+import { invalidNumber, RestError } from "../../../rest/errors.js";
 import { threadTimes } from "../responses/machine-stats.js";
 import { namedMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
-import { durationMsOf, type Query } from "../../rest/parameters.js";
+import { durationMsOf, type Query } from "../../../rest/parameters.js";
 import { PlainText, readRoute, type ApiRoute } from "../../rest/route.js";
 import {
   count,

@@ -8,7 +8,7 @@ import { isActive, type ShardRecord } from "../../../state/model/model.js";
 import { emptyStats, sumsByNode, type ShardStatsByIndex } from "../../rest/stats.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";
 import { joinedMembers } from "../responses/joined-properties.js";
-import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, type Member, type Step } from "../../../rest/lazy-json.js";
 import { measureMachine } from "../responses/machine-stats.js";
 import { selectMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes } from "../responses/node-list.js";

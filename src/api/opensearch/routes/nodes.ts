@@ -7,9 +7,9 @@ import { arch, release } from "node:os";
 import { getHeapSpaceStatistics } from "node:v8";
 
 import type { ClusterState } from "../../../state/model/model.js";
-import { httpBodyBytesMax } from "../../limits.js";
+import { httpBodyBytesMax } from "../../../rest/limits.js";
 import { joinedMembers } from "../responses/joined-properties.js";
-import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, type Member, type Step } from "../../../rest/lazy-json.js";
 import { distributionName } from "../responses/machine-stats.js";
 import { namesIn } from "../requests/metric-selection.js";
 import { featureMetrics, nodeFeatures } from "../responses/node-features.js";
@@ -20,7 +20,7 @@ import {
   versionOf,
   type ListedNode,
 } from "../responses/node-list.js";
-import { durationMsOf, type Query } from "../../rest/parameters.js";
+import { durationMsOf, type Query } from "../../../rest/parameters.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
 import {
   readRoute,

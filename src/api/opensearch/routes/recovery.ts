@@ -1,9 +1,9 @@
 /** `/_recovery`: running and completed recoveries of copies. */
 import type { RecoveredBytes } from "../../rest/stats.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { LazyJson, type Step } from "../../rest/lazy-json.js";
-import { flagOf } from "../../rest/parameters.js";
+import { LazyJson, type Step } from "../../../rest/lazy-json.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   bytesToCopy,
   copiedBytes,

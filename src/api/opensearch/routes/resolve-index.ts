@@ -3,15 +3,15 @@ import { globOf } from "../../../base/glob.js";
 import { filterSteps } from "../../../base/steps.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
-import { resolveNames } from "../dates/date-math.js";
+import { resolveNames } from "../../../rest/dated-names.js";
 import {
   isHidden,
   isVisibleTo,
   expandWildcardsOf,
   selectionParameters,
-} from "../requests/index-expressions.js";
+} from "../../../rest/index-expressions.js";
 import { isHiddenAlias } from "../requests/index-selection.js";
-import { LazyJson, lazyObject, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Step } from "../../../rest/lazy-json.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import { listOf, object, open, responseBody, text } from "../../rest/schema.js";
 import { missingIndex } from "../responses/shard-errors.js";

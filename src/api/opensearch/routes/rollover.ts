@@ -10,9 +10,9 @@ import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { isEnabled } from "../../../state/versions.js";
 import { providedNameKey } from "../../operations/indices.js";
-import { resolveNames } from "../dates/date-math.js";
+import { resolveNames } from "../../../rest/dated-names.js";
 import { indexTotals } from "../../rest/stats.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { rolloverBodyOf, type IndexAmounts } from "../requests/rollover-conditions.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import {

@@ -3,10 +3,10 @@ import { isJsonObject } from "../../../base/canonical-json.js";
 import { asInteger } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { indexHealth } from "../../../state/health.js";
-import { coordinationError } from "../../rest/errors.js";
+import { coordinationError } from "../../../rest/errors.js";
 import { indexTotals } from "../../rest/stats.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   readRoute,
   type ApiRoute,

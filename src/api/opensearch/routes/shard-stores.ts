@@ -9,11 +9,11 @@ import {
   type ShardRecord,
 } from "../../../state/model/model.js";
 import { addressOf } from "../../../state/nodes/node-attributes.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
-import { LazyJson, lazyObject, type Step } from "../../rest/lazy-json.js";
+import { LazyJson, lazyObject, type Step } from "../../../rest/lazy-json.js";
 import { attributesOf } from "../responses/node-list.js";
-import type { Query } from "../../rest/parameters.js";
+import type { Query } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { listOf, mapOf, object, open, responseBody } from "../../rest/schema.js";
 

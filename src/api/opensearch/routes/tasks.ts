@@ -1,9 +1,9 @@
 /** `/_tasks`: masters do not track requests as tasks, so all lists are empty. */
 import { MasterError } from "../../../base/errors.js";
-import { invalidNumber, invalidRequest, RestError } from "../../rest/errors.js";
+import { invalidNumber, invalidRequest, RestError } from "../../../rest/errors.js";
 import { namesIn } from "../requests/metric-selection.js";
 import { listedNodes } from "../responses/node-list.js";
-import { durationMsOf, type Query } from "../../rest/parameters.js";
+import { durationMsOf, type Query } from "../../../rest/parameters.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { mapOf, object, open, responseBody } from "../../rest/schema.js";
 

@@ -17,9 +17,9 @@ import {
   type TemplateKind,
 } from "../../../state/model/template.js";
 import { writeOptions } from "../../operations/indices.js";
-import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
-import { LazyJson, membersInSteps } from "../../rest/lazy-json.js";
-import { flagOf } from "../../rest/parameters.js";
+import { illegalArgument, invalidRequest, RestError } from "../../../rest/errors.js";
+import { LazyJson, membersInSteps } from "../../../rest/lazy-json.js";
+import { flagOf } from "../../../rest/parameters.js";
 import {
   changeRoute,
   readRoute,

@@ -1,6 +1,6 @@
 /** `/_undelete`: lists and restores deleted indices. OpenSearch does not have these routes. */
 import { deletedIndices } from "../../operations/deleted-indices.js";
-import { flagOf } from "../../rest/parameters.js";
+import { flagOf } from "../../../rest/parameters.js";
 import { changeRoute, readRoute, type ApiRoute } from "../../rest/route.js";
 import { all, count, flag, listOf, object, responseBody, text } from "../../rest/schema.js";
 

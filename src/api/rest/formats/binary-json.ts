@@ -3,10 +3,11 @@ import { isUtf8 } from "node:buffer";
 
 import { ExactNumber } from "../../../base/exact-number.js";
 import { longNumberText } from "../../../base/json-fault.js";
-import { bodyLevelsCountMax, bodyNumberLengthMax, httpBodyBytesMax } from "../../limits.js";
+import { bodyLevelsCountMax, bodyNumberLengthMax } from "../../limits.js";
+import { httpBodyBytesMax } from "../../../rest/limits.js";
 import { type Decimal, decimalOf, decimalText, floatText } from "./binary-numbers.js";
-import { bodyTooLarge, parseError } from "../errors.js";
-import { collectionOf, withoutRuns, type Piece } from "../lazy-json.js";
+import { bodyTooLarge, parseError } from "../../../rest/errors.js";
+import { collectionOf, withoutRuns, type Piece } from "../../../rest/lazy-json.js";
 
 export interface BinaryEncoding {
   readonly header: Uint8Array;

@@ -4,7 +4,7 @@
  * and, for short strings, its length.
  */
 import type { Steps } from "../../../base/steps.js";
-import { httpBodyBytesMax } from "../../limits.js";
+import { httpBodyBytesMax } from "../../../rest/limits.js";
 import { ByteReader, JsonWriter, type BinaryEncoding } from "./binary-json.js";
 import { magnitudeBytes } from "./binary-numbers.js";
 

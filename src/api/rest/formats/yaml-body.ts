@@ -22,7 +22,7 @@ import {
 import { faultText } from "../../../base/json-fault.js";
 import type { Steps } from "../../../base/steps.js";
 import { bodyLevelsCountMax, yamlBodyBytesMax } from "../../limits.js";
-import { parseError, type RestError } from "../errors.js";
+import { parseError, type RestError } from "../../../rest/errors.js";
 import { scalarToJson } from "./yaml-scalars.js";
 
 type CollectionToken = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;

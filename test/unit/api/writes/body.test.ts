@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { parse as parseYaml, stringify } from "yaml";
 
 import { runToEnd } from "../../../../src/base/steps.js";
-import { RestError } from "../../../../src/api/rest/errors.js";
+import { RestError } from "../../../../src/rest/errors.js";
 import { bodySteps } from "../../../../src/api/rest/body.js";
 import { encodedWhole } from "../../../../src/api/rest/response-format.js";
 

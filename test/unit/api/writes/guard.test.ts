@@ -6,12 +6,8 @@ import { request, type IncomingHttpHeaders } from "node:http";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { Admission } from "../../../../src/api/admission.js";
-import {
-  defaultHttpAccess,
-  isFromThisHost,
-  isOwnPage,
-  type HttpAccessOptions,
-} from "../../../../src/api/http/access.js";
+import { defaultHttpAccess, type HttpAccessOptions } from "../../../../src/api/http/access.js";
+import { isFromThisHost, isOwnPage } from "../../../../src/rest/origins.js";
 import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, allowsChanges } from "../../../support/api/http-permissions.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";

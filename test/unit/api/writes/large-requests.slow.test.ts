@@ -1,11 +1,8 @@
 /** Large requests and responses are handled in slices, or rejected by their size first. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 
-import {
-  errorTextLengthMax,
-  settingGroupsCountMax,
-  templateListCountMax,
-} from "../../../../src/api/limits.js";
+import { settingGroupsCountMax, templateListCountMax } from "../../../../src/api/limits.js";
+import { errorTextLengthMax } from "../../../../src/rest/limits.js";
 import { limits } from "../../../../src/state/limits.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";
 

@@ -5,7 +5,7 @@ import { json } from "node:stream/consumers";
 import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { httpBodyBytesMax } from "../../../../src/api/limits.js";
+import { httpBodyBytesMax } from "../../../../src/rest/limits.js";
 import { itemsOf } from "../../../../src/state/encoding/items.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";
 

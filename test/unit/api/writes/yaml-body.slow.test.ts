@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { Document, isCollection, isNode, isPair, parseDocument, visit } from "yaml";
 
-import { RestError } from "../../../../src/api/rest/errors.js";
+import { RestError } from "../../../../src/rest/errors.js";
 import { yamlToJson } from "../../../../src/api/rest/formats/yaml-body.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { runToEnd } from "../../../../src/base/steps.js";

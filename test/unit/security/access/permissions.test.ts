@@ -8,7 +8,7 @@ import { isAllowed, leastRoleFor } from "../../../../src/security/access/callers
 import type { Permission } from "../../../../src/security/access/callers.js";
 import { Admission } from "../../../../src/api/admission.js";
 import { checkPermissions, defaultHttpAccess } from "../../../../src/api/http/access.js";
-import { respondToErrors } from "../../../../src/api/rest/errors.js";
+import { respondToErrors } from "../../../../src/api/rest/error-responses.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { httpPermissions, allowsChanges } from "../../../support/api/http-permissions.js";

@@ -1,6 +1,6 @@
 /** Prints a time with a Java date pattern. Weeks follow ISO 8601, as in OpenSearch. */
-import type { PatternPart } from "../../../state/mappings/date-patterns.js";
-import { parseError } from "../../rest/errors.js";
+import type { PatternPart } from "./date-patterns.js";
+import { DateError } from "./date-error.js";
 import { dayMs, remainder, startOfDayMs, type ZonedTime } from "./zoned-time.js";
 
 /** Numeric fields by their letter. The argument is a local time. */
@@ -44,7 +44,7 @@ export function fieldValue(letter: string, local: Date): number | undefined {
   return fields[fieldOf(letter)]?.(local);
 }
 
-/** @throws RestError `parse_exception` for words other than the names of months and weekdays. */
+/** @throws DateError for words other than the names of months and weekdays. */
 export function printDate(time: ZonedTime, parts: readonly PatternPart[]): string {
   const texts = parts.map((part) => {
     if (part.kind === "field") return fieldText(time, part.letter, part.count);
@@ -64,7 +64,7 @@ function fieldText({ local, offsetMs }: ZonedTime, letter: string, count: number
     const name = nameOf(letter, local);
     if (name !== undefined && count < 5) return count === 4 ? name : name.slice(0, 3);
     const text = `date format [${letter.repeat(count)}] is not supported; use a format such as [yyyy.MM.dd]`;
-    throw parseError(text);
+    throw new DateError(text);
   }
   return numberText(value, count, "yuY".includes(letter));
 }

@@ -1,7 +1,7 @@
 /** Handles fastify's client errors: data that is not valid HTTP, too large headers and timeouts. */
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import { errorBody } from "../rest/errors.js";
+import { errorBody } from "./errors.js";
 
 /** A socket with its response in progress. The types of Node.js do not declare this property. */
 interface WithResponse {

@@ -3,11 +3,11 @@
  * them. Large objects and arrays are {@link LazyJson}. Everything else is small enough to be
  * written in one step.
  */
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isCollection, isLongerThan, keysOf } from "../../base/large-json.js";
-import type { Steps } from "../../base/steps.js";
-import { capitalized, unicodeEscape } from "../../base/text.js";
-import { wholeValueLengthMax } from "../limits.js";
+import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
+import { isCollection, isLongerThan, keysOf } from "../base/large-json.js";
+import type { Steps } from "../base/steps.js";
+import { capitalized, unicodeEscape } from "../base/text.js";
+import { wholeValueLengthMax } from "./limits.js";
 
 /** A property of an object, or an item of an array. For an item, `name` is ignored. */
 export type Member = readonly [name: string, value: unknown];

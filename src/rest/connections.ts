@@ -2,8 +2,8 @@
 import type { Server } from "node:http";
 import type { DropArgument } from "node:net";
 
-import { HostLimit } from "../../net/protocol/bounded-listener.js";
-import type { Gate, IncomingSecurity } from "../../net/protocol/security.js";
+import { HostLimit } from "../net/protocol/bounded-listener.js";
+import type { Gate, IncomingSecurity } from "../net/protocol/security.js";
 
 /** Closes a new connection, without reading from it, if its host has too many open ones. */
 export function limitConnectionsPerHost(

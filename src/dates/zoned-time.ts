@@ -1,5 +1,5 @@
 /** Calendar arithmetic in a time zone, with the rules of Java's `ZonedDateTime`. */
-import { MasterError } from "../../../base/errors.js";
+import { MasterError } from "../base/errors.js";
 import type { TimeZone } from "./time-zones.js";
 
 export type DateUnit = "y" | "M" | "w" | "d" | "h" | "m" | "s";

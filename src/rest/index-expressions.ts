@@ -2,11 +2,11 @@
  * Resolves an index expression: a list of names, aliases, patterns with `*`, `_all`, and exclusions
  * that begin with `-`. Masters and data nodes use it.
  */
-import { MasterError } from "../../../base/errors.js";
-import { globOf } from "../../../base/glob.js";
-import { indexPatternsMax } from "../../limits.js";
-import { invalidRequest, RestError } from "../../rest/errors.js";
-import { flagOf, type Query } from "../../rest/parameters.js";
+import { MasterError } from "../base/errors.js";
+import { globOf } from "../base/glob.js";
+import { indexPatternsMax } from "./limits.js";
+import { invalidRequest, RestError } from "./errors.js";
+import { flagOf, type Query } from "./parameters.js";
 
 export interface CatalogIndex {
   readonly state: "open" | "closed";

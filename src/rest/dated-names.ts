@@ -1,18 +1,19 @@
 /** Resolves date math in index names. For example, `<logs-{now/d-1d}>` is yesterday's index. */
-import { MasterError } from "../../../base/errors.js";
+import { MasterError } from "../base/errors.js";
 import {
   alternativesOf,
   dateFormatProblem,
   epochUnitsMs,
   patternOf,
-} from "../../../state/mappings/date-formats.js";
-import { type PatternPart, patternParts } from "../../../state/mappings/date-patterns.js";
-import { dateMathLengthMax } from "../../limits.js";
-import { parseDate } from "./date-parsing.js";
-import { printDate } from "./date-printing.js";
-import { parseError, type RestError } from "../../rest/errors.js";
-import { type TimeZone, timeZoneOf } from "./time-zones.js";
-import { type DateUnit, remainder, ZonedTime } from "./zoned-time.js";
+} from "../dates/date-formats.js";
+import { type PatternPart, patternParts } from "../dates/date-patterns.js";
+import { dateMathLengthMax } from "./limits.js";
+import { DateError } from "../dates/date-error.js";
+import { parseDate } from "../dates/date-parsing.js";
+import { printDate } from "../dates/date-printing.js";
+import { parseError, type RestError } from "./errors.js";
+import { type TimeZone, timeZoneOf } from "../dates/time-zones.js";
+import { type DateUnit, remainder, ZonedTime } from "../dates/zoned-time.js";
 
 const defaultFormat = "uuuu.MM.dd";
 /** OpenSearch reads the count of a step as a 32-bit integer. */
@@ -64,7 +65,7 @@ function resolveTemplate(template: string, nowMs: number): string {
         ? [ZonedTime.at(nowMs, zone), math.slice("now".length)]
         : fixedStartOf(math, format, zone);
       const time = afterSteps(start, steps, math);
-      return "parts" in format ? printDate(time, format.parts) : epochText(time, format.unitMs);
+      return "parts" in format ? dateText(time, format.parts) : epochText(time, format.unitMs);
     },
   );
 }
@@ -79,6 +80,14 @@ function formatOf(text: string): DateFormat {
   const name = alternativesOf(text)[0]?.trim() ?? "";
   const unitMs = epochUnitsMs.get(name);
   return unitMs === undefined ? { parts: patternParts(patternOf(name)) } : { unitMs };
+}
+
+function dateText(time: ZonedTime, parts: readonly PatternPart[]): string {
+  try {
+    return printDate(time, parts);
+  } catch (error) {
+    throw error instanceof DateError ? parseError(error.message) : error;
+  }
 }
 
 function epochText({ epochMs }: ZonedTime, unitMs: number): string {

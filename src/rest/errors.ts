@@ -1,13 +1,8 @@
-/** Converts errors into responses with the structure that OpenSearch clients read. */
-import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+/** Errors with the structure that OpenSearch clients read. */
+import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 
-import { isJsonObject } from "../../base/canonical-json.js";
-import { errorTable, errorText, MasterError } from "../../base/errors.js";
-import type { Logger } from "../../base/log.js";
-import { crashIfAssertion } from "../failed-assertion.js";
-import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "../limits.js";
-import { internalErrorText } from "../request-origin.js";
-import { errorForClient } from "../retirement.js";
+import { isJsonObject } from "../base/canonical-json.js";
+import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "./limits.js";
 
 /**
  * An error that only the REST API returns. Errors that the gRPC API also returns are
@@ -28,7 +23,7 @@ export class RestError extends Error {
   }
 }
 
-interface ErrorText {
+export interface ErrorText {
   readonly type: string;
   readonly reason: string;
 }
@@ -38,7 +33,7 @@ export interface ErrorCause extends ErrorText {
   readonly caused_by?: ErrorCause;
 }
 
-interface Details {
+export interface Details {
   readonly [name: string]: unknown;
   readonly caused_by?: ErrorCause;
   /** The innermost cause. If absent, the response lists the error itself as its root cause. */
@@ -98,33 +93,6 @@ export function errorBody(status: number, error: ErrorText, details: Details = {
   };
 }
 
-/** If the code is `internal`, the reason is hidden from the client and appears only in the log. */
-function masterErrorBody(error: MasterError, requestId: string): ErrorBody {
-  const { http, type } = errorTable[error.code];
-  if (error.code === "internal") {
-    return errorBody(http, { type, reason: internalErrorText(requestId) });
-  }
-  const { index, indexUuid } = error.details;
-  const details = {
-    ...(index === undefined ? {} : { index }),
-    ...(indexUuid === undefined ? {} : { index_uuid: indexUuid }),
-  };
-  return errorBody(http, { type, reason: error.message }, details);
-}
-
-export function respondToErrors(app: FastifyInstance, log: Logger): void {
-  app.setErrorHandler((thrown, request, reply) => {
-    const body = shortened(bodyOf(thrown, request, log));
-    reply.code(body.status);
-    const { error_trace: trace } = request.query as Readonly<Record<string, string | undefined>>;
-    const isTraced = trace === "" || trace === "true";
-    const { error } = body;
-    return reply.send(
-      isTraced && typeof error !== "string" ? { ...body, error: withTrace(error) } : body,
-    );
-  });
-}
-
 /** An error can repeat a name or a list of the request several times. */
 export function shortened<Value>(value: Value): Value;
 export function shortened(value: unknown): unknown {
@@ -138,44 +106,6 @@ export function shortened(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, shortened(one)]));
 }
 
-function bodyOf(
-  thrown: unknown,
-  request: FastifyRequest,
-  log: Logger,
-): ErrorBody | { readonly error: string; readonly status: number } {
-  if (thrown instanceof RestError) {
-    const { statusCode: status, type, message: reason, details } = thrown;
-    return type === "" ? { error: reason, status } : errorBody(status, { type, reason }, details);
-  }
-  const status = statusOf(thrown);
-  if (status === 413) return bodyOf(bodyTooLarge(), request, log);
-  if (status !== undefined && status < 500) {
-    const reason = errorText(thrown);
-    return errorBody(status, { type: "parse_exception", reason });
-  }
-  crashIfAssertion(thrown);
-  const error = errorForClient(thrown);
-  if (error.code === "internal" || error.code === "corrupt") {
-    const fields = { event: "http-request-failed", path: request.url, requestId: request.id };
-    log.error({ ...fields, error: thrown }, "HTTP request failed: internal error");
-  }
-  return masterErrorBody(error, request.id);
-}
-
-/**
- * Adds `stack_trace` to an error and its causes, for clients that set `error_trace`. The trace has
- * only the type and the reason, because function names change with each release.
- */
-function withTrace(error: ErrorText & Pick<Details, "root_cause" | "caused_by">): object {
-  const { root_cause: roots, caused_by: cause, type, reason } = error;
-  return {
-    ...error,
-    ...(roots && { root_cause: roots.map((root) => withTrace(root)) }),
-    ...(cause && { caused_by: withTrace(cause) }),
-    stack_trace: `${type}: ${reason}`,
-  };
-}
-
 /** Responds to a request that fails before routing. */
 export function respondToMalformed(
   { message: error, statusCode: status = 400 }: FastifyError,
@@ -183,13 +113,4 @@ export function respondToMalformed(
   reply: FastifyReply,
 ): void {
   reply.code(status).send({ error, status });
-}
-
-/** Returns the status that fastify assigned to a malformed request. */
-function statusOf(thrown: unknown): number | undefined {
-  if (thrown instanceof MasterError || typeof thrown !== "object" || thrown === null) {
-    return undefined;
-  }
-  const status: unknown = "statusCode" in thrown ? thrown.statusCode : undefined;
-  return typeof status === "number" && status >= 400 ? status : undefined;
 }

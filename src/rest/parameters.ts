@@ -1,8 +1,8 @@
 /** Describes and parses query parameters in the syntax of OpenSearch. */
-import { editDistance } from "../../base/edit-distance.js";
-import { MasterError } from "../../base/errors.js";
+import { editDistance } from "../base/edit-distance.js";
+import { MasterError } from "../base/errors.js";
 import { invalidNumber, RestError } from "./errors.js";
-import { timeUnits } from "./human.js";
+import { timeUnits } from "./units.js";
 
 /** Parameters of a request. If one is repeated, the last value counts. */
 export type Query = Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 /** Query parameter `filter_path`: selects fields of a response, as in OpenSearch. */
-import { isJsonObject } from "../../base/canonical-json.js";
-import { MasterError } from "../../base/errors.js";
-import { globOf } from "../../base/glob.js";
-import { objectOf } from "../../base/large-json.js";
-import { filterPathLengthMax } from "../limits.js";
+import { isJsonObject } from "../base/canonical-json.js";
+import { MasterError } from "../base/errors.js";
+import { globOf } from "../base/glob.js";
+import { objectOf } from "../base/large-json.js";
+import { filterPathLengthMax } from "./limits.js";
 import { chained, withoutRuns, LazyJson, type Member } from "./lazy-json.js";
 import type { Query } from "./parameters.js";
 

@@ -1,5 +1,5 @@
 /** Finds time zones by the IDs that Java accepts. The rules of regions come from Node.js. */
-import { MasterError } from "../../../base/errors.js";
+import { MasterError } from "../base/errors.js";
 
 /** Returns the time in milliseconds by which local time is ahead of UTC at an instant. */
 export type TimeZone = (instantMs: number) => number;

@@ -1,5 +1,5 @@
 /** Reads a date that is written in a numeric Java pattern. */
-import type { PatternPart } from "../../../state/mappings/date-patterns.js";
+import type { PatternPart } from "./date-patterns.js";
 import { dayOfWeek, fieldOf, fieldValue } from "./date-printing.js";
 import { offsetMsOf } from "./time-zones.js";
 import { dayMs, startOfDayMs } from "./zoned-time.js";
