@@ -83,8 +83,42 @@ export interface ShardStore {
   findRequests(requestIds: readonly string[]): Promise<readonly LogRecord[]>;
   /** The engine defines the format of queries and results. It throws for an invalid query. */
   search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array>;
+  /** Disk format of these files. Default: 1. */
+  readonly format?: number;
+  /** Defined while {@link convert} runs. */
+  readonly conversion?: Conversion | undefined;
+  /**
+   * Converts the files to {@link Engine.formatMax}, while all other calls continue. Once `format`
+   * has changed, the change is durable. It rejects if the disk lacks space or the store is closed.
+   * Unless it reports damage, the store then keeps working, and a later call tries again.
+   */
+  convert?(): Promise<void>;
+  /** Returns what the mapping of the index lacks for the documents in this store. */
+  newFields?(): Promise<readonly NewField[]>;
   /** Lets running calls finish. */
   close(): Promise<void>;
+}
+
+export interface Conversion {
+  /** Number of the documents that are converted so far. */
+  readonly documentsCount: number;
+}
+
+/** An addition to a mapping, which an engine has derived from a document. */
+export interface NewField {
+  /** The full name, with dots. */
+  readonly name: string;
+  /** The guessed mapping of the field as JSON, such as `{"type":"long"}`, without `properties`. */
+  readonly mappingJson: string;
+  /** True if the field has a value that does not fit this mapping. It can be known already. */
+  readonly isMixed: boolean;
+}
+
+export interface StoreContext {
+  /** Returns the index of the copy. Its name can change. */
+  readonly index: () => IndexIdentity;
+  /** Disk format for a new store. An existing store keeps its format. */
+  readonly format: number;
 }
 
 export interface IndexIdentity {
@@ -100,7 +134,7 @@ export interface Proposal {
 }
 
 export type Prepared =
-  | { readonly kind: "body"; readonly body: Uint8Array }
+  | { readonly kind: "body"; readonly body: Uint8Array; readonly newFields?: readonly NewField[] }
   /** A partial update would change nothing. */
   | { readonly kind: "unchanged" }
   | { readonly kind: "invalid"; readonly type: string; readonly reason: string };
@@ -115,13 +149,15 @@ export type Prepare = (proposal: Proposal) => Prepared;
 export type OnDamage = (error: DamagedStoreError) => void;
 
 export interface Engine {
-  /** Name and format version, such as `sqlite-1`. Only nodes of the same kind share shards. */
+  /** A name such as `sqlite-1`. Only nodes of the same kind share shards. */
   readonly kind: string;
+  /** The newest disk format that the engine can create and convert to. Default: 1. */
+  readonly formatMax?: number;
   /**
    * Opens the store in an existing folder, or creates it durably if the folder is empty. The
    * library deletes a store by removing its folder.
    */
-  open(folder: string, onDamage?: OnDamage): Promise<ShardStore>;
+  open(folder: string, onDamage?: OnDamage, context?: StoreContext): Promise<ShardStore>;
   /**
    * Called for each batch of writes, which fails if this takes more than 30 s. If omitted, a body
    * is the source, and updates replace it.
