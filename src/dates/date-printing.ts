@@ -31,16 +31,18 @@ const fields: Readonly<Record<string, (local: Date) => number>> = {
 };
 const letterSynonyms: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e" };
 
-const months = `January February March April May June July August September October November
+export const months: readonly string[] =
+  `January February March April May June July August September October November
   December`.split(/\s+/);
-const weekdays = "Monday Tuesday Wednesday Thursday Friday Saturday Sunday".split(" ");
+export const weekdays: readonly string[] =
+  "Monday Tuesday Wednesday Thursday Friday Saturday Sunday".split(" ");
 
 export function fieldOf(letter: string): string {
   return letterSynonyms[letter] ?? letter;
 }
 
 /** Returns undefined if the letter is not a number. */
-export function fieldValue(letter: string, local: Date): number | undefined {
+function fieldValue(letter: string, local: Date): number | undefined {
   return fields[fieldOf(letter)]?.(local);
 }
 
@@ -91,7 +93,7 @@ function offsetText(offsetMs: number, count: number, isZeroLetter: boolean): str
 }
 
 /** Monday is 1. */
-export function dayOfWeek(local: Date): number {
+function dayOfWeek(local: Date): number {
   return local.getUTCDay() || 7;
 }
 

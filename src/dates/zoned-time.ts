@@ -8,7 +8,7 @@ export const dayMs = 86_400_000;
 /** Units with a fixed length. Daylight saving time does not affect them. */
 const unitMs = { h: 3_600_000, m: 60_000, s: 1_000 } as const;
 /** About 270,000 years. This is below the limit of `Date`, so that starts of years stay within it. */
-const dateMsMax = 8.5e15;
+export const dateMsMax = 8.5e15;
 
 /** All methods throw a MasterError if the result is out of range. */
 export class ZonedTime {
@@ -81,6 +81,11 @@ export class ZonedTime {
     const onDate = this.#withLocal(dateMs + remainder(localMs, dayMs));
     const movedMs = onDate.local.getTime();
     return onDate.#withLocal(movedMs - remainder(movedMs, dayMs));
+  }
+
+  /** Returns the last millisecond of the unit. */
+  roundedUp(unit: DateUnit): ZonedTime {
+    return ZonedTime.at(this.roundedDown(unit).plus(1, unit).epochMs - 1, this.#zone);
   }
 
   /** Keeps the offset if the local time occurs twice. */

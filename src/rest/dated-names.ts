@@ -9,15 +9,17 @@ import {
 import { type PatternPart, patternParts } from "../dates/date-patterns.js";
 import { dateMathLengthMax } from "./limits.js";
 import { DateError } from "../dates/date-error.js";
-import { parseDate } from "../dates/date-parsing.js";
+import { afterSteps, stepsOf } from "../dates/date-math.js";
+import { offset, readDate } from "../dates/date-readers.js";
+import { patternReader } from "../dates/pattern-reader.js";
 import { printDate } from "../dates/date-printing.js";
 import { parseError, type RestError } from "./errors.js";
 import { type TimeZone, timeZoneOf } from "../dates/time-zones.js";
-import { type DateUnit, remainder, ZonedTime } from "../dates/zoned-time.js";
+import { remainder, ZonedTime } from "../dates/zoned-time.js";
 
 const defaultFormat = "uuuu.MM.dd";
-/** OpenSearch reads the count of a step as a 32-bit integer. */
-const stepCountMax = 2 ** 31 - 1;
+/** In a name, each pattern letter for an offset accepts all forms. */
+const anyOffset = offset(/Z|([-+]\d\d(?::?\d\d){0,2})/y);
 
 /**
  * Resolves the names in a list that have the form `<...>`. As in OpenSearch, exclusions cannot
@@ -61,10 +63,12 @@ function resolveTemplate(template: string, nowMs: number): string {
       const [formatText = "", ...zoneId] = formatAndZone.split("|");
       const zone = timeZoneOf(zoneId.join("|") || "UTC");
       const format = formatOf(formatText);
-      const [start, steps] = math.startsWith("now")
+      const [start, stepsText] = math.startsWith("now")
         ? [ZonedTime.at(nowMs, zone), math.slice("now".length)]
         : fixedStartOf(math, format, zone);
-      const time = afterSteps(start, steps, math);
+      const steps = stepsOf(stepsText);
+      if (steps === undefined) throw invalidMath(math);
+      const time = afterSteps(start, steps, "down");
       return "parts" in format ? dateText(time, format.parts) : epochText(time, format.unitMs);
     },
   );
@@ -110,24 +114,11 @@ function timeOf(text: string, format: DateFormat, zone: TimeZone): ZonedTime | u
   if ("unitMs" in format) {
     return /^-?\d+$/.test(text) ? ZonedTime.at(Number(text) * format.unitMs, zone) : undefined;
   }
-  const date = text === "" ? undefined : parseDate(text, format.parts);
+  const reader = patternReader(format.parts, anyOffset);
+  const date = reader === undefined ? undefined : readDate(text, reader, "down");
   if (date === undefined) return undefined;
   if (date.offsetMs === undefined) return ZonedTime.atLocal(date.localMs, zone);
   return ZonedTime.at(date.localMs - date.offsetMs, zone);
-}
-
-/** Applies steps such as `-1d` (subtract a day) and `/M` (round down to the month) in order. */
-function afterSteps(start: ZonedTime, steps: string, math: string): ZonedTime {
-  let time = start;
-  for (const [, sign, digits, letter] of steps.matchAll(/([-+/])(\d+)?([yMwdhHms])|./gs)) {
-    const count = Number(digits ?? 1);
-    if (letter === undefined || count > stepCountMax || (sign === "/" && count !== 1)) {
-      throw invalidMath(math);
-    }
-    const unit = (letter === "H" ? "h" : letter) as DateUnit;
-    time = sign === "/" ? time.roundedDown(unit) : time.plus(sign === "-" ? -count : count, unit);
-  }
-  return time;
 }
 
 function invalidMath(math: string, details: RestError["details"] = {}): RestError {

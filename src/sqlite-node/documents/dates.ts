@@ -1,4 +1,16 @@
-/** Parses dates in the common formats of OpenSearch's mappings. */
+/** The date formats of disk format 1. The accepted texts and their results must never change. */
+import { field } from "../../dates/date-fields.js";
+import {
+  digits,
+  either,
+  fraction,
+  offset,
+  optional,
+  readDate,
+  type Reader,
+  sequence,
+  sequenceOf,
+} from "../../dates/date-readers.js";
 
 export const defaultDateFormat = "strict_date_optional_time||epoch_millis";
 
@@ -7,10 +19,24 @@ export type Rounding = "down" | "up";
 
 type Parser = (text: string, rounding: Rounding) => number | undefined;
 
-const zone = String.raw`(?<zone>Z|[+-]\d\d(?::?\d\d)?)`;
-const seconds = String.raw`(?::(?<ss>\d\d)(?:[.,](?<SSS>\d{1,9}))?)?`;
-const time = String.raw`(?:T(?:(?<HH>\d\d)(?::(?<mm>\d\d)${seconds})?${zone}?)?)?`;
-const iso = String.raw`(?<yyyy>-?\d{4})(?:-(?<MM>\d\d)(?:-(?<dd>\d\d)${time})?)?`;
+const readers = {
+  yyyy: digits(field.year, 4),
+  MM: digits(field.month, 2),
+  dd: digits(field.day, 2),
+  HH: digits(field.hour, 2),
+  mm: digits(field.minute, 2),
+  ss: digits(field.second, 2),
+  SSS: fraction(3),
+  XXX: offset(/Z|([-+]\d\d(?::?\d\d)?)/y),
+};
+const hoursOffset = offset(/([-+]\d\d)/y);
+
+const { yyyy, MM, dd, HH, mm, ss, XXX } = readers;
+// The second form reads `-0000`.
+const signedYear = either(digits(field.year, 4, 4, { sign: "minus" }), sequence("-", yyyy));
+const seconds = optional(":", ss, optional(either(sequence("."), sequence(",")), fraction(1, 9)));
+const time = optional("T", optional(HH, optional(":", mm, seconds), optional(XXX)));
+const iso = sequence(signedYear, optional("-", MM, optional("-", dd, time)));
 
 const parsers = new Map<string, Parser | undefined>([
   ["epoch_millis", epochParser(1)],
@@ -59,35 +85,18 @@ function patternParser(pattern: string): Parser | undefined {
   const names = parts.filter((part) => /^\w/.test(part));
   if (parts.join("") !== pattern || !names.includes("yyyy")) return undefined;
   if (new Set(names).size < names.length) return undefined;
-  const expressions = parts.map((part) => {
-    if (part === "XXX") return zone;
-    return names.includes(part) ? `(?<${part}>\\d{${part.length}})` : `[${part[1] ?? part}]`;
-  });
-  return calendarParser(expressions.join(""));
+  const parserWith = (table: Readonly<Record<string, Reader>>): Parser =>
+    calendarParser(sequenceOf(parts.map((part) => table[part] ?? part[1] ?? part)));
+  const parser = parserWith(readers);
+  if (!names.includes("XXX")) return parser;
+  // Digits after the hours of an offset can belong to the next part.
+  const fallback = parserWith({ ...readers, XXX: hoursOffset });
+  return (text, rounding) => parser(text, rounding) ?? fallback(text, rounding);
 }
 
-function calendarParser(expression: string): Parser {
-  const whole = new RegExp(`^${expression}$`);
+function calendarParser(reader: Reader): Parser {
   return (text, rounding) => {
-    const parts = whole.exec(text)?.groups;
-    if (parts === undefined) return undefined;
-    const part = (name: string, last: number): number =>
-      Number(parts[name] ?? (rounding === "up" ? last : 0));
-    const [month, day] = [Number(parts["MM"] ?? 1) - 1, Number(parts["dd"] ?? 1)];
-    const [hour, minute, second] = [part("HH", 23), part("mm", 59), part("ss", 59)];
-    const fraction = parts["SSS"]?.padEnd(3, "0").slice(0, 3) ?? part("SSS", 999);
-    const date = new Date(0);
-    date.setUTCFullYear(Number(parts["yyyy"]), month, day);
-    if (date.getUTCMonth() !== month || hour > 23 || minute > 59 || second > 59) return undefined;
-    const offsetMs = zoneOffsetMs(parts["zone"] ?? "Z");
-    if (offsetMs === undefined) return undefined;
-    return date.setUTCHours(hour, minute, second, Number(fraction)) - offsetMs;
+    const date = readDate(text, reader, rounding);
+    return date === undefined ? undefined : date.localMs - (date.offsetMs ?? 0);
   };
-}
-
-function zoneOffsetMs(text: string): number | undefined {
-  const [, sign, hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(text) ?? [];
-  const offsetMinutes = Number(hours) * 60 + Number(minutes);
-  if (Number(minutes) > 59 || offsetMinutes > 18 * 60) return undefined;
-  return (sign === "-" ? -offsetMinutes : offsetMinutes) * 60_000;
 }
