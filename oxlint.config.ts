@@ -10,6 +10,7 @@ const pure = [
   "src/dates/date-{formats,patterns}.ts",
   "src/state/**/*.ts",
   "src/raft/**/*.ts",
+  "src/search/words/**/*.ts",
   "src/placement/**/*.ts",
   "src/data-nodes/health/liveness.ts",
   "src/data-nodes/requests/keep-or-delete.ts",

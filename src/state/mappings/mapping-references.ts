@@ -16,9 +16,9 @@ const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", Readonl
     words(`arabic armenian basque bengali brazilian bulgarian catalan chinese cjk classic czech
     danish default default_search dutch english estonian fingerprint finnish french galician german
     greek hindi hungarian icu_analyzer indonesian irish italian jieba keyword kuromoji latvian
-    lithuanian multilingual nori norwegian pattern persian polish portuguese romanian russian search
-    simple smartcn snowball sorani spanish standard stop swedish thai turkish ukrainian
-    whitespace`),
+    lithuanian multilingual nori norwegian pattern persian polish portuguese quidditch_0_6 romanian
+    russian search simple smartcn snowball sorani spanish standard stop swedish thai turkish
+    ukrainian whitespace`),
   ),
   normalizer: new Set(["default", "lowercase"]),
   similarity: new Set(["BM25", "boolean", "default"]),
