@@ -51,6 +51,9 @@ export class MemoryGuard {
       const percent = isRoutine(command, addedBytes) ? routineMemoryPercent : 100;
       const purge = this.#purgeFor(known, percent);
       if (purge !== undefined) {
+        // A field stays searchable outside the mapping, so it does not justify a purge.
+        if (command.kind === "index.guess")
+          throw new MasterError("limit_exceeded", `the cluster state cannot grow; ${remedy}`);
         // A purge cannot be undone, so a command that fails anyway must not cause one.
         this.#requireSuccess(command);
         await propose(purge);

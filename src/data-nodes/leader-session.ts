@@ -38,6 +38,7 @@ import { ReplicaExpander } from "./allocation/replica-expander.js";
 import { fits } from "./requests/keep-or-delete.js";
 import { ShardEvents } from "./requests/shard-events.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
+import { FormatSwitcher } from "./format-switcher.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -56,6 +57,7 @@ export class LeaderSession {
   readonly #statusProposer: NodeStatusProposer;
   readonly #checks: NodeChecks;
   readonly #expander: ReplicaExpander;
+  readonly #switcher: FormatSwitcher;
   readonly #roster: NodeRoster;
   readonly #newIndexPlacer: NewIndexPlacer;
   #watch: Subscription | undefined;
@@ -111,6 +113,7 @@ export class LeaderSession {
     });
     this.#prober = new Prober(this.shared, this.#checks);
     this.#extraProbes = new ExtraProbes(this.shared);
+    this.#switcher = new FormatSwitcher(this.shared);
     this.#roster = new NodeRoster(this.shared);
   }
 
@@ -170,6 +173,7 @@ export class LeaderSession {
       connectionProblems: tracker.connectionProblems,
       workload: this.shared.workloads.node(nodeId),
       unopenedCount: tracker.unopenedCount(nowMs),
+      unconverted: tracker.unconverted,
     };
   }
 
@@ -293,6 +297,7 @@ export class LeaderSession {
     }
     this.#extraProbes.tick(nowMs);
     this.#expander.run(nowMs);
+    this.#switcher.tick(nowMs);
     this.#checks.tick(nowMs);
     if (this.shared.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#shardRequestDriver.tick(nowMs);
@@ -355,6 +360,7 @@ export class LeaderSession {
       this.#shardRequestDriver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
       this.#expander.note(change, delta.after.version);
+      this.#switcher.note(change);
       this.#checks.noteChange(change);
       this.shared.workloads.noteChange(change);
     }

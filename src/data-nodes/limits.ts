@@ -7,6 +7,11 @@
 import { assert } from "../base/assert.js";
 
 export const limits = {
+  /** Pause between the checks of an index in disk format 1, and between the reports for them. */
+  formatCheckMs: 1_000,
+  /** Shards whose formats one tick checks, and the switches that can be proposed at a time. */
+  formatChecksCountMax: 2_000,
+  formatSwitchesCountMax: 16,
   tickMs: 100,
   /** Time for which changes of indices are batched, unless the allocator is idle. */
   indexIterationGapMs: 20,

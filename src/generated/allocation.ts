@@ -2,6 +2,8 @@ import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
+import type { AddGuessedFieldsRequest as _quidditch_master_AddGuessedFieldsRequest, AddGuessedFieldsRequest__Output as _quidditch_master_AddGuessedFieldsRequest__Output } from './quidditch/master/AddGuessedFieldsRequest.js';
+import type { AddGuessedFieldsResponse as _quidditch_master_AddGuessedFieldsResponse, AddGuessedFieldsResponse__Output as _quidditch_master_AddGuessedFieldsResponse__Output } from './quidditch/master/AddGuessedFieldsResponse.js';
 import type { AdoptAllIndicesRequest as _quidditch_master_AdoptAllIndicesRequest, AdoptAllIndicesRequest__Output as _quidditch_master_AdoptAllIndicesRequest__Output } from './quidditch/master/AdoptAllIndicesRequest.js';
 import type { AdoptAllIndicesResponse as _quidditch_master_AdoptAllIndicesResponse, AdoptAllIndicesResponse__Output as _quidditch_master_AdoptAllIndicesResponse__Output } from './quidditch/master/AdoptAllIndicesResponse.js';
 import type { AdoptIndexRequest as _quidditch_master_AdoptIndexRequest, AdoptIndexRequest__Output as _quidditch_master_AdoptIndexRequest__Output } from './quidditch/master/AdoptIndexRequest.js';
@@ -31,6 +33,7 @@ import type { ClusterStateChange as _quidditch_master_ClusterStateChange, Cluste
 import type { ClusterStateEvent as _quidditch_master_ClusterStateEvent, ClusterStateEvent__Output as _quidditch_master_ClusterStateEvent__Output } from './quidditch/master/ClusterStateEvent.js';
 import type { ClusterStateResponse as _quidditch_master_ClusterStateResponse, ClusterStateResponse__Output as _quidditch_master_ClusterStateResponse__Output } from './quidditch/master/ClusterStateResponse.js';
 import type { CompressionSettings as _quidditch_master_CompressionSettings, CompressionSettings__Output as _quidditch_master_CompressionSettings__Output } from './quidditch/master/CompressionSettings.js';
+import type { CopyConversion as _quidditch_master_CopyConversion, CopyConversion__Output as _quidditch_master_CopyConversion__Output } from './quidditch/master/CopyConversion.js';
 import type { CopyExplanation as _quidditch_master_CopyExplanation, CopyExplanation__Output as _quidditch_master_CopyExplanation__Output } from './quidditch/master/CopyExplanation.js';
 import type { CreateIndexRequest as _quidditch_master_CreateIndexRequest, CreateIndexRequest__Output as _quidditch_master_CreateIndexRequest__Output } from './quidditch/master/CreateIndexRequest.js';
 import type { CreateIndexResponse as _quidditch_master_CreateIndexResponse, CreateIndexResponse__Output as _quidditch_master_CreateIndexResponse__Output } from './quidditch/master/CreateIndexResponse.js';
@@ -53,6 +56,7 @@ import type { GetClusterSettingsRequest as _quidditch_master_GetClusterSettingsR
 import type { GetClusterSettingsResponse as _quidditch_master_GetClusterSettingsResponse, GetClusterSettingsResponse__Output as _quidditch_master_GetClusterSettingsResponse__Output } from './quidditch/master/GetClusterSettingsResponse.js';
 import type { GetClusterStateRequest as _quidditch_master_GetClusterStateRequest, GetClusterStateRequest__Output as _quidditch_master_GetClusterStateRequest__Output } from './quidditch/master/GetClusterStateRequest.js';
 import type { GetIndexMetadataRequest as _quidditch_master_GetIndexMetadataRequest, GetIndexMetadataRequest__Output as _quidditch_master_GetIndexMetadataRequest__Output } from './quidditch/master/GetIndexMetadataRequest.js';
+import type { GuessedField as _quidditch_master_GuessedField, GuessedField__Output as _quidditch_master_GuessedField__Output } from './quidditch/master/GuessedField.js';
 import type { Hypothetical as _quidditch_master_Hypothetical, Hypothetical__Output as _quidditch_master_Hypothetical__Output } from './quidditch/master/Hypothetical.js';
 import type { HypotheticalNodes as _quidditch_master_HypotheticalNodes, HypotheticalNodes__Output as _quidditch_master_HypotheticalNodes__Output } from './quidditch/master/HypotheticalNodes.js';
 import type { IndexFigures as _quidditch_master_IndexFigures, IndexFigures__Output as _quidditch_master_IndexFigures__Output } from './quidditch/master/IndexFigures.js';
@@ -169,6 +173,8 @@ export interface ProtoGrpcType {
   }
   quidditch: {
     master: {
+      AddGuessedFieldsRequest: MessageTypeDefinition<_quidditch_master_AddGuessedFieldsRequest, _quidditch_master_AddGuessedFieldsRequest__Output>
+      AddGuessedFieldsResponse: MessageTypeDefinition<_quidditch_master_AddGuessedFieldsResponse, _quidditch_master_AddGuessedFieldsResponse__Output>
       AdoptAllIndicesRequest: MessageTypeDefinition<_quidditch_master_AdoptAllIndicesRequest, _quidditch_master_AdoptAllIndicesRequest__Output>
       AdoptAllIndicesResponse: MessageTypeDefinition<_quidditch_master_AdoptAllIndicesResponse, _quidditch_master_AdoptAllIndicesResponse__Output>
       AdoptIndexRequest: MessageTypeDefinition<_quidditch_master_AdoptIndexRequest, _quidditch_master_AdoptIndexRequest__Output>
@@ -201,6 +207,7 @@ export interface ProtoGrpcType {
       ClusterStatus: EnumTypeDefinition
       CompressionSettings: MessageTypeDefinition<_quidditch_master_CompressionSettings, _quidditch_master_CompressionSettings__Output>
       Consistency: EnumTypeDefinition
+      CopyConversion: MessageTypeDefinition<_quidditch_master_CopyConversion, _quidditch_master_CopyConversion__Output>
       CopyExplanation: MessageTypeDefinition<_quidditch_master_CopyExplanation, _quidditch_master_CopyExplanation__Output>
       CreateIndexRequest: MessageTypeDefinition<_quidditch_master_CreateIndexRequest, _quidditch_master_CreateIndexRequest__Output>
       CreateIndexResponse: MessageTypeDefinition<_quidditch_master_CreateIndexResponse, _quidditch_master_CreateIndexResponse__Output>
@@ -223,6 +230,7 @@ export interface ProtoGrpcType {
       GetClusterSettingsResponse: MessageTypeDefinition<_quidditch_master_GetClusterSettingsResponse, _quidditch_master_GetClusterSettingsResponse__Output>
       GetClusterStateRequest: MessageTypeDefinition<_quidditch_master_GetClusterStateRequest, _quidditch_master_GetClusterStateRequest__Output>
       GetIndexMetadataRequest: MessageTypeDefinition<_quidditch_master_GetIndexMetadataRequest, _quidditch_master_GetIndexMetadataRequest__Output>
+      GuessedField: MessageTypeDefinition<_quidditch_master_GuessedField, _quidditch_master_GuessedField__Output>
       Hypothetical: MessageTypeDefinition<_quidditch_master_Hypothetical, _quidditch_master_Hypothetical__Output>
       HypotheticalNodes: MessageTypeDefinition<_quidditch_master_HypotheticalNodes, _quidditch_master_HypotheticalNodes__Output>
       IndexFigures: MessageTypeDefinition<_quidditch_master_IndexFigures, _quidditch_master_IndexFigures__Output>

@@ -2,6 +2,8 @@ import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
+import type { AddGuessedFieldsRequest as _quidditch_master_AddGuessedFieldsRequest, AddGuessedFieldsRequest__Output as _quidditch_master_AddGuessedFieldsRequest__Output } from './quidditch/master/AddGuessedFieldsRequest.js';
+import type { AddGuessedFieldsResponse as _quidditch_master_AddGuessedFieldsResponse, AddGuessedFieldsResponse__Output as _quidditch_master_AddGuessedFieldsResponse__Output } from './quidditch/master/AddGuessedFieldsResponse.js';
 import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from './quidditch/master/AliasOptions.js';
 import type { AllocateShardRequest as _quidditch_master_AllocateShardRequest, AllocateShardRequest__Output as _quidditch_master_AllocateShardRequest__Output } from './quidditch/master/AllocateShardRequest.js';
 import type { AllocateShardResponse as _quidditch_master_AllocateShardResponse, AllocateShardResponse__Output as _quidditch_master_AllocateShardResponse__Output } from './quidditch/master/AllocateShardResponse.js';
@@ -19,6 +21,7 @@ import type { GetAccessRequest as _quidditch_master_GetAccessRequest, GetAccessR
 import type { GetAccessResponse as _quidditch_master_GetAccessResponse, GetAccessResponse__Output as _quidditch_master_GetAccessResponse__Output } from './quidditch/master/GetAccessResponse.js';
 import type { GetClusterStateRequest as _quidditch_master_GetClusterStateRequest, GetClusterStateRequest__Output as _quidditch_master_GetClusterStateRequest__Output } from './quidditch/master/GetClusterStateRequest.js';
 import type { GetIndexMetadataRequest as _quidditch_master_GetIndexMetadataRequest, GetIndexMetadataRequest__Output as _quidditch_master_GetIndexMetadataRequest__Output } from './quidditch/master/GetIndexMetadataRequest.js';
+import type { GuessedField as _quidditch_master_GuessedField, GuessedField__Output as _quidditch_master_GuessedField__Output } from './quidditch/master/GuessedField.js';
 import type { IndexMetadata as _quidditch_master_IndexMetadata, IndexMetadata__Output as _quidditch_master_IndexMetadata__Output } from './quidditch/master/IndexMetadata.js';
 import type { IndexMetadataResponse as _quidditch_master_IndexMetadataResponse, IndexMetadataResponse__Output as _quidditch_master_IndexMetadataResponse__Output } from './quidditch/master/IndexMetadataResponse.js';
 import type { IndexRoutingTable as _quidditch_master_IndexRoutingTable, IndexRoutingTable__Output as _quidditch_master_IndexRoutingTable__Output } from './quidditch/master/IndexRoutingTable.js';
@@ -63,6 +66,8 @@ export interface ProtoGrpcType {
   }
   quidditch: {
     master: {
+      AddGuessedFieldsRequest: MessageTypeDefinition<_quidditch_master_AddGuessedFieldsRequest, _quidditch_master_AddGuessedFieldsRequest__Output>
+      AddGuessedFieldsResponse: MessageTypeDefinition<_quidditch_master_AddGuessedFieldsResponse, _quidditch_master_AddGuessedFieldsResponse__Output>
       AliasOptions: MessageTypeDefinition<_quidditch_master_AliasOptions, _quidditch_master_AliasOptions__Output>
       AllocateShardRequest: MessageTypeDefinition<_quidditch_master_AllocateShardRequest, _quidditch_master_AllocateShardRequest__Output>
       AllocateShardResponse: MessageTypeDefinition<_quidditch_master_AllocateShardResponse, _quidditch_master_AllocateShardResponse__Output>
@@ -82,6 +87,7 @@ export interface ProtoGrpcType {
       GetAccessResponse: MessageTypeDefinition<_quidditch_master_GetAccessResponse, _quidditch_master_GetAccessResponse__Output>
       GetClusterStateRequest: MessageTypeDefinition<_quidditch_master_GetClusterStateRequest, _quidditch_master_GetClusterStateRequest__Output>
       GetIndexMetadataRequest: MessageTypeDefinition<_quidditch_master_GetIndexMetadataRequest, _quidditch_master_GetIndexMetadataRequest__Output>
+      GuessedField: MessageTypeDefinition<_quidditch_master_GuessedField, _quidditch_master_GuessedField__Output>
       IndexMetadata: MessageTypeDefinition<_quidditch_master_IndexMetadata, _quidditch_master_IndexMetadata__Output>
       IndexMetadataResponse: MessageTypeDefinition<_quidditch_master_IndexMetadataResponse, _quidditch_master_IndexMetadataResponse__Output>
       IndexRoutingTable: MessageTypeDefinition<_quidditch_master_IndexRoutingTable, _quidditch_master_IndexRoutingTable__Output>

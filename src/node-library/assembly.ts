@@ -85,11 +85,12 @@ export async function assembleNode(
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
     peerLinks: GrpcReplicationLinks,
     admit: admissionOf(security?.own, plainRoles),
-    checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind),
+    checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, engine.formatMax),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
-      return ReplicatingNode.open({ ...parts, ...around, isDiskFull }).catch((error: unknown) => {
+      const nodeDeps = { ...parts, ...around, isDiskFull, view: watch.view };
+      return ReplicatingNode.open(nodeDeps).catch((error: unknown) => {
         if (!(error instanceof HangingDiskError)) throw error;
         throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);
       });

@@ -18,6 +18,7 @@ export async function checkDataDirectory(
   files: NodeFiles,
   path: string,
   engine: string,
+  formatMax = 1,
 ): Promise<void> {
   // Creating the directory reports a path that cannot be used.
   const names = await files.list(path).catch((): readonly string[] => []);
@@ -32,10 +33,10 @@ export async function checkDataDirectory(
     const content = JSON.stringify({ format, engine });
     throw refusal(path, `${markFile} is damaged; if this program wrote it, restore ${content}`);
   }
-  if (found.format === format && found.engine === engine) return;
+  if (found.format >= format && found.format <= formatMax && found.engine === engine) return;
   const text =
     `it has format ${found.format} and the engine ${found.engine}, but this program needs ` +
-    `${format} and ${engine}; start the program that wrote it, or choose an empty directory`;
+    `${formatMax} and ${engine}; start the program that wrote it, or choose an empty directory`;
   throw refusal(path, text);
 }
 
@@ -48,6 +49,20 @@ export async function markDataDirectory(
   const markPath = join(path, markFile);
   if ((await files.sizeBytes(markPath)) !== undefined) return;
   await writeJsonFile(files, markPath, { format, engine });
+}
+
+/** Returns the newest disk format that the stores in a checked directory can have. */
+export async function markedFormat(files: NodeFiles, path: string): Promise<number> {
+  // A killed process can leave a mark that is not durable yet.
+  await files.syncDirectory(path);
+  const mark = (await readJsonFile(files, join(path, markFile))) as
+    { readonly format: number } | undefined;
+  return mark?.format ?? format;
+}
+
+/** From then on, a program that knows only format 1 refuses the directory. */
+export function markFormat2(files: NodeFiles, path: string, engine: string): Promise<void> {
+  return writeJsonFile(files, join(path, markFile), { format: 2, engine });
 }
 
 function refusal(path: string, why: string): FatalError {

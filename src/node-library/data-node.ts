@@ -18,15 +18,18 @@ export type {
   SearchResult,
 } from "./documents.js";
 export type {
+  Conversion,
   Engine,
   IndexIdentity,
   LogRecord,
+  NewField,
   OnDamage,
   Prepare,
   Prepared,
   Proposal,
   ShardStore,
   StoreBatch,
+  StoreContext,
   StoredDocument,
   StoreSizes,
 } from "./engine.js";

@@ -190,6 +190,7 @@ class RunningNode implements NodeHandle {
       request: () => this.#registration(),
       stats: () => behaviour.heartbeatStats(),
       onPlainTextRule: links.onPlainTextRule,
+      onHeartbeat: (response) => behaviour.onHeartbeat?.(response),
       onRegistered: () => {
         this.#wasRegistered = true;
         this.#registered.resolve(true);

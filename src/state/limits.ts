@@ -35,6 +35,12 @@ export const limits = {
   mappingNameLengthMax: 512,
   /** Characters of a mapping as JSON in OpenSearch's format. */
   mappingLengthMax: 1_048_576,
+  /** Guessed fields fill a mapping only up to these limits, so that clients can still add fields. */
+  grownMappingFieldsCountMax: 9_000,
+  grownMappingLengthMax: 655_360,
+  /** Guessed fields in one command, and the characters of their names and mappings in one call. */
+  guessesCountMax: 1_000,
+  guessesLengthMax: 131_072,
   /** Levels of nested objects and lists in stored JSON. */
   jsonDepthMax: 100,
   /** Names such as those of analyzers, types, codecs and tiers. */

@@ -19,6 +19,7 @@ import { protectionFindings } from "./protection-findings.js";
 import { counted, timeText } from "../words.js";
 import { durationText } from "../../base/text.js";
 import type { ClusterState } from "../../state/model/model.js";
+import { formatFindings } from "./format-findings.js";
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo } = facts;
@@ -31,6 +32,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...nodeAccessFindings(facts),
     ...copyFindings(facts),
     ...intentFindings(facts),
+    ...formatFindings(facts),
     ...purgeFindings(state, facts.nowMs),
     ...recentLossFindings(state, facts.nowMs),
     ...protectionFindings(state),

@@ -4,7 +4,11 @@
  */
 import type { Finding } from "../../base/finding.js";
 import type { WaitingMaster } from "../../cluster/member.js";
-import type { DiskStats, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
+import type {
+  DiskStats,
+  NodeConnectionProblem,
+  UnconvertedCopy,
+} from "../../placement/view/leader-stats.js";
 import type { ClusterState, Backend } from "../../state/model/model.js";
 import type { LossResult } from "./loss-risks.js";
 import type { CauseGroup } from "./missing-copies.js";
@@ -63,6 +67,7 @@ export interface DataNodeFacts {
   readonly copiesCount: number;
   /** Number of copies that the node has been opening for a long time. */
   readonly unopenedCount?: number;
+  readonly unconverted?: readonly UnconvertedCopy[] | undefined;
   /** Known to the leader only. */
   readonly access?: NodeAccess;
 }
@@ -134,6 +139,8 @@ export interface ClusterFacts {
   /** Result of the leader's last simulation of losing each node and zone (see loss-risks.ts). */
   readonly losses?: LossResult | undefined;
   readonly dangling: DanglingShards;
+  /** The guessed fields with values of several types, by the name of their index. */
+  readonly mixedFields?: ReadonlyMap<string, readonly string[]>;
   readonly canFinishUpgrade: boolean;
   /** The last and the next automatic membership change, as sentences. */
   readonly automaticChanges?: readonly string[];

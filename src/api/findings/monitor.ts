@@ -33,6 +33,7 @@ import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "../pending-operations.js";
 import type { ShardAdvice, ShardAdvisor } from "./shard-advice.js";
+import { findMixedFields } from "./format-findings.js";
 
 type Deps = Pick<
   ServerDeps,
@@ -158,10 +159,11 @@ export class FindingsMonitor {
     const view = await this.#members(hasLeader);
     const upgrade = upgradeAdmin?.upgrade();
     const nowMs = controlPlane.nowMs();
-    const [masters, dangling, missing] = await Promise.all([
+    const [masters, dangling, missing, mixedFields] = await Promise.all([
       this.#collectMasterFacts(view),
       new Slicer(clock).runAll(findDanglingShards(state)),
       new Slicer(clock).runAll(groupMissingCopies(state, nowMs)),
+      new Slicer(clock).runAll(findMixedFields(state)),
     ]);
     return {
       state,
@@ -169,6 +171,7 @@ export class FindingsMonitor {
       masters,
       dangling,
       missing,
+      mixedFields,
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
@@ -319,6 +322,7 @@ export class FindingsMonitor {
         lastSeenMs,
         disk,
         unopenedCount,
+        unconverted: stats.unconverted,
         copiesCount: view.load(nodeId).held.size,
         access: {
           isReachable,

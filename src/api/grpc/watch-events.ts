@@ -391,7 +391,12 @@ function valuesOfIndex(index: IndexRecord): Values {
     const documents = filter === "" ? "all documents" : filter;
     return [`alias ${alias}`, [documents, ...options].join(" ")] as const;
   });
-  return new Map([["state", index.state], ...Object.entries(flatSettingsOf(index)), ...aliases]);
+  return new Map([
+    ["state", index.state],
+    ["disk format", String(index.formats?.current ?? 1)],
+    ...Object.entries(flatSettingsOf(index)),
+    ...aliases,
+  ]);
 }
 
 function differencesOfTemplate({

@@ -17,6 +17,7 @@ import type { AliasOptions, ClusterState, IndexMetadata } from "../../state/mode
 import { isEnabled } from "../../state/versions.js";
 import { listed, shardText } from "../words.js";
 import type { IndexFacts, ShardHolding } from "./node-queries.js";
+import { declaredMappings } from "../../state/mappings/guess-marks.js";
 
 export interface FoundCopies extends Pick<IndexFacts, "peersOf"> {
   /** The name that the index gets. */
@@ -165,7 +166,7 @@ function keptWarning(name: string, shard: number, kept: readonly ShardHolding[])
   );
 }
 
-/** Omits the aliases, and then the mapping, if the command is too large for the log. */
+/** While the command is too large for the log, omits guessed fields, aliases, and the mapping. */
 export function fittedCommand(command: IndexAdopt): {
   readonly command: IndexAdopt;
   readonly warnings: readonly string[];
@@ -173,6 +174,9 @@ export function fittedCommand(command: IndexAdopt): {
   const fits = (one: IndexAdopt): boolean =>
     Buffer.byteLength(encodeCommand(one)) <= limits.commandBytesMax;
   if (fits(command)) return { command, warnings: [] };
+  // The primaries propose their guessed fields again.
+  const mappings = declaredMappings(command.mappings);
+  if (mappings !== command.mappings) return fittedCommand({ ...command, mappings });
   const { name, aliases } = command;
   const why = `the record of index [${name}] is too large for one change of the cluster`;
   const names = Object.keys(aliases).map((alias) => `[${alias}]`);
@@ -204,7 +208,7 @@ export function restoredFields(
       warnings.push(`the alias [${alias}] of index [${index.name}] ${change}`);
     return options === undefined ? [] : [{ alias, filter, options }];
   });
-  const { settings, mappings, createdAtMs, rollovers } = index;
+  const { settings, mappings, createdAtMs, rollovers, formats } = index;
   const fields = {
     settings,
     mappings,
@@ -213,6 +217,7 @@ export function restoredFields(
     aliases: Object.fromEntries(kept.map(({ alias, filter }) => [alias, filter])),
     aliasOptions: Object.fromEntries(kept.map(({ alias, options }) => [alias, options])),
     ...(rollovers !== undefined && isEnabled(state, "wholeAdoption") && { rollovers }),
+    ...(formats && { formats }),
   };
   return { fields, warnings };
 }

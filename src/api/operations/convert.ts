@@ -44,6 +44,7 @@ import type { IndexSettings__Output } from "../../generated/quidditch/master/Ind
 import type { NodeAttributes__Output } from "../../generated/quidditch/master/NodeAttributes.js";
 import type { NodeStats__Output } from "../../generated/quidditch/master/NodeStats.js";
 import { entriesPerPageCountMax, indexNamesPerRequestMax } from "../limits.js";
+import { declaredVersionOf } from "../../state/model/index-formats.js";
 
 export type RoutingState = "INITIALIZING" | "STARTED" | "UNASSIGNED";
 
@@ -127,6 +128,11 @@ export function toIndexMetadata(record: IndexRecord, withMappings: boolean): Ind
     ...(record.aliasOptions && { alias_options: toAliasOptions(record.aliasOptions) }),
     state: record.state === "open" ? "INDEX_STATE_OPEN" : "INDEX_STATE_CLOSED",
     created_at: toTimestamp(record.createdAtMs),
+    ...(record.formats && {
+      disk_format: record.formats.current,
+      created_disk_format: record.formats.created,
+      declared_version: declaredVersionOf(record),
+    }),
   };
 }
 

@@ -61,6 +61,7 @@ import { applyPlan, planAllocation } from "./plans.js";
 import { reroute, retryFailed } from "./reroute.js";
 import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
 import { createToken, listTokens, revokeToken } from "./tokens.js";
+import { addGuessedFields } from "./guessed-fields.js";
 
 export interface HandlerDeps extends AllocationDeps, NodeDeps, ReadDeps, AccessDeps {}
 
@@ -95,6 +96,7 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   NodeHeartbeat: nodeHeartbeat,
   ReportShardStarted: reportShardStarted,
   ReportShardFailed: reportShardFailed,
+  AddGuessedFields: addGuessedFields,
   GetAccess: getAccess,
   SetNodeIntent: setNodeIntent,
   ClearNodeIntent: clearNodeIntent,

@@ -50,6 +50,7 @@ import type { CallContext } from "../call-context.js";
 import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
 import type { MoveEntry } from "../../generated/quidditch/master/MoveEntry.js";
+import { listConversions } from "./conversions.js";
 
 export function listDataNodes(
   request: HandlerRequest<"ListDataNodes">,
@@ -242,7 +243,13 @@ export function listRecoveries(
   const countMax = pageSizeOf(request.page_size, recoveriesListedCount);
   const totals = { recoveries_count: view.recoveries, cluster_version: view.state.version };
   if (request.only_upcoming)
-    return { ...totals, recoveries: [], upcoming: upcomingMoves(leaderQueries) };
+    return {
+      ...totals,
+      recoveries: [],
+      conversions: [],
+      conversions_count: 0,
+      upcoming: upcomingMoves(leaderQueries),
+    };
   const recoveries: Recovery[] = [];
   for (const { nodeId } of view.dataNodes) {
     const { incoming } = view.load(nodeId);
@@ -266,7 +273,12 @@ export function listRecoveries(
       });
     }
   }
-  return { ...totals, recoveries: recoveries.slice(0, countMax), upcoming: null };
+  return {
+    ...totals,
+    recoveries: recoveries.slice(0, countMax),
+    upcoming: null,
+    ...listConversions(view, leaderQueries, countMax),
+  };
 }
 
 interface Incoming {

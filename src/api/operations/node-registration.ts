@@ -32,6 +32,7 @@ import {
 import { pause } from "../../host/pause.js";
 import { cancelledError } from "../call-errors.js";
 import { leadershipOf, publicUuidOf } from "../../state/model/adopted-cluster.js";
+import { mayUseFormat2 } from "../../state/nodes/disk-formats.js";
 
 export interface NodeDeps extends WriteDeps {
   readonly forwarder: HeartbeatForwarder;
@@ -188,6 +189,7 @@ const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["empty_replicas", "emptyReplicas"],
   ["index_uuids", "undelete"],
   ["index_records", "renaming"],
+  ["disk_format_2", "diskFormats"],
 ]);
 
 function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {
@@ -235,7 +237,11 @@ export async function nodeHeartbeat(
   }
   return {
     // False makes the node register again.
-    acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
+    acknowledged:
+      registered &&
+      !deps.lateCapabilities.takeDue(known, state) &&
+      !lacksCapability(known, request.capabilities, state),
+    ...(registered && mayUseFormat2(state, known) && { allowed_disk_format: 2 }),
     cluster_version: state.version,
     cluster_uuid: publicUuidOf(state),
     ...plainTextField(deps),
@@ -295,14 +301,14 @@ const transientCodes: readonly ErrorCode[] = ["leader_lost", "no_leader", "overl
  * A process that was replaced by another one with the same node ID gets an error. If it could
  * register again, the two processes would replace each other forever.
  */
-function replacedProcessError({ nodeId, processUuid }: NodeRecord): MasterError {
+export function replacedProcessError({ nodeId, processUuid }: NodeRecord): MasterError {
   const text = `another process has registered as node [${nodeId}]: stop this one, or give it another ID`;
   return new MasterError("wrong_state", text, { nodeId, currentProcess: processUuid });
 }
 
-function isSameProcess(
+export function isSameProcess(
   known: NodeRecord,
-  { process_uuid: uuid = "" }: HandlerRequest<"NodeHeartbeat">,
+  { process_uuid: uuid = "" }: Pick<HandlerRequest<"NodeHeartbeat">, "process_uuid">,
 ): boolean {
   return uuid === "" || known.processUuid === uuid;
 }
@@ -392,9 +398,20 @@ export class LateCapabilities {
   takeDue(node: NodeRecord, state: Pick<ClusterState, "featureVersion">): boolean {
     const reported = this.#reported.get(node.nodeId);
     if (reported?.processUuid !== node.processUuid) return false;
-    const known: readonly string[] = node.capabilities;
-    const isDue = reported.names.some((name) => !known.includes(name) && isDecodable(state, name));
+    const isDue = lacksCapability(node, reported.names, state);
     if (isDue) this.#reported.delete(node.nodeId);
     return isDue;
   }
+}
+
+/** True if the record of the node lacks one of these capabilities, which the cluster can store now. */
+function lacksCapability(
+  node: NodeRecord,
+  names: readonly string[],
+  state: Pick<ClusterState, "featureVersion">,
+): boolean {
+  const known: readonly string[] = node.capabilities;
+  return names.some(
+    (name) => featureByCapability.has(name) && !known.includes(name) && isDecodable(state, name),
+  );
 }

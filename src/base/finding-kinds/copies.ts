@@ -17,7 +17,10 @@ export type CopyKind =
   | "index_changes_lost"
   | "adoption_unfinished"
   | "dangling_indices"
-  | "unused_copies";
+  | "unused_copies"
+  | "conversion_delayed"
+  | "conversion_failed"
+  | "mixed_fields";
 
 export const copyKinds: Section<CopyKind> = {
   shards_unusable: {
@@ -153,5 +156,30 @@ export const copyKinds: Section<CopyKind> = {
     remedy:
       "Run `quidditch-admin shard explain INDEX SHARD`, and [choose the copy to " +
       "keep](backup.md#a-data-node-that-came-back-late).",
+  },
+  conversion_delayed: {
+    severities: ["info"],
+    cause:
+      "Some data nodes do not support [disk format 2](upgrade.md#disk-format-2), so the indices " +
+      "on their kind of node keep format 1. A stopped node counts if it had copies.",
+    remedy:
+      "Upgrade and start the nodes that the message names. If one will not return, run " +
+      "`quidditch-admin node remove NODE`.",
+  },
+  conversion_failed: {
+    severities: ["warning"],
+    cause:
+      "A data node could not convert a copy to [disk format 2](upgrade.md#disk-format-2), " +
+      "usually because its disk lacks space. The copy keeps its documents.",
+    remedy: "Remove the cause that the message names. The node tries again automatically.",
+  },
+  mixed_fields: {
+    severities: ["info"],
+    cause:
+      "The type of a field was guessed from its first value, and later values do not fit it. " +
+      "The documents are stored, but a query or sort by that type can omit these values.",
+    remedy:
+      "Declare a type that fits all values, such as `keyword`, with `PUT /INDEX/_mapping`. " +
+      "For later indices, add it to their template.",
   },
 };

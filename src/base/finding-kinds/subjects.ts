@@ -48,6 +48,9 @@ const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   adoption_unfinished: [],
   dangling_indices: ["index"],
   unused_copies: ["index"],
+  conversion_delayed: ["node"],
+  conversion_failed: ["node"],
+  mixed_fields: ["index"],
 } satisfies Record<KindWithUses, readonly SubjectUse[]>;
 
 /** Returns false for an unknown kind, which a master of another release can send. */

@@ -189,7 +189,7 @@ const recoveryColumns = [
 export async function listRecoveries(limit: number, context: CommandContext): Promise<void> {
   const request = { page_size: limit };
   const response = await context.client.read("ListRecoveries", request, callBudgetMs(context));
-  show(response, () => renderRecoveries(response), context);
+  show(response, () => [...renderRecoveries(response), ...renderConversions(response)], context);
 }
 
 function renderRecoveries(response: ListRecoveriesResponse__Output): string[] {
@@ -212,6 +212,20 @@ function renderRecoveries(response: ListRecoveriesResponse__Output): string[] {
   const omitted = count - recoveries.length;
   const more = omitted > 0 ? ["", `${String(omitted)} more. To see them, use --limit`] : [];
   return [...renderTable(recoveryColumns, rows), ...more];
+}
+
+function renderConversions(response: ListRecoveriesResponse__Output): string[] {
+  const { conversions, conversions_count: count } = response;
+  if (count === 0) return [];
+  const rows = conversions.map((one) => [
+    one.index_name,
+    String(one.shard_id),
+    one.node_id,
+    one.docs_done === undefined ? "waiting" : percentText(one.docs_done, one.docs_total),
+    orDash(one.problem),
+  ]);
+  const table = renderTable(["INDEX", right("SHARD"), "NODE", right("DONE"), "PROBLEM"], rows);
+  return ["", `conversions to disk format 2: ${String(count)}`, ...table];
 }
 
 function percentText(done: number, total: number): string {

@@ -123,7 +123,7 @@ export class ReplicaExpander {
         (absence) =>
           nodes.get(absence.nodeId) ?? {
             ...asNodeRecord(absence),
-            capabilities: ["peer_recovery"],
+            capabilities: ["peer_recovery", ...asNodeRecord(absence).capabilities],
           },
       );
   }

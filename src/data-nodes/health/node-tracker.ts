@@ -60,6 +60,8 @@ export class NodeTracker {
   /** Shards on the node according to its last report, which arrived at `heldAtMs`. */
   held: HeldShards | undefined;
   heldAtMs: number = -Infinity;
+  /** The copies in that report that have disk format 1, if the node can convert them. */
+  unconverted: readonly ReportedShard[] = [];
   /** Newest leader epoch that the node had accepted at its last report. */
   heldEpoch = 0;
   /** True if the last report was requested without the cluster and the epoch of this leader. */
@@ -291,6 +293,7 @@ export class NodeTracker {
   /** Discards the last report and requests a new one, when the node goes offline or returns. */
   forgetReport(nowMs: number): void {
     this.held = undefined;
+    this.unconverted = [];
     this.marks.clear();
     this.danglingSettled = false;
     this.recovering.clear();
@@ -319,6 +322,7 @@ export class NodeTracker {
     for (const key of this.#endedSinceRequest ?? []) held.doubt(key);
     this.#endedSinceRequest = undefined;
     this.heldEpoch = epoch;
+    this.unconverted = report.shards.filter(({ diskFormat }) => diskFormat === 1);
     this.heldAtMs = nowMs;
     this.growth.note(reported.incomplete, nowMs);
     const changed = [...reported.changed, ...this.marks.open];
@@ -454,7 +458,10 @@ export class RecoveryGrowth {
   note(incomplete: readonly ReportedShard[], nowMs: number): void {
     if (incomplete.length + this.#progress.size === 0) return;
     const seen = new Map<string, Progress>();
-    for (const { allocationId, docsCount, sizeBytes } of incomplete) {
+    for (const copy of incomplete) {
+      const { allocationId, sizeBytes } = copy;
+      // A recovery can begin with the conversion of old files.
+      const docsCount = copy.docsCount + (copy.convertedDocsCount ?? 0);
       const before = this.#progress.get(allocationId);
       const isSame = before?.docsCount === docsCount && before.sizeBytes === sizeBytes;
       const sinceMs = isSame ? before.sinceMs : nowMs;

@@ -172,6 +172,10 @@ function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): Crea
     primary: shardRequest.from === undefined ? null : wirePeer(shardRequest.from),
     stored_index:
       shardRequest.storedIndex === undefined ? null : wireStoredIndex(shardRequest.storedIndex),
+    ...(shardRequest.formats && {
+      allowed_disk_format: shardRequest.formats.allowed,
+      index_disk_format: shardRequest.formats.ofIndex,
+    }),
   };
 }
 
@@ -531,19 +535,13 @@ function readShard(
 }
 
 function readProgress(shard: Mutable<ReportedShard>, tag: number, fields: ProtoBytes): void {
-  switch (tag) {
-    case 856:
-      shard.logTerm = fields.int();
-      return;
-    case 864:
-      shard.logPosition = fields.int();
-      return;
-    case 872:
-      shard.indexVersion = fields.int();
-      return;
-    default:
-      fields.skip(tag);
-  }
+  if (tag === 856) shard.logTerm = fields.int();
+  else if (tag === 864) shard.logPosition = fields.int();
+  else if (tag === 872) shard.indexVersion = fields.int();
+  else if (tag === 880) shard.diskFormat = fields.int();
+  else if (tag === 888) shard.convertedDocsCount = fields.int();
+  else if (tag === 898) shard.conversionProblem = fields.text("").slice(0, bounds.detailLengthMax);
+  else fields.skip(tag);
 }
 
 function isSame(known: ReportedShard, shard: ReportedShard): boolean {

@@ -8,6 +8,7 @@ import type {
   NodeConnectionProblem,
   NodeReportedCopy,
   ReportedStats,
+  ReportedFormat,
 } from "../../placement/view/leader-stats.js";
 import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import type { RecoverySource, ShardRef } from "../../state/model/model.js";
@@ -15,7 +16,7 @@ import type { RecoverySource, ShardRef } from "../../state/model/model.js";
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
-export interface ReportedShard extends ShardRef, NodeReportedCopy {
+export interface ReportedShard extends ShardRef, NodeReportedCopy, ReportedFormat {
   /**
    * Version of the shard record in the last request that the node has received, or 0 if unknown.
    */
@@ -40,6 +41,9 @@ export const emptyReport: ReportedShard = {
   logTerm: undefined,
   logPosition: undefined,
   indexVersion: undefined,
+  diskFormat: undefined,
+  convertedDocsCount: undefined,
+  conversionProblem: undefined,
   docsCount: 0,
   sizeBytes: 0,
 };
@@ -57,13 +61,16 @@ export function isSameCondition(one: ReportedShard, other: ReportedShard): boole
   );
 }
 
-/** Compares the values that each write changes. */
+/** Compares the values that a write or a conversion changes. */
 export function isSameContent(one: ReportedShard, other: ReportedShard): boolean {
   return (
     one.docsCount === other.docsCount &&
     one.sizeBytes === other.sizeBytes &&
     one.logPosition === other.logPosition &&
-    one.logTerm === other.logTerm
+    one.logTerm === other.logTerm &&
+    one.diskFormat === other.diskFormat &&
+    one.convertedDocsCount === other.convertedDocsCount &&
+    one.conversionProblem === other.conversionProblem
   );
 }
 
@@ -125,6 +132,8 @@ export interface CreateCopyRequest extends ShardRequestBase {
   readonly shardVersion: number;
   /** Only for a node with a storage engine. */
   readonly storedIndex?: StoredIndex | undefined;
+  /** Disk formats for new files, and of the index. Undefined if both are 1. */
+  readonly formats?: { readonly allowed: number; readonly ofIndex: number } | undefined;
 }
 
 /** Replaces the record of the index that a copy stores. */

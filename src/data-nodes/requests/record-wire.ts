@@ -43,6 +43,7 @@ export function wireStoredIndex(stored: StoredIndex): StoredIndexMessage {
     index.settings,
     index.mappings,
     index.aliases,
+    index.formats,
     deletedAtMs,
   ];
   return lastMessage(inputs, () => {

@@ -44,6 +44,7 @@ import {
   mayBeDangling,
   type NodeContext,
 } from "./keep-or-delete.js";
+import { mayUseFormat2 } from "../../state/nodes/disk-formats.js";
 
 export interface Reconciled {
   readonly shardRequest?: ShardRequest;
@@ -342,8 +343,17 @@ function createIfPossible(
     from,
     shardVersion: shard.version,
     storedIndex: storesRecord ? { index } : undefined,
+    formats: formatsFor(context, index),
   };
   return { shardRequest };
+}
+
+function formatsFor(
+  { state, node }: NodeContext,
+  { formats }: IndexRecord,
+): CreateCopyRequest["formats"] {
+  if (formats === undefined && !mayUseFormat2(state, node)) return undefined;
+  return { allowed: 2, ofIndex: formats?.current ?? 1 };
 }
 
 /** A copy keeps a record that is newer than the state. See restore/late-records.ts. */

@@ -7,7 +7,7 @@ import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import { incarnationGapCountMin, isFromClock } from "../../base/unused-numbers.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { IndexMappings } from "../../state/commands/mappings.js";
-import { reconcileCommand } from "../../state/commands/reconcile.js";
+import { reconcileCommand, storableRecord } from "../../state/commands/reconcile.js";
 import {
   mappingJsonOf,
   type StoredIndex,
@@ -26,6 +26,8 @@ import { limits } from "../limits.js";
 import type { ReportedShard } from "../requests/data-node.js";
 import type { Session } from "../session.js";
 import { logCorrection } from "./newer-records.js";
+import { withoutReplacedGuesses } from "../../state/mappings/guess-marks.js";
+import { runToEnd } from "../../base/steps.js";
 
 /** Reads the records one at a time. */
 export class LateRecords {
@@ -108,8 +110,9 @@ export class LateRecords {
   }
 
   /** Returns false if it must be repeated. */
-  async #correct(indexName: string, stored: StoredIndex): Promise<boolean> {
+  async #correct(indexName: string, found: StoredIndex): Promise<boolean> {
     const { view, proposer, log } = this.#session;
+    const stored = storableRecord(view.state, found);
     const index = view.state.indices.get(indexName);
     if (index?.uuid !== stored.index.uuid) return true;
     const { mappings } = stored.index;
@@ -138,14 +141,17 @@ function mayPrecedeRestore(version: number, index: IndexRecord): boolean {
 
 /**
  * Returns the mapping of the index with the fields that only the record has. A mapping never loses
- * a field, so only a restore can have removed these. If both have a field, the index decides.
+ * a field, so only a restore can have removed these. If both have a field, the index decides,
+ * unless it has only guessed a field that the record declares.
  */
 function unitedText(index: IndexRecord, stored: StoredIndex): string | undefined {
-  const [current, old] = [toMappingTree(index.mappings), toMappingTree(stored.index.mappings)];
+  const whole = toMappingTree(index.mappings);
+  const old = runToEnd(withoutReplacedGuesses(toMappingTree(stored.index.mappings), whole));
+  const current = runToEnd(withoutReplacedGuesses(whole, old));
   const result = mergeMappings(old, current);
   const properties = { ...propertiesOf(old), ...propertiesOf(current) };
   const text = mappingText("merged" in result ? result.merged : { ...current, properties });
-  return text === mappingText(current) ? undefined : text;
+  return text === mappingText(whole) ? undefined : text;
 }
 
 function mappingCommand(index: IndexRecord, mapping?: string): IndexMappings | undefined {

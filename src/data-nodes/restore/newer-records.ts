@@ -9,6 +9,7 @@ import {
   type IndexReconcile,
   lossRecordsOf,
   reconcileCommand,
+  storableRecord,
 } from "../../state/commands/reconcile.js";
 import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -26,11 +27,11 @@ export function withNewerRecords(
   for (const index of cluster.indices.values()) {
     const stored = byUuid.get(index.uuid);
     if (stored === undefined || storedVersionOf(stored) <= index.version) continue;
-    const command = reconcileCommand(index, stored);
-    const { mappings = index.mappings, storedVersion } = command;
+    const command = reconcileCommand(index, storableRecord(cluster, stored));
+    const { mappings = index.mappings, storedVersion, formats } = command;
     if (mappingsProblem(mappings) !== undefined) continue;
     const version = Math.min(storedVersion + 1, cluster.version);
-    indices = indices.set(index.name, { ...index, mappings, version });
+    indices = indices.set(index.name, { ...index, mappings, version, ...(formats && { formats }) });
     logCorrection(command, log);
     if (!isEnabled(cluster, "losses")) continue;
     losses = [...losses, ...lossRecordsOf(command, nowMs)].slice(-stateLimits.lossesCountMax);

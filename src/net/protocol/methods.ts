@@ -108,6 +108,7 @@ const table = {
   },
   ReportShardStarted: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   ReportShardFailed: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
+  AddGuessedFields: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   GetAccess: { permission: "node", runsOn: "receiver", retry: "by-client", audit: "denied" },
   // AllocationAdmin
   SetNodeIntent: { permission: "operate", runsOn: "leader", retry: "by-master" },

@@ -32,6 +32,8 @@ export interface ShardRecord {
   readonly source: RecoverySource | null;
   /** Nodes of the other copies, from the last UpdateShard request. Only with an index file. */
   readonly peerNodeIds?: readonly string[];
+  /** Disk format of the index when the masters ordered this copy. Default: 1. */
+  readonly indexFormat?: number;
 }
 
 /** The last write of a copy. */

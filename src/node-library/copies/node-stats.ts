@@ -21,6 +21,8 @@ export interface StatsDeps<Copy extends ControlledCopy> {
   readonly reporter: Reporter;
   readonly registry: Pick<CopyRegistry<Copy>, "all" | "size">;
   readonly bytesOf: (copy: Copy) => number;
+  /** Returns the fields about the disk format of a copy. */
+  readonly formatOf?: (copy: Copy) => ShardStats;
   /** True for a copy that the statistics omit. */
   readonly isHidden?: (copy: Copy) => boolean;
   /** Returns values that replace the measured ones. */
@@ -159,6 +161,7 @@ export class StatsCollector<Copy extends ControlledCopy> {
       write_block: copy.writeBlocked,
       ...(logEnd && { log_term: logEnd.term, log_position: logEnd.position }),
       ...(indexFile && { index_version: indexFile.version }),
+      ...this.#deps.formatOf?.(copy),
     };
   }
 

@@ -40,6 +40,8 @@ export interface ShardRequestDeps<Copy extends ControlledCopy> {
   readonly mustFitCopy?: (record: ShardRecord) => void;
   /** Awaited at each named step. */
   readonly passStep?: (step: "create-ordered" | "create-done" | "delete-ordered") => Promise<void>;
+  /** Called for each CreateShard of the current leader, before any file changes. */
+  readonly onCreating?: (request: CreateShardRequest__Output) => void;
   /** Called after UpdateShard, which can change the peers in the authority of the copy. */
   readonly onUpdated?: (copy: Copy, request: UpdateShardRequest__Output) => void;
 }
@@ -75,11 +77,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
   /** Creates a copy: empty, from its primary, or from the files that are already in its folder. */
   create(request: CreateShardRequest__Output): Promise<void> {
     return this.#runRequest(request, async (order) => {
-      mustBeComplete(request, order);
-      if (this.#deletions.get(order.allocation_id) === order.epoch) {
-        const text = `the order for copy ${order.allocation_id} is late: that copy was deleted`;
-        throw new CallError(status.ABORTED, text);
-      }
+      this.#admitCreation(request, order);
       await this.#deps.passStep?.("create-ordered");
       const nowMs = Math.floor(this.#deps.clock.wallMs());
       this.#lastCreatedMs = Math.max(nowMs, this.#lastCreatedMs + 1);
@@ -193,6 +191,15 @@ export class ShardRequests<Copy extends ControlledCopy> {
       await fence.admit(leader);
       await act(order);
     });
+  }
+
+  #admitCreation(request: CreateShardRequest__Output, order: ShardOrder__Output): void {
+    mustBeComplete(request, order);
+    if (this.#deletions.get(order.allocation_id) === order.epoch) {
+      const text = `the order for copy ${order.allocation_id} is late: that copy was deleted`;
+      throw new CallError(status.ABORTED, text);
+    }
+    this.#deps.onCreating?.(request);
   }
 
   #noteDeletion({ record }: Copy, { epoch }: ShardOrder__Output): void {
@@ -472,5 +479,6 @@ function recordOf(
     everStarted: request.source === "RECOVERY_SOURCE_STALE",
     createdAtMs,
     source,
+    ...(request.index_disk_format !== undefined && { indexFormat: request.index_disk_format }),
   };
 }

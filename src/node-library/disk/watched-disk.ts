@@ -39,13 +39,14 @@ export function watchedFiles(files: NodeFiles, watch: DiskWatch, dataDir: string
 export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string): Engine {
   return {
     kind: engine.kind,
+    formatMax: engine.formatMax ?? 1,
     ...(engine.preparerOf && { preparerOf: engine.preparerOf.bind(engine) }),
-    open: async (storeFolder, onDamage) => {
+    open: async (storeFolder, onDamage, context) => {
       const place = {
         folder: folderOf(dataDir, storeFolder),
         isWorking: engine.isWorking?.bind(engine, storeFolder),
       };
-      const start = (): Promise<ShardStore> => engine.open(storeFolder, onDamage);
+      const start = (): Promise<ShardStore> => engine.open(storeFolder, onDamage, context);
       const store = await watch.run({ ...place, start, discard: (late) => late.close() });
       return watchedStore(store, watch, place);
     },
@@ -59,6 +60,15 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
     get sizes() {
       return store.sizes;
     },
+    get format() {
+      return store.format ?? 1;
+    },
+    get conversion() {
+      return store.conversion;
+    },
+    // These two can run for hours, so they have no deadline. Other calls reveal a hanging disk.
+    ...(store.convert && { convert: store.convert.bind(store) }),
+    ...(store.newFields && { newFields: store.newFields.bind(store) }),
     progress: () => run(() => store.progress()),
     apply: (batch) => run(() => store.apply(batch)),
     read: (ids, bytesTarget) => run(() => store.read(ids, bytesTarget)),

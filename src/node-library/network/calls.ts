@@ -70,6 +70,8 @@ export interface NodeBehaviour {
   /** Returns the statistics for the next heartbeat, or undefined if the node sends none. */
   heartbeatStats(): Promise<NodeStats | undefined>;
   onRegistered(): void;
+  /** Receives the response to each heartbeat. */
+  onHeartbeat?(response: ResponseOf<"NodeHeartbeat">): void;
   /** Ends all background work immediately, without further calls to other processes. */
   halt(): void;
   /** Before a clean stop, brings the files into a form that older releases can read, too. */

@@ -41,6 +41,7 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
   /** Returns the statistics for a heartbeat, or undefined to skip this heartbeat. */
   stats(): Promise<NodeStats | undefined>;
   onRegistered(): void;
+  readonly onHeartbeat?: NodeBehaviour["onHeartbeat"];
   /** Called after each response of a master: true if data nodes with TLS must accept plain text. */
   onPlainTextRule?(acceptsPlainText: boolean): void;
 }
@@ -114,7 +115,10 @@ function isFromOlderMaster(error: unknown, request: RegisterNodeRequest): boolea
 
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const { clock, masters } = deps;
-  const sender = senderOf(deps.request());
+  const registered = deps.request();
+  // Any master can then request a new registration after `upgrade finish`.
+  const capabilities = (registered.capabilities ?? []).filter((name) => name === "disk_format_2");
+  const sender = { ...senderOf(registered), ...(capabilities.length > 0 && { capabilities }) };
   const limits = { deadlineMs: heartbeatDeadlineMs, signal };
   let otherMasterDueMs = clock.monotonicMs() + otherMasterIntervalMs;
   for (;;) {
@@ -131,6 +135,7 @@ async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Pr
       const response = await masters.call("NodeHeartbeat", heartbeat, limits);
       deps.onPlainTextRule?.(response.accepts_plain_text === true);
       if (!response.acknowledged) return;
+      deps.onHeartbeat?.(response);
     } catch (error) {
       // FAILED_PRECONDITION only means that there is no leader, so the registration stays valid.
       if (statusOf(error) !== status.FAILED_PRECONDITION) return;

@@ -111,3 +111,27 @@ export const watchRetryMs = 200;
 export const comparedBytesMax: number = 16 * 1024 * 1024;
 /** Number of the documents that such a comparison names. */
 export const namedIdsCountMax = 5;
+
+/** Interval at which a node checks for copies to convert, and for primaries with new fields. */
+export const backgroundCheckMs = 500;
+/** Bounds of the exponential backoff after a failed conversion. */
+export const conversionRetryMsMin = 5000;
+export const conversionRetryMsMax = 60_000;
+
+/** Time for which a write waits until its new fields are in the mapping. */
+export const fieldsWaitMsMax = 2000;
+/** After a call for new fields has failed, writes do not wait for this time, or until one succeeds. */
+export const mastersAwayMs = 30_000;
+/** Pause between two scans of a store for new fields. After a long scan, it is a multiple of that scan. */
+export const fieldScanPauseMs = 2000;
+export const fieldScanPauseFactor = 10;
+/** After this many calls without an effect, only scans send the fields of an index, with this pause. */
+export const uselessCallsCountMax = 4;
+export const quietScanPauseMs = 60_000;
+/** Per index: the fields that wait for a call, and the characters of the remembered ones. */
+export const queuedFieldsCountMax = 10_000;
+export const answeredFieldsLengthMax = 131_072;
+
+/** The limits of the masters for one call: its fields, and their characters. */
+export const guessesCountMax = 1000;
+export const guessesLengthMax = 131_072;

@@ -59,6 +59,11 @@ import { StoredCopies } from "./stored-copies.js";
 import type { StoredCopy } from "./stored-copy.js";
 import { WorkSlices } from "./work-slices.js";
 import { refusalOf } from "./write-queue.js";
+import { Conversions } from "./conversions.js";
+import { DirectoryFormat } from "./directory-format.js";
+import { GuessedFields } from "./guessed-fields.js";
+import type { IndexVersions } from "../routing/cluster-view.js";
+import type { ResponseOf } from "../../net/protocol/methods.js";
 
 export interface ReplicatingNodeDeps {
   readonly options: Pick<NodeOptions, "nodeId" | "dataDir" | "maxShards">;
@@ -68,6 +73,7 @@ export interface ReplicatingNodeDeps {
   readonly tuning: Tuning;
   readonly files: NodeFiles;
   readonly masters: Masters;
+  readonly view: IndexVersions;
   /** The node closes these links when it stops. */
   readonly peers: ReplicationLinks;
   readonly problems: Pick<ConnectionProblems, "all">;
@@ -78,13 +84,16 @@ export interface ReplicatingNodeDeps {
 }
 
 export class ReplicatingNode implements NodeBehaviour {
-  readonly capabilities: readonly string[] = [...capabilities, "index_records"];
+  readonly capabilities: readonly string[];
   readonly processUuid: string;
   readonly engineKind: string;
   readonly data: DataCalls & RecordCalls;
   readonly copies: StoredCopies;
   readonly fence: Pick<Fence, "record">;
   readonly #nodeId: string;
+  readonly #directory: DirectoryFormat;
+  readonly #conversions: Conversions;
+  readonly #fields: GuessedFields;
   readonly #deps: ReplicationDeps;
   readonly #stats: StatsCollector<StoredCopy>;
   readonly #shardRequests: ShardRequests<StoredCopy>;
@@ -103,7 +112,9 @@ export class ReplicatingNode implements NodeBehaviour {
     const files = watchedFiles(given.files, watch, dataDir);
     const deps = { ...given, files, engine: watchedEngine(given.engine, watch, dataDir) };
     const node = new ReplicatingNode(deps, await Fence.open(deps.files, deps.options.dataDir));
+    if (node.#directory.isSupported) await node.#directory.load();
     await node.copies.load(deps.logger);
+    if (node.#directory.isSupported) node.#startFormat2();
     node.#recoveries.resume(node.copies.all());
     const onHang = node.#giveUpPrimaries.bind(node);
     probeDisk({ ...deps, dataDir, onHang }, node.#stopping.signal).catch((error: unknown) => {
@@ -119,28 +130,48 @@ export class ReplicatingNode implements NodeBehaviour {
     this.#nodeId = options.nodeId;
     const onAuthority = this.#onAuthority.bind(this);
     const onFailed = this.#onFailed.bind(this);
-    const registry = new StoredCopies({ files, engine, onAuthority, onFailed }, options.dataDir);
+    const directory = new DirectoryFormat(files, options.dataDir, engine);
+    this.#directory = directory;
+    this.capabilities = [
+      ...capabilities,
+      "index_records",
+      ...(directory.isSupported ? ["disk_format_2"] : []),
+    ];
+    const registry = new StoredCopies(
+      { files, engine, directory, onAuthority, onFailed },
+      options.dataDir,
+    );
     this.copies = registry;
     const reporter = { nodeId: options.nodeId, processUuid };
     const reports = new Reports(reporter, parts.masters, this.#stopping.signal);
+    const conversions = new Conversions({ ...parts, directory, registry });
+    this.#conversions = conversions;
+    const fields = new GuessedFields({
+      ...parts,
+      reporter,
+      registry,
+      stopping: this.#stopping.signal,
+    });
+    this.#fields = fields;
     const stats = new StatsCollector<StoredCopy>({
       ...parts,
       reporter,
       registry,
       bytesOf: (copy) => copy.diskBytes,
+      formatOf: (copy) => conversions.statsOf(copy),
     });
     this.#stats = stats;
-    const budgets = {
-      writes: new ByteBudget(primaryBytesMax),
-      replicas: new ByteBudget(replicaBytesMax),
-      reads: new ByteBudget(readBytesMax),
-    };
-    const shared = { budgets, slices: new WorkSlices(clock), isDiskFull: parts.isDiskFull };
+    const budgets = newBudgets();
+    const shared = { budgets, fields, slices: new WorkSlices(clock), isDiskFull: parts.isDiskFull };
     this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger, ...shared };
     const limit = new SpeedLimit(clock, tuning.recoveryBytesPerSecMax);
     const recoveries = new Recoveries<StoredCopy>({
       ...this.#deps,
-      fetch: (copy, attempt) => new Recovery(this.#deps, limit, copy, attempt).run(),
+      fetch: (copy, attempt) => {
+        const recover = (): Promise<void> => new Recovery(this.#deps, limit, copy, attempt).run();
+        if (!conversions.isOverdue(copy)) return recover();
+        return conversions.untilConverted(copy, attempt).then(recover);
+      },
     });
     this.#recoveries = recoveries;
     const restartCheck = new RestartCheck(this.#deps, this.#stopping.signal);
@@ -148,7 +179,10 @@ export class ReplicatingNode implements NodeBehaviour {
       this.#primaries.get(copy)?.update();
       restartCheck.update(copy, peers);
     };
-    const requestDeps = { processUuid, registry, fence, recoveries, clock, onUpdated };
+    const onCreating = (request: { readonly allowed_disk_format?: number }): void => {
+      directory.allow(request.allowed_disk_format);
+    };
+    const requestDeps = { processUuid, registry, fence, recoveries, clock, onUpdated, onCreating };
     this.#shardRequests = new ShardRequests(requestDeps, options.maxShards);
     this.data = {
       ...dataCallsOf({ registry, shardRequests: this.#shardRequests, stats, fence }),
@@ -180,6 +214,12 @@ export class ReplicatingNode implements NodeBehaviour {
     for (const copy of this.copies.all()) if (!copy.readable && !copy.removed) this.#onFailed(copy);
   }
 
+  /** The masters of another cluster must not make the node convert its copies. */
+  onHeartbeat(response: ResponseOf<"NodeHeartbeat">): void {
+    if (response.cluster_uuid !== this.fence.record.clusterUuid) return;
+    this.#directory.allow(response.allowed_disk_format);
+  }
+
   halt(): void {
     this.#stopping.abort();
     for (const copy of this.copies.all()) {
@@ -198,6 +238,24 @@ export class ReplicatingNode implements NodeBehaviour {
     await this.copies.close();
     await this.#recoveries.idle();
     this.#deps.links.close();
+  }
+
+  #startFormat2(): void {
+    // An operator can have replaced a damaged mark with one of format 1.
+    for (const copy of this.copies.all()) if (copy.readable) this.#directory.allow(copy.log.format);
+    const tasks = [
+      this.#directory.mark(),
+      this.#conversions.run(this.#stopping.signal),
+      this.#fields.run(),
+    ];
+    for (const task of tasks) {
+      task.catch((error: unknown) => {
+        this.#deps.logger.error(
+          { event: "format-task-failed", why: textOf(error) },
+          "A task for disk format 2 has failed; restart the node",
+        );
+      });
+    }
   }
 
   #onAuthority(copy: StoredCopy): void {
@@ -273,4 +331,12 @@ export class ReplicatingNode implements NodeBehaviour {
     }
     return this.copies.find(target.index_uuid, target.shard_id);
   }
+}
+
+function newBudgets(): ReplicationDeps["budgets"] {
+  return {
+    writes: new ByteBudget(primaryBytesMax),
+    replicas: new ByteBudget(replicaBytesMax),
+    reads: new ByteBudget(readBytesMax),
+  };
 }

@@ -10,11 +10,13 @@ import type { Tuning } from "./limits.js";
 import { protocolVersion, type ReplicationLinks, type Target } from "./messages.js";
 import type { StoredCopy } from "./stored-copy.js";
 import type { WorkSlices } from "./work-slices.js";
+import type { GuessedFields } from "./guessed-fields.js";
 
 export interface ReplicationDeps {
   readonly engine: Engine;
   readonly links: ReplicationLinks;
   readonly reports: Reports;
+  readonly fields: Pick<GuessedFields, "add">;
   readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch">;
   readonly budgets: Readonly<Record<"writes" | "replicas" | "reads", ByteBudget>>;
   readonly slices: WorkSlices;

@@ -115,6 +115,14 @@ export class ShardLog {
     return this.#store.sizes;
   }
 
+  get format(): number {
+    return this.#store.format ?? 1;
+  }
+
+  get conversion(): ShardStore["conversion"] {
+    return this.#store.conversion;
+  }
+
   /** Runs a step during which only that step changes the copy. */
   exclusively<Result>(step: () => Promise<Result>): Promise<Result> {
     return this.#changes.run(async () => {
@@ -167,6 +175,19 @@ export class ShardLog {
     } catch (error) {
       this.#hooks.onError(error);
       throw new CallError(status.INTERNAL, textOf(error));
+    }
+  }
+
+  /** Like {@link use}, for work that can be repeated later. Only damage fails the copy. */
+  async attempt<Result>(
+    call: (store: ShardStore) => Promise<Result> | undefined,
+  ): Promise<Result | undefined> {
+    this.#requireOpen();
+    try {
+      return await call(this.#store);
+    } catch (error) {
+      if (error instanceof DamagedStoreError) this.#hooks.onError(error);
+      throw error;
     }
   }
 

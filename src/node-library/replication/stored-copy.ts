@@ -20,10 +20,13 @@ import { IndexFile } from "../copies/index-file.js";
 import { DamagedStoreError, type Engine } from "../engine.js";
 import { type NodeFiles, readCheckedFile, writeCheckedFile } from "../files.js";
 import { isConsistent, ShardLog } from "./shard-log.js";
+import type { DirectoryFormat } from "./directory-format.js";
 
 export interface CopyDeps {
   readonly files: NodeFiles;
   readonly engine: Engine;
+  /** Default: format 1. */
+  readonly directory?: DirectoryFormat;
   /** Called when the copy gains or loses its authority as primary. */
   readonly onAuthority: (copy: StoredCopy) => void;
   /** Called after an error of the engine has closed the copy. */
@@ -229,7 +232,13 @@ export class StoredCopy extends ControlledCopy {
     const onError = (error: unknown): void => {
       if (this.#log === log) this.fail(error);
     };
-    const store = await this.#deps.engine.open(this.#storeFolder, onError);
+    const { engine, directory } = this.#deps;
+    // Existing files must open on a full disk, too, where the mark cannot be written.
+    if (mayCreate && directory?.needsMark === true) await directory.mark();
+    const store = await engine.open(this.#storeFolder, onError, {
+      index: () => ({ name: this.#record.indexName, uuid: this.#record.indexUuid }),
+      format: directory?.format ?? 1,
+    });
     try {
       // The engine may have found files that a killed process had not synced.
       await this.#deps.files.syncDirectory(this.#storeFolder);

@@ -3,7 +3,7 @@
  * log entry. It changes nothing.
  */
 import { assertDefined } from "../../base/assert.js";
-import type { Prepare, Prepared, StoredDocument } from "../engine.js";
+import type { Prepare, Prepared, StoredDocument, NewField } from "../engine.js";
 import type { LogPoint } from "./history.js";
 import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
@@ -20,6 +20,7 @@ import {
 } from "./messages.js";
 import type { ShardLog } from "./shard-log.js";
 import type { WorkSlices } from "./work-slices.js";
+import { collectField } from "./field-queue.js";
 
 const actions = ["index", "create", "update", "upsert", "delete"] as const;
 
@@ -43,6 +44,10 @@ const absent: Known = { sequence: 0, term: 0, version: 0, body: undefined, exist
 
 export class WriteBatch {
   readonly entries: EncodedEntry[] = [];
+  /** The new fields of the accepted documents, by name. */
+  readonly newFields: Map<string, NewField> = new Map<string, NewField>();
+  /** IDs of the requests with these documents. */
+  readonly guessingIds: Set<string> = new Set<string>();
   readonly #context: BatchContext;
   readonly #known = new Map<string, Known>();
   #end: LogPoint;
@@ -98,6 +103,7 @@ export class WriteBatch {
         continue;
       }
       const { body, result } = decision;
+      this.#noteFields(request, decision.newFields);
       const sequence = this.#end.sequence + documents.length;
       const document = { id: operation.id, sequence, term, version: known.version + 1, body };
       this.#known.set(operation.id, { ...document, exists: body !== undefined });
@@ -111,6 +117,11 @@ export class WriteBatch {
     this.entries.push(encodeEntry(entry));
     this.#end = endOf(entry);
     return outcomes;
+  }
+
+  #noteFields(request: Request<"Write">, fields: readonly NewField[] = []): void {
+    if (fields.length > 0) this.guessingIds.add(request.request_id);
+    for (const field of fields) collectField(this.newFields, field);
   }
 
   async #bodyOf(id: string): Promise<Uint8Array> {
@@ -141,7 +152,11 @@ export function rejectionOf({ id, action, source }: WireOperation): WireOutcome 
 }
 
 type Decision =
-  | { readonly result: string; readonly body: Uint8Array | undefined }
+  | {
+      readonly result: string;
+      readonly body: Uint8Array | undefined;
+      readonly newFields?: readonly NewField[] | undefined;
+    }
   | (Partial<WireOutcome> & { readonly result: string });
 
 /** Follows OpenSearch, in which deleting a missing document is an operation, too. */
@@ -163,7 +178,11 @@ function decide(operation: WireOperation, known: Known, prepare: () => Prepared)
   const { length } = found.body;
   if (length === 0) return invalid("the document is empty");
   if (length > bodyBytesMax) return invalid(tooLarge(length, bodyBytesMax));
-  return { result: known.exists ? "updated" : "created", body: found.body };
+  return {
+    result: known.exists ? "updated" : "created",
+    body: found.body,
+    newFields: found.newFields,
+  };
 }
 
 function isConflict(operation: WireOperation, known: Known): boolean {

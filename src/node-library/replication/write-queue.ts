@@ -24,6 +24,8 @@ interface Decided {
   readonly position: number;
   /** If false, the request has only read documents. */
   readonly isLogged: boolean;
+  /** Set if the request has new fields, for which its response waits. Never rejects. */
+  readonly mapped?: Promise<void> | undefined;
 }
 
 interface Queued {
@@ -88,6 +90,7 @@ export class WriteQueue {
     await (isLogged
       ? group.committed(position, commitWaitMsMax)
       : group.confirmed(position, commitWaitMsMax));
+    if (verdict.mapped !== undefined) await verdict.mapped;
     const committed = Math.max(position, group.globalCheckpoint);
     return { refusal: "REFUSAL_NONE", outcomes, committed_position: committed };
   }
@@ -136,7 +139,7 @@ export class WriteQueue {
   async #apply(queued: readonly Queued[]): Promise<void> {
     const { deps, copy, log, term } = this.#group;
     const prepare = await this.#preparer();
-    const { verdicts, entries } = await log.exclusively(async () => {
+    const { verdicts, written } = await log.exclusively(async () => {
       const timeMs = Math.floor(deps.clock.wallMs());
       const bytesTarget = deps.tuning.batchBytesTarget;
       const context = { log, prepare, term, timeMs, bytesTarget, slices: deps.slices };
@@ -150,11 +153,16 @@ export class WriteQueue {
       this.#previousPosition = log.progress.end.position;
       await deps.stats.timeWrite(copy, () => log.change({ entries: batch.entries }));
       this.#recent.add(batch.entries);
-      return { verdicts: decided, entries: batch.entries };
+      return { verdicts: decided, written: batch };
     });
-    this.#group.wake(entries);
-    for (const [at, { resolve }] of queued.entries()) {
-      resolve(assertDefined(verdicts[at], "each request has a verdict"));
+    this.#group.wake(written?.entries);
+    const fields = [...(written?.newFields.values() ?? [])];
+    const mapped = fields.length === 0 ? undefined : deps.fields.add(copy, fields);
+    for (const [at, { request, resolve }] of queued.entries()) {
+      const verdict = assertDefined(verdicts[at], "each request has a verdict");
+      const waits =
+        typeof verdict !== "string" && written?.guessingIds.has(request.request_id) === true;
+      resolve(waits ? { ...verdict, mapped } : verdict);
     }
   }
 

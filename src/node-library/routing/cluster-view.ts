@@ -13,6 +13,12 @@ export interface IndexView {
   readonly uuid: string;
   /** Cluster version of the last change of the index, apart from its shards. */
   readonly version: number;
+  /** Later versions have only added guessed fields, so a mapping of this version is still usable. */
+  readonly declaredVersion: number;
+  /** Disk format: 1, or 2 after all copies were converted. */
+  readonly format: number;
+  /** 1 for a converted index. */
+  readonly createdFormat: number;
   readonly state: "open" | "closed";
   readonly shardsCount: number;
   readonly replicasCount: number;
@@ -40,6 +46,23 @@ const writeBlocks = ["write", "read_only", "read_only_allow_delete"].map(
   (name) => `index.blocks.${name}`,
 );
 const clusterBlocks = ["cluster.blocks.read_only", "cluster.blocks.read_only_allow_delete"];
+
+/** The part of the view that conversions and guessed fields need. */
+export interface IndexVersions {
+  readonly indices: ReadonlyMap<string, IndexVersion>;
+  onIndex(listener: (index: IndexVersion) => void): void;
+}
+
+export type IndexVersion = Pick<IndexView, "name" | "uuid" | "version" | "format">;
+
+/** Returns the index of a copy if that index has disk format 2. */
+export function switchedIndexOf(
+  { indices }: IndexVersions,
+  copy: { readonly indexName: string; readonly indexUuid: string },
+): IndexVersion | undefined {
+  const index = indices.get(copy.indexName);
+  return index?.uuid === copy.indexUuid && index.format > 1 ? index : undefined;
+}
 
 export class ClusterView implements Routing {
   readonly #indices = new Map<string, IndexView>();
@@ -101,7 +124,8 @@ export class ClusterView implements Routing {
       clusterBlocks.some((key) => this.#settings[key] === "true");
     return {
       uuid: index.uuid,
-      version: index.version,
+      // A primary that has missed only guesses must keep serving while the masters are down.
+      version: index.declaredVersion,
       shardsCount: index.shardsCount,
       isClosed: index.state === "closed",
       isWritable: !isBlocked,
@@ -183,6 +207,9 @@ function indexViewOf(metadata: IndexMetadata): IndexView {
     name: metadata.index_name,
     uuid: metadata.index_uuid,
     version: metadata.version,
+    declaredVersion: metadata.declared_version ?? metadata.version,
+    format: metadata.disk_format ?? 1,
+    createdFormat: metadata.created_disk_format ?? 1,
     state: metadata.state === "INDEX_STATE_CLOSED" ? "closed" : "open",
     shardsCount: settings?.number_of_shards ?? 1,
     replicasCount: settings?.number_of_replicas ?? 0,

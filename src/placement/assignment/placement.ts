@@ -17,6 +17,7 @@ import { type Overload, overloadFor } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
 import { shardNumberOf } from "../view/pending-shards.js";
+import { lacksFormatOf } from "../../state/nodes/disk-formats.js";
 
 export type PlaceFound = NodeFound | NoNodeFound;
 
@@ -150,7 +151,7 @@ function resumableOn(question: CopyQuestion): NodeRecord | undefined {
   if (copy.state !== "UNASSIGNED" || !shard.inSync.includes(copy.allocationId)) return undefined;
   const node = view.state.nodes.get(copy.nodeId);
   if (node?.status !== "healthy" || !leaderStats.isReady(node.nodeId)) return undefined;
-  if (node.engineKind !== index.engineKind) return undefined;
+  if (node.engineKind !== index.engineKind || lacksFormatOf(node, index)) return undefined;
   const ref = shardRefOf(index, shard);
   const held = leaderStats.holds(node.nodeId, { ...ref, allocationId: copy.allocationId });
   return held ? node : undefined;

@@ -116,6 +116,7 @@ export interface PackedIndex {
   readonly uuid: string;
   readonly createdAtMs: number;
   readonly engineKind: string | undefined;
+  readonly formats: IndexRecord["formats"];
   readonly settings: IndexSettings;
   readonly shardsCount: number;
   /** Cells per shard, including unused ones. */
@@ -180,7 +181,8 @@ export class Packer {
     return item;
   }
 
-  #packIndex({ name, uuid, createdAtMs, engineKind, settings, shards }: IndexRecord): PackedIndex {
+  #packIndex(index: IndexRecord): PackedIndex {
+    const { name, uuid, createdAtMs, engineKind, formats, settings, shards } = index;
     let width = 1 + settings.numberOfReplicas;
     for (const shard of shards) width = Math.max(width, cellsCount(shard));
     const cells = new Int32Array(shards.length * width * cellWidth);
@@ -191,6 +193,7 @@ export class Packer {
       uuid,
       createdAtMs,
       engineKind,
+      formats,
       settings,
       width,
       cells,

@@ -114,7 +114,8 @@ export class CompiledRules {
   of(index: IndexColumns): IndexRules {
     let rules = this.#byIndex.get(index);
     if (rules === undefined) {
-      const name = placementClass(index.settings) + (index.engineKind ?? "");
+      const name =
+        placementClass(index.settings) + JSON.stringify([index.engineKind, index.formats?.current]);
       rules = this.#byClass.get(name) ?? this.#compile(index);
       this.#byClass.set(name, rules);
       this.#byIndex.set(index, rules);
@@ -206,7 +207,7 @@ export class CompiledRules {
  * The started shard binds the stub to the recorded kind of node. If the index is new, the allocator
  * may choose another kind, and then ignores the planned nodes.
  */
-function stubRecordOf({ name, uuid, settings, engineKind }: IndexColumns): IndexRecord {
+function stubRecordOf({ name, uuid, settings, engineKind, formats }: IndexColumns): IndexRecord {
   assert(name !== "", "an index has a name");
   return {
     name,
@@ -218,6 +219,7 @@ function stubRecordOf({ name, uuid, settings, engineKind }: IndexColumns): Index
     state: "open",
     createdAtMs: 0,
     engineKind,
+    formats,
     shards: [{ ...newShard(0, 0, 0), everStarted: true }],
   };
 }

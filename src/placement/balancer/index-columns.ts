@@ -25,6 +25,7 @@ export class IndexColumns {
   readonly uuid: string;
   readonly createdAtMs: number;
   readonly engineKind: string | undefined;
+  readonly formats: PackedIndex["formats"];
   readonly nameHash: number;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
@@ -77,6 +78,7 @@ export class IndexColumns {
     this.uuid = uuid;
     this.createdAtMs = packed.createdAtMs;
     this.engineKind = packed.engineKind;
+    this.formats = packed.formats;
     let hash = 0;
     for (let i = 0; i < name.length; i += 1) hash = (Math.imul(hash, 31) + name.charCodeAt(i)) | 0;
     this.nameHash = hash;

@@ -16,7 +16,7 @@ export interface RuleCodes {
   recoverable: "no_valid_copy" | "primary_inactive";
   node_status: "node_status" | "node_not_reported";
   same_shard: "same_shard" | "same_host";
-  engine_kind: "engine_kind";
+  engine_kind: "engine_kind" | "disk_format";
   enable: "allocation_disabled";
   retry: "retry_backoff" | "retry_limit";
   delayed: "delayed";

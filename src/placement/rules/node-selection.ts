@@ -22,12 +22,15 @@ import { filterObjection, labelOf } from "../../state/nodes/node-attributes.js";
 import { clusterSettings } from "../../state/settings/settings-table.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
+import { lacksFormatOf, olderFormatText } from "../../state/nodes/disk-formats.js";
 
 export const awarenessSetting: string = clusterSettings.awarenessAttributes.key;
 
-/** All copies of an index stay on one kind of node (state/nodes/engine-kind.ts). */
+/** All copies of an index stay on one kind of node (engine-kind.ts) that reads its format. */
 export function decideEngineKind({ view, index, node }: IndexNodeQuestion): Decision {
   const engineKind = engineKindFor(view.state, index);
+  if (lacksFormatOf(node, index))
+    return { verdict: "no", code: "disk_format", text: olderFormatText(node.nodeId) };
   if (node.engineKind === engineKind) return yes;
   const text = isBoundToKind(index)
     ? otherKindText(node, index)
@@ -162,7 +165,7 @@ export function eligibleNodes({
   return eligible;
 }
 
-/** Cached results for the indices of one engine kind. */
+/** Cached results for the indices of one engine kind and disk format. */
 interface KindCache {
   readonly healthyTiers: ReadonlySet<string>;
   readonly bySettings: WeakMap<IndexSettings, EligibleNodes>;
@@ -189,14 +192,15 @@ function cacheOf(view: ClusterView, index: IndexRecord): KindCache {
     caches.set(nodes, cache);
   }
   const kind = engineKindFor(view.state, index);
-  let ofKind = cache.byKind.get(kind);
+  const key = index.formats !== undefined && kind === index.engineKind ? `${kind ?? ""}\n2` : kind;
+  let ofKind = cache.byKind.get(key);
   if (ofKind === undefined) {
     const healthy = view.dataNodes.filter(
       ({ status, engineKind }) => status === "healthy" && engineKind === kind,
     );
     const healthyTiers = new Set(healthy.map((node) => node.attributes.storageTier));
     ofKind = { healthyTiers, bySettings: new WeakMap(), byClass: new Map() };
-    cache.byKind.set(kind, ofKind);
+    cache.byKind.set(key, ofKind);
   }
   return ofKind;
 }

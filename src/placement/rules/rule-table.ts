@@ -88,7 +88,10 @@ export const rules: { readonly [Name in RuleName]: Rule<RuleCodes[Name]> } = {
     canPlace: decideEngineKind,
     canRemain: undefined,
     planner: "checks",
-    reasons: { engine_kind: { kind: "mandatory", remedy: "none", rank: 6 } },
+    reasons: {
+      engine_kind: { kind: "mandatory", remedy: "none", rank: 6 },
+      disk_format: { kind: "mandatory", remedy: "none", rank: 6 },
+    },
   },
   enable: {
     settings: [cluster.allocationEnable, ofIndex.allocationEnable],

@@ -99,6 +99,21 @@ export interface NodeReportedCopy {
   readonly failure: string;
 }
 
+/** Only a node with the capability `disk_format_2` reports these values. */
+export interface ReportedFormat {
+  readonly diskFormat?: number | undefined;
+  /** Defined while the node converts the copy. */
+  readonly convertedDocsCount?: number | undefined;
+  /** Reason why the last conversion has failed. */
+  readonly conversionProblem?: string | undefined;
+}
+
+export interface UnconvertedCopy extends ReportedFormat {
+  readonly indexName: string;
+  readonly shard: number;
+  readonly docsCount: number;
+}
+
 /** A master or data node that a data node cannot call. */
 export interface NodeConnectionProblem {
   /** host:port. */
@@ -113,6 +128,8 @@ export interface NodeConnectionProblem {
 }
 
 export interface ReportedNodeStats {
+  /** The copies that have disk format 1, if the node can convert them. */
+  readonly unconverted?: readonly UnconvertedCopy[];
   /**
    * True if the node responds to the leader's probes, and so can receive requests to create,
    * update or delete a copy.

@@ -52,6 +52,8 @@ import {
   newIndexRecord,
   type NewIndex,
 } from "./indices.js";
+import { formatsGate, formatsProblem } from "../nodes/disk-formats.js";
+import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
 
 /**
  * An existing copy with all its documents on a data node, which becomes the primary of its shard.
@@ -78,6 +80,7 @@ export interface IndexAdopt extends NewIndex {
   readonly state: IndexState;
   readonly createdAtMs: number;
   readonly rollovers?: Readonly<Record<string, RolloverRecord>>;
+  readonly formats?: IndexFormats;
   /** One for each shard, by shard number. */
   readonly shards: readonly AdoptedShard[];
 }
@@ -124,12 +127,14 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
       state: indexStateCodec,
       createdAtMs: natural,
       rollovers: optional(record(rolloverRecordCodec)),
+      formats: optional(indexFormatsCodec),
       shards: list(adoptedShardCodec),
     },
     validate: adoptProblem,
     apply: adopt,
     since: (state, command) =>
       adoptionSince(state) ??
+      formatsGate(state, command) ??
       exactMappingsProblem(state, command.mappings) ??
       (isWhole(command)
         ? upgradeNeeded(state, "wholeAdoption", "adopting an index with replicas or lost shards")
@@ -155,6 +160,7 @@ function adoptProblem(command: IndexAdopt, featureVersion: number): Rejection | 
   return (
     newIndexProblem(command, featureVersion) ??
     indexUuidProblem(command.uuid) ??
+    formatsProblem(command) ??
     naturalProblem("time of creation", command.createdAtMs) ??
     adoptedShardsProblem(command, featureVersion)
   );
@@ -219,8 +225,12 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
     uuidProblem(draft, command) ??
     adoptedNodesProblem(draft, command);
   if (why !== undefined) return rejected(why);
-  const { uuid, state, createdAtMs, rollovers } = command;
-  const index = { ...newIndexRecord(draft, command), ...(rollovers && { rollovers }) };
+  const { uuid, state, createdAtMs, rollovers, formats } = command;
+  const index = {
+    ...newIndexRecord(draft, command),
+    ...(rollovers && { rollovers }),
+    ...(formats && { formats }),
+  };
   const shards = index.shards.map((shard) =>
     adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a node")),
   );

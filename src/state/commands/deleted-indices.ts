@@ -59,6 +59,7 @@ import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
 import { newAliasesProblem } from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import { newIndexConflict } from "./indices.js";
+import { lacksFormatOf } from "../nodes/disk-formats.js";
 
 export interface IndexDelete extends IndexTarget {
   readonly kind: "index.delete";
@@ -289,7 +290,10 @@ function withLostCopiesUnassigned(
   }
   const hasOtherKind = (nodeId: string): boolean => {
     const node = draft.node(nodeId);
-    return node !== undefined && node.engineKind !== tombstone.kept?.engineKind;
+    if (node === undefined) return false;
+    return (
+      node.engineKind !== tombstone.kept?.engineKind || lacksFormatOf(node, tombstone.kept ?? {})
+    );
   };
   const isMissing = ({ nodeId }: ShardCopy): boolean =>
     missingOn(tombstone, nodeId).includes(before.number) || hasOtherKind(nodeId);

@@ -30,7 +30,7 @@ import {
   type Draft,
   type IndexTarget,
 } from "../draft.js";
-import { engineKindField, type WithEngineKind } from "../nodes/engine-kind.js";
+import { engineKindField } from "../nodes/engine-kind.js";
 import { clusterHealth, indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import {
@@ -105,6 +105,7 @@ import {
   withRolloverRecord,
 } from "./rollover.js";
 import { placeNewCopies, type NewCopyPlace } from "./shard-assign.js";
+import { firstFormats } from "../nodes/disk-formats.js";
 
 export interface NewIndex {
   readonly name: string;
@@ -330,7 +331,7 @@ function createIndex(
     newIndexConflict(draft, command, previous) ??
     shardLimitProblem(draft.before, copiesCountOf(command.settings));
   if (why !== undefined) return rejected(why);
-  const index = { ...newIndexRecord(draft, command), ...firstEngineKind(draft, places) };
+  const index = { ...newIndexRecord(draft, command), ...firstEngine(draft, places) };
   const histories = new Map<number, History>();
   const mayHavePlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
   const shards = index.shards.map((shard) => {
@@ -350,10 +351,14 @@ function createIndex(
   return done(draft.context.uuid);
 }
 
-function firstEngineKind(draft: Draft, places: readonly NewCopyPlace[]): WithEngineKind {
+function firstEngine(
+  draft: Draft,
+  places: readonly NewCopyPlace[],
+): Pick<IndexRecord, "engineKind" | "formats"> {
   for (const { nodeId } of places) {
     const holder = findLiveDataNode(draft, nodeId);
-    if (!isRejection(holder)) return engineKindField(holder);
+    if (!isRejection(holder))
+      return { ...engineKindField(holder), ...firstFormats(draft.before, holder) };
   }
   return {};
 }

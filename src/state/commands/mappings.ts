@@ -30,8 +30,9 @@ import {
 import { changeBlock } from "../settings/protections.js";
 import { sharedMappings } from "../encoding/state-size.js";
 import { indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
-import { exactNumberProblem, introducedBy } from "../versions.js";
+import { exactNumberProblem, introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import { mayHaveGuesses, replacingGuesses } from "../mappings/guess-marks.js";
 
 /**
  * Adds fields to the mapping of an index, and updates existing fields in the parameters that may
@@ -63,7 +64,9 @@ function* extendMapping(draft: Draft, command: IndexMappings): Steps<CommandResu
   const added = membersOf(command.mapping);
   const before = membersOf(mappings);
   yield;
-  const result = yield* mergedText(before, added, name);
+  const hasGuesses =
+    isEnabled(draft.before, "guessedFields") && [mappings, command.mapping].some(mayHaveGuesses);
+  const result = yield* mergedText(before, added, name, hasGuesses);
   yield;
   if (isRejection(result)) return rejected(result);
   const { text } = result;
@@ -88,14 +91,21 @@ type MergedText = { readonly text: string | undefined } | Rejection;
  * Parses only the members and top-level fields that the merge reads, and copies the text of all
  * others.
  */
-function* mergedText(was: Members, is: Members, index: string): Steps<MergedText> {
+function* mergedText(
+  was: Members,
+  is: Members,
+  index: string,
+  hasGuesses: boolean,
+): Steps<MergedText> {
   const [oldText, newText] = [was.get("properties"), is.get("properties")];
   const mergesFields = oldText !== undefined && newText !== undefined && oldText !== newText;
   const fields = new Map(mergesFields ? canonicalMembers(oldText, limits.jsonDepthMax) : []);
   yield;
   const added = parsedMembers(is, mergesFields ? [...fixedRootKeys, "properties"] : fixedRootKeys);
   const properties = parsedMembers(fields, keysOf(propertiesOf(added)));
-  const result = yield* mergeSteps({ ...parsedMembers(was, fixedRootKeys), properties }, added);
+  const existing = { ...parsedMembers(was, fixedRootKeys), properties };
+  const [below, above] = hasGuesses ? yield* replacingGuesses(existing, added) : [existing, added];
+  const result = yield* mergeSteps(below, above);
   if ("problem" in result) return rejection("invalid_argument", result.problem, { index });
   const members = new Map([...was, ...is]);
   if (!mergesFields) return { text: joinedMembers(members) };

@@ -8,6 +8,7 @@ import { isActive, type NodeRecord, type ShardRecord } from "../model/model.js";
 import type { Absence, NodeAttributes } from "../nodes/node-facts.js";
 import { type Cause, loseCopy, lossSteps, withCopy } from "../indices/shard-copies.js";
 import { isEnabled } from "../versions.js";
+import { hasFormat2, lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
 
 const noAttributes: NodeAttributes = {
   storageTier: "",
@@ -38,6 +39,7 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
       ...absence,
       ...keptDangling(draft, node, cause),
       ...engineKindField(node),
+      ...(hasFormat2(node) && { hadFormat2: true }),
       ...(node.addressChange && { addressChange: node.addressChange }),
     });
   }
@@ -62,18 +64,19 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
 /** Unassigns the copies of a node that has registered with an engine that cannot read them. */
 export function loseCopiesOfOtherKinds(
   draft: Draft,
-  node: Pick<NodeRecord, "nodeId" | "engineKind">,
+  node: Pick<NodeRecord, "nodeId" | "engineKind" | "capabilities">,
 ): void {
   const { nodeId } = node;
   const { nowMs } = draft.context;
-  const detail = `node ${nodeId} has ${engineText(node)} now`;
-  const cause = { reason: detail, plan: "", origin: `node ${nodeId}` };
   for (const { indexName, shard: number } of draft.heldBy(nodeId)) {
     const index = draft.before.indices.get(indexName);
     const shard = index?.shards[number];
     assert(index !== undefined && shard !== undefined, "heldBy lists only existing shards");
     const copy = shard.copies.find((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
-    if (copy === undefined || index.engineKind === node.engineKind) continue;
+    const isOlder = lacksFormatOf(node, index);
+    if (copy === undefined || (index.engineKind === node.engineKind && !isOlder)) continue;
+    const detail = isOlder ? olderFormatText(nodeId) : `node ${nodeId} has ${engineText(node)} now`;
+    const cause = { reason: detail, plan: "", origin: `node ${nodeId}` };
     const reason = isActive(copy) ? "copy_missing" : "node_left";
     const after = loseCopy(shard, copy, { reason, nowMs, detail });
     draft.setShard(indexName, after, { steps: lossSteps("lost", copy, shard, after), cause });

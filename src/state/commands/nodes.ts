@@ -42,6 +42,7 @@ import {
 import { introducedBy, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { endAbsence, forgetNode, leave, loseCopiesOfOtherKinds, markRemoved } from "./node-loss.js";
+import { hasFormat2 } from "../nodes/disk-formats.js";
 
 /**
  * Failure text (`detail`) of the shard copies that become unassigned when their node unregisters.
@@ -140,10 +141,13 @@ export const nodeCommands: CommandTable<
       textProblem("process uuid", command.processUuid, limits.uuidLengthMax) ??
       engineKindProblem(command.engineKind),
     apply: register,
-    since: (state, { engineKind }) =>
-      engineKind === undefined
+    since: (state, { engineKind, capabilities }) =>
+      (capabilities.includes("disk_format_2")
+        ? upgradeNeeded(state, "diskFormats", "the capability disk_format_2")
+        : undefined) ??
+      (engineKind === undefined
         ? undefined
-        : upgradeNeeded(state, "engineKinds", `a data node with the engine ${engineKind}`),
+        : upgradeNeeded(state, "engineKinds", `a data node with the engine ${engineKind}`)),
   },
   "node.unregister": {
     codec: { nodeId: string, processUuid: optional(string), incarnation: optional(natural) },
@@ -258,11 +262,15 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     ...engineKindField(command),
     ...arrivalOf(draft.before, command, draft.context.nowMs),
   });
-  if (known !== undefined && known.engineKind !== command.engineKind) {
+  if (known !== undefined && readsLess(known, command)) {
     loseCopiesOfOtherKinds(draft, command);
   }
   endAbsence(draft, command.nodeId);
   return done();
+}
+
+function readsLess(known: NodeRecord, command: NodeRegister): boolean {
+  return known.engineKind !== command.engineKind || (hasFormat2(known) && !hasFormat2(command));
 }
 
 function unregister(draft: Draft, command: NodeUnregister): CommandResult {

@@ -13,9 +13,12 @@ import { type IndexProperty, type LossRecord, propertyFields } from "../model/lo
 import { type IndexMetadata, type Mappings, mappingsCodec } from "../model/model.js";
 import { done, isRejection, rejected, type CommandResult } from "../outcome.js";
 import { firstProblem, indexTargetProblem, naturalProblem, textProblem } from "../validation.js";
-import { introducedBy } from "../versions.js";
+import { introducedBy, isEnabled, type Versioned } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { mappingsProblem } from "./mappings.js";
+import { formatsGate, formatsProblem } from "../nodes/disk-formats.js";
+import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
+import { declaredMappings } from "../mappings/guess-marks.js";
 
 export interface IndexReconcile {
   readonly kind: "index.reconcile";
@@ -29,8 +32,11 @@ export interface IndexReconcile {
   readonly storedVersion: number;
   /** Omitted if the mapping is the same. */
   readonly mappings?: Mappings;
+  readonly formats?: IndexFormats;
   readonly changes: readonly IndexProperty[];
 }
+
+const since = introducedBy("losses", "recording the changes that a restore has lost");
 
 export const reconcileCommands: CommandTable<IndexReconcile> = {
   "index.reconcile": {
@@ -40,19 +46,31 @@ export const reconcileCommands: CommandTable<IndexReconcile> = {
       expectedVersion: natural,
       storedVersion: natural,
       mappings: optional(mappingsCodec),
+      formats: optional(indexFormatsCodec),
       changes: list(object(propertyFields)),
     },
     validate: (command) =>
       indexTargetProblem(command) ??
+      formatsProblem(command) ??
       naturalProblem("stored version", command.storedVersion) ??
       (command.mappings === undefined ? undefined : mappingsProblem(command.mappings)) ??
       firstProblem(command.changes, ({ key, value }) =>
         textProblem("change", key + value, 2 * limits.lostPropertyLengthMax + 10),
       ),
     apply: reconcile,
-    since: introducedBy("losses", "recording the changes that a restore has lost"),
+    since: (state, command) => since(state) ?? formatsGate(state, command),
   },
 };
+
+/**
+ * A backup from before `upgrade finish` cannot store format 2, and format 1 would enforce guessed
+ * types. The index gets both again after the next `upgrade finish`.
+ */
+export function storableRecord(state: Versioned, stored: StoredIndex): StoredIndex {
+  const { formats, ...index } = stored.index;
+  if (formats === undefined || isEnabled(state, "diskFormats")) return stored;
+  return { ...stored, index: { ...index, mappings: declaredMappings(index.mappings) } };
+}
 
 export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): IndexReconcile {
   const isSameMapping = mappingJsonOf(index) === mappingJsonOf(stored.index);
@@ -63,6 +81,7 @@ export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): Ind
     expectedVersion: index.version,
     storedVersion: storedVersionOf(stored),
     ...(!isSameMapping && { mappings: stored.index.mappings }),
+    ...(stored.index.formats && { formats: stored.index.formats }),
     changes: lostChanges(index, stored),
   };
 }
@@ -77,7 +96,12 @@ function reconcile(draft: Draft, command: IndexReconcile): CommandResult {
   if (isRejection(index)) return rejected(index);
   if (command.storedVersion <= index.version) return done(index.uuid);
   const mappings = sharedMappings(draft.before, command.mappings ?? index.mappings);
-  draft.setMetadata(index.name, { mappings }, Math.min(command.storedVersion + 1, draft.version));
+  const { formats } = command;
+  draft.setMetadata(
+    index.name,
+    { mappings, ...(formats && { formats }) },
+    Math.min(command.storedVersion + 1, draft.version),
+  );
   draft.addLosses(lossRecordsOf(command, draft.context.nowMs));
   return done(index.uuid);
 }

@@ -83,6 +83,8 @@ import {
 } from "../validation.js";
 import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import { lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
+import { bindToEngine } from "./index-formats.js";
 
 export interface NewCopyPlace {
   readonly shard: number;
@@ -245,10 +247,9 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   if (conflict !== undefined) return rejected(conflict);
   const decided = decide({ draft, index, shard }, item);
   if (isRejection(decided)) return rejected(decided);
+  const isFirst = "nodeId" in item && !isBoundToKind(index);
   draft.setShard(index.name, decided.shard, { steps: decided.steps, cause });
-  const engineKind = "nodeId" in item ? draft.node(item.nodeId)?.engineKind : index.engineKind;
-  // The index keeps its version, so that a conditional change after its creation has no conflict.
-  if (engineKind !== index.engineKind) draft.setMetadata(index.name, { engineKind }, index.version);
+  if (isFirst) bindToEngine(draft, index, item.nodeId);
   return accepted;
 }
 
@@ -531,6 +532,7 @@ function targetNodeProblem(
   if (holder.engineKind !== index.engineKind && isBoundToKind(index)) {
     return shardRejection(subject, otherKindText(holder, index));
   }
+  if (lacksFormatOf(holder, index)) return shardRejection(subject, olderFormatText(nodeId));
   const isTaken = shard.copies.some(
     (copy) => copy.state !== "UNASSIGNED" && copy.nodeId === nodeId,
   );

@@ -2,7 +2,6 @@
 import type { Command } from "../commands.js";
 import { type IndexAliases, indexNamesOf, optionsOf } from "../commands/aliases.js";
 import type { IndexSettingsUpdate } from "../commands/indices.js";
-import type { IndexMappings } from "../commands/mappings.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
 import { changedExpansion } from "../indices/replica-expansion.js";
 import { withCustom, withExpandedReplicas } from "../settings/requested-settings.js";
@@ -16,6 +15,7 @@ import {
   mappingPoolOf,
 } from "./state-size.js";
 import { templateKey } from "../model/template.js";
+import { lengthOfGuess } from "../mappings/growing-mapping.js";
 
 const routineBytesMax = 1024;
 
@@ -27,7 +27,12 @@ export function growthBytes(state: ClusterState, command: Command): number {
   if (command.kind === "index.create" || command.kind === "index.adopt") {
     return bytesOfMetadata(command) + mappingPoolOf(state).addedBytes(command.mappings);
   }
-  if (command.kind === "index.mappings") return mappingGrowth(state, command);
+  if (command.kind === "index.mappings")
+    return mappingGrowth(state, command.name, bytesOfText(command.mapping));
+  if (command.kind === "index.guess") {
+    const length = command.fields.reduce((sum, guess) => sum + lengthOfGuess(guess), 0);
+    return mappingGrowth(state, command.name, 2 * length);
+  }
   if (command.kind === "index.settings") return settingsGrowth(state, command);
   if (command.kind === "template.set") {
     const known = state.templates.get(templateKey(command.template, command.name));
@@ -69,10 +74,10 @@ function expandedReplicas(
 }
 
 /** An index that shares its mapping may need a separate copy after the change. */
-function mappingGrowth(state: ClusterState, { name, mapping }: IndexMappings): number {
+function mappingGrowth(state: ClusterState, name: string, addedBytes: number): number {
   const { mappings = "" } = state.indices.get(name) ?? {};
   const isShared = (mappingPoolOf(state).find(mappings)?.usesCount ?? 0) > 1;
-  return bytesOfText(mapping) + (isShared ? bytesOfMappings(mappings) : 0);
+  return addedBytes + (isShared ? bytesOfMappings(mappings) : 0);
 }
 
 /** An alias that moves from one index to another adds nothing. */

@@ -23,6 +23,7 @@ import {
   settingValue,
 } from "../settings/settings-table.js";
 import { commandFor } from "../../base/text.js";
+import { lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
 
 export interface NewIndex extends KindSubject {
   readonly name: string;
@@ -280,7 +281,7 @@ function eligibleNodes(
     const text =
       own.tiers.length > 0 && tierOf(node) !== tier
         ? `node [${node.nodeId}] has tier [${tierOf(node)}] [${own.tiersSetting}=${own.tiers.join(",")}]`
-        : (otherKindOf(node, engineKind) ??
+        : (otherKindOf(node, engineKind, index) ??
           filterObjection(filters, node)?.text ??
           filterObjection(own.filters, node)?.text ??
           (missing === undefined ? undefined : `node [${node.nodeId}] has no label [${missing}]`) ??
@@ -295,7 +296,12 @@ function eligibleNodes(
   return { nodes, why: first === undefined ? "" : ` (${first}${more})` };
 }
 
-function otherKindOf(node: NodeRecord, engineKind: string | undefined): string | undefined {
+function otherKindOf(
+  node: NodeRecord,
+  engineKind: string | undefined,
+  index: KindSubject,
+): string | undefined {
+  if (lacksFormatOf(node, index)) return olderFormatText(node.nodeId);
   if (node.engineKind === engineKind) return undefined;
   const needed = engineText({ engineKind });
   return `node [${node.nodeId}] has ${engineText(node)}, and the index needs nodes with ${needed}`;

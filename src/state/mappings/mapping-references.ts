@@ -29,7 +29,7 @@ interface NamedField {
   readonly field: JsonObject;
 }
 
-function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
+export function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
   const { fields } = parent;
   const own = propertiesOf(parent);
   const children = fields === undefined ? own : { ...own, ...propertiesOf({ properties: fields }) };

@@ -33,6 +33,7 @@ import {
   multiFieldsOf,
   type MappingTree,
 } from "./mapping.js";
+import { markOf, withMark } from "./guess-marks.js";
 
 /**
  * Returns the mapping as text for a command. The text has the form that OpenSearch returns: field
@@ -168,6 +169,10 @@ function* checkedProperty(name: string, given: unknown): Steps<JsonObject> {
       `Expected map for property [fields] on field [${name}] but got [${String(given)}]`,
     );
   }
+  // Each type takes the mark of a guess, even if it has no parameter `meta`.
+  const mark = markOf(given);
+  if (mark !== undefined)
+    return withMark(yield* checkedProperty(name, withMark(given, undefined)), mark);
   const { type: written, fields } = given;
   const isObject = given["properties"] !== undefined || given["enabled"] !== undefined;
   if (written === undefined && !isObject) {

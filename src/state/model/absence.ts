@@ -60,7 +60,7 @@ export function asNodeRecord(absence: Absence): NodeRecord {
     bindAddr,
     grpcPort,
     attributes,
-    capabilities: [],
+    capabilities: absence.hadFormat2 ? ["disk_format_2"] : [],
     status: "offline",
     statusReason: "stopped",
     incarnation: 0,

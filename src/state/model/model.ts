@@ -44,6 +44,13 @@ import { type RolloverRecord, rolloverRecordCodec } from "./rollover-record.js";
 import { noSettingsHistory, type SettingsHistory } from "../settings/settings-history.js";
 import { type DanglingShard, type ShardRef, shardRefCodec, shardRefFields } from "./shard-ref.js";
 import type { Template } from "./template.js";
+import {
+  type GuessSpan,
+  guessSpanCodec,
+  type IndexFormats,
+  indexFormatsCodec,
+} from "./index-formats.js";
+import { type Capability, capabilityCodec } from "./capability.js";
 
 /** The backend that stores the replicated log: the Raft members, or the Kubernetes API. */
 export type Backend = "raft" | "kubernetes";
@@ -64,29 +71,7 @@ const nodeStatuses = ["healthy", "degraded", "unhealthy", "offline"] as const;
 export type NodeStatus = (typeof nodeStatuses)[number];
 export const nodeStatusCodec: Codec<NodeStatus> = oneOf(...nodeStatuses);
 
-export const capabilityNames = [
-  "peer_recovery",
-  "fencing",
-  "tls",
-  "empty_replicas",
-  "index_uuids",
-  "index_records",
-] as const;
-/**
- * Optional abilities of a data node. The older data node, written in Go, has none of them.
- *
- * - `peer_recovery`: copies a shard from the node of its primary, accepts changes of role and term,
- *   reports shards with allocation IDs, and deletes files.
- * - `fencing`: rejects calls from another cluster, or from a leader with an outdated epoch (term).
- * - `tls`: serves gRPC with TLS.
- * - `empty_replicas`: creates replicas without documents. As primary, it accepts no documents
- *   before it has received the list of in-sync copies.
- * - `index_uuids`: can store copies of several indices that have the same name but different UUIDs.
- * - `index_records`: stores the record of its index with each copy, and accepts a new name for it.
- */
-export type Capability = (typeof capabilityNames)[number];
-export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);
-
+export { type Capability, capabilityCodec, capabilityNames } from "./capability.js";
 export { type DanglingShard, type ShardRef, shardRefCodec, shardRefFields } from "./shard-ref.js";
 
 /** The time of a node's last heartbeat is not in the record, only in the leader's memory. */
@@ -240,6 +225,9 @@ export interface IndexRecord {
   readonly rollovers?: Readonly<Record<string, RolloverRecord>> | undefined;
   /** `engineKind` of the nodes of all its copies, set by the first assignment (engine-kind.ts). */
   readonly engineKind?: string | undefined;
+  /** Omitted while the index has disk format 1 (disk-formats.ts). */
+  readonly formats?: IndexFormats | undefined;
+  readonly guessSpan?: GuessSpan | undefined;
   /** `shards[n].number` is `n`. */
   readonly shards: readonly ShardRecord[];
 }
@@ -259,6 +247,8 @@ const indexMetadataFields: Fields<IndexMetadata> = {
   expandsReplicas: optional(trueCodec),
   rollovers: optional(record(rolloverRecordCodec)),
   engineKind: optional(string),
+  formats: optional(indexFormatsCodec),
+  guessSpan: optional(guessSpanCodec),
 };
 export const indexMetadataCodec: Codec<IndexMetadata> = object(indexMetadataFields);
 

@@ -18,7 +18,7 @@ import { filterObjection, labelOf } from "./node-attributes.js";
 type Basis = Pick<ClusterState, "nodes" | "settings" | "intents">;
 type Kind = string | undefined;
 
-export type KindSubject = Pick<IndexRecord, "settings" | "engineKind"> &
+export type KindSubject = Pick<IndexRecord, "settings" | "engineKind" | "formats"> &
   Partial<Pick<IndexRecord, "shards">>;
 
 /** Returns the kind of node to which the index is bound, or else the best kind for it. */

@@ -9,6 +9,7 @@ import {
   optional,
   record,
   string,
+  trueCodec,
 } from "../encoding/codec.js";
 import { type DanglingShard, shardRefCodec } from "../model/shard-ref.js";
 
@@ -57,6 +58,8 @@ export interface Absence {
   readonly dangling?: readonly DanglingShard[];
   readonly engineKind?: string | undefined;
   readonly addressChange?: AddressChange | undefined;
+  /** Set if the node had the capability `disk_format_2`. */
+  readonly hadFormat2?: true | undefined;
 }
 
 export const absenceCodec: Codec<Absence> = object<Absence>({
@@ -70,4 +73,5 @@ export const absenceCodec: Codec<Absence> = object<Absence>({
   dangling: optional(list(shardRefCodec)),
   engineKind: optional(string),
   addressChange: optional(addressChangeCodec),
+  hadFormat2: optional(trueCodec),
 });

@@ -196,6 +196,8 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "node.intentNoted": "the leader",
   "index.create": "CreateIndex",
   "index.adopt": "AdoptIndex",
+  "index.guess": ofDisasters,
+  "index.switchFormat": ofDisasters,
   "index.reconcile": ofDisasters,
   "index.discard": "DiscardIndex",
   "index.delete": "DeleteIndex",

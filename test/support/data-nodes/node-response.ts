@@ -25,6 +25,9 @@ function reportedShardOf(stats: ShardStats__Output): ReportedShard {
       logPosition: stats.log_position,
     }),
     ...(stats.index_version !== undefined && { indexVersion: stats.index_version }),
+    diskFormat: stats.disk_format,
+    convertedDocsCount: stats.converted_docs_count,
+    conversionProblem: stats.conversion_problem,
     docsCount: stats.docs_count,
     sizeBytes: stats.size_bytes,
   };

@@ -34,6 +34,7 @@ export function joinCluster(
     times: membership.membershipTimes,
     request: () => membership.registration(options, port, node),
     stats: () => node.heartbeatStats(),
+    onHeartbeat: node.onHeartbeat?.bind(node),
     onRegistered: () => {
       isRegistered = true;
       node.onRegistered();

@@ -30,8 +30,16 @@ import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.
 import { joinCluster } from "../devnode/simulated-membership.js";
 import { dataDirectory, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
-import { copyOfStore, createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
+import {
+  copyOfStore,
+  createMemoryEngine,
+  type MemoryStore,
+  storeFile,
+  type Format2Deps,
+} from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
+import { type FieldOf, lackedFields, SimulatedView } from "./guessing.js";
+import { publicUuidOf } from "../../../src/state/model/adopted-cluster.js";
 
 /** The simulated disk and network of a machine. */
 export interface Hardware {
@@ -60,6 +68,15 @@ export interface LibraryNodeOptions {
   ) => void;
 }
 
+export interface Format2Options {
+  readonly fieldOf: FieldOf;
+  readonly conversionMs: number;
+  /** Called if the engine writes format 2 into a directory that release 0.6 would accept. */
+  readonly onUnmarked: () => void;
+}
+
+const viewIntervalMs = 250;
+
 export class LibraryNode {
   /** A new value takes effect at the next start. */
   nodeId: string;
@@ -75,6 +92,12 @@ export class LibraryNode {
   onApplied: (() => void) | undefined;
   /** For the engine of the next start. */
   preparerOf: Engine["preparerOf"];
+  /** Gives the engine of the next start disk format 2. */
+  format2: Format2Options | undefined;
+  /** If true, only conversions fail. */
+  lacksSpaceToConvert = false;
+  /** Number of calls of AddGuessedFields. */
+  fieldCallsCount = 0;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
   readonly #random: Random;
@@ -106,6 +129,14 @@ export class LibraryNode {
 
   get isUp(): boolean {
     return this.#runningNode !== undefined;
+  }
+
+  /** True if release 0.6 would refuse the data directory. */
+  get isMarked(): boolean {
+    return (
+      this.files.peek(join(dataDirectory, "data-node.json"))?.toString().includes('"format": 2') ===
+      true
+    );
   }
 
   get isStarting(): boolean {
@@ -140,7 +171,10 @@ export class LibraryNode {
     const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
     const clusterNetwork = this.#cluster.networkOf(nodeId);
     const network: NodeNetwork = {
-      callMaster: (call) => lifetime.whileAlive(clusterNetwork.callMaster(call)),
+      callMaster: (call) => {
+        if (call.method === "AddGuessedFields") this.fieldCallsCount += 1;
+        return lifetime.whileAlive(clusterNetwork.callMaster(call));
+      },
       callNode: async (call) => {
         if (hardware !== undefined)
           await lifetime.whileAlive(hardware.beforeCall(call.method, clock));
@@ -158,6 +192,8 @@ export class LibraryNode {
       const copy = this.copies.find((each) => storeFolder === `${each.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
+    const view = new SimulatedView();
+    const format2 = this.format2 && this.#format2Deps(this.format2, view, clock);
     const node = await ReplicatingNode.open({
       options: { nodeId, dataDir: dataDirectory, maxShards: 0 }, // 0 means no limit.
       tuning,
@@ -167,9 +203,10 @@ export class LibraryNode {
       logger: logger.child({ node: nodeId }),
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: {
-        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
+        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes, format2 }),
         ...(this.preparerOf && { preparerOf: this.preparerOf }),
       },
+      view,
       peers: linksOver(network, clock),
       problems: { all: [] }, // No connection problems to report.
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
@@ -177,6 +214,7 @@ export class LibraryNode {
     });
     if (lifetime.hasEnded) return;
     this.#runningNode = node;
+    if (format2 !== undefined) this.#followState(view, node, clock);
     const identity = { nodeId, address, labels, version: "1" };
     const { loop: membershipLoop, stop } = joinCluster(node, { ...identity, masters, clock });
     this.#stopGracefully = async () => {
@@ -224,6 +262,30 @@ export class LibraryNode {
     const response = receivedResponse(service, method, await lifetime.rejectOnEnd(respond()));
     this.#options.onResponse?.(this, method, received, response);
     return response;
+  }
+
+  #format2Deps(options: Format2Options, view: SimulatedView, clock: Clock): Format2Deps {
+    return {
+      fieldsOf: ({ name }, body) =>
+        lackedFields(view.indices.get(name), options.fieldOf(Buffer.from(body).toString())),
+      convert: async () => {
+        await pause(clock, options.conversionMs);
+        if (this.isDiskFull || this.lacksSpaceToConvert) throw fullDiskError();
+      },
+      onFormat2: () => {
+        if (!this.isMarked) options.onUnmarked();
+      },
+    };
+  }
+
+  #followState(view: SimulatedView, node: ReplicatingNode, clock: Clock): void {
+    const { plane, cuts } = this.#cluster;
+    const { state } = plane.fixture;
+    const isConnected = plane.leader().isSelf && !cuts.has(`master ${this.nodeId}`);
+    if (isConnected && publicUuidOf(state) === node.fence.record.clusterUuid) view.update(state);
+    clock.after(viewIntervalMs, () => {
+      this.#followState(view, node, clock);
+    });
   }
 
   async #waitForDisk(lifetime: ProcessLifetime, step: string): Promise<void> {

@@ -14,6 +14,9 @@ import {
   type ShardStore,
   type StoreBatch,
   type StoredDocument,
+  type IndexIdentity,
+  type NewField,
+  type StoreContext,
 } from "../../../src/node-library/engine.js";
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
 import { compareIds } from "../../../src/node-library/replication/shard-log.js";
@@ -25,9 +28,21 @@ export interface MemoryStore {
   progress: string;
   /** If true, all reads and writes throw a DamagedStoreError. */
   isDamaged: boolean;
+  /** Default: 1. */
+  format?: number;
+}
+
+/** The additions of an engine with disk format 2. */
+export interface Format2Deps {
+  readonly fieldsOf: (index: IndexIdentity, body: Uint8Array) => readonly NewField[];
+  /** Simulates the duration and the errors of a conversion. */
+  readonly convert: () => Promise<void>;
+  /** Called before the engine writes files of format 2. */
+  readonly onFormat2: () => void;
 }
 
 export interface MemoryEngineDeps {
+  readonly format2?: Format2Deps | undefined;
   readonly files: NodeFiles;
   /** All stores that the simulated machine has ever had. The index is the number of the store. */
   readonly stores: MemoryStore[];
@@ -47,19 +62,34 @@ const prepareByAppending: Prepare = ({ source, mergeInto = new Uint8Array() }) =
 });
 
 export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
+  const engine = createPlainEngine(deps);
+  const { format2 } = deps;
+  if (format2 === undefined) return engine;
+  const preparerOf: Engine["preparerOf"] = (index) =>
+    Promise.resolve((proposal) => {
+      const prepared = prepareByAppending(proposal);
+      assert(prepared.kind === "body", "each document is valid");
+      return { ...prepared, newFields: format2.fieldsOf(index, prepared.body) };
+    });
+  return { ...engine, formatMax: 2, preparerOf };
+}
+
+function createPlainEngine(deps: MemoryEngineDeps): Engine {
   const { files, stores } = deps;
   return {
     kind: "memory-1",
     preparerOf: () => Promise.resolve(prepareByAppending),
-    open: async (folder) => {
+    open: async (folder, _onDamage, context) => {
       const path = join(folder, storeFile);
       const storeNumber = Number(await readJsonFile(files, path)); // NaN if the file is missing.
       const existing = stores[storeNumber];
-      if (existing !== undefined) return asShardStore(existing, folder, deps);
-      const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
+      if (existing !== undefined) return asShardStore(existing, folder, deps, context);
+      const { format = 1 } = context ?? {};
+      if (format > 1) deps.format2?.onFormat2();
+      const created = { format, documents: new Map(), log: [], progress: "", isDamaged: false };
       const createdNumber = stores.push(created) - 1;
       await writeJsonFile(files, path, createdNumber);
-      return asShardStore(created, folder, deps);
+      return asShardStore(created, folder, deps, context);
     },
   };
 }
@@ -77,8 +107,15 @@ export function documentLinesOf(documents: Iterable<StoredDocument>): string[] {
   return lines.sort();
 }
 
-function asShardStore(store: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
-  const { wait, extraBytes } = deps;
+function asShardStore(
+  store: MemoryStore,
+  folder: string,
+  deps: MemoryEngineDeps,
+  context?: StoreContext,
+): ShardStore {
+  const { wait, extraBytes, format2 } = deps;
+  let conversion: ShardStore["conversion"];
+  let isClosed = false;
   let isApplying = false;
   const readFromDisk = async <Result>(compute: () => Result): Promise<Result> => {
     await wait?.("read");
@@ -133,7 +170,34 @@ function asShardStore(store: MemoryStore, folder: string, deps: MemoryEngineDeps
         if (query.length === 0) throw new Error("the query is empty");
         return Buffer.from(JSON.stringify(documentLinesOf(store.documents.values())));
       }),
-    close: () => Promise.resolve(),
+    get format() {
+      return store.format ?? 1;
+    },
+    get conversion() {
+      return conversion;
+    },
+    ...(format2 &&
+      context && {
+        convert: async () => {
+          format2.onFormat2();
+          conversion = { documentsCount: 0 };
+          await readFromDisk(() => undefined)
+            .then(format2.convert)
+            .finally(() => (conversion = undefined));
+          if (isClosed) throw new Error("the copy was closed");
+          store.format = 2;
+        },
+        newFields: () =>
+          readFromDisk(() =>
+            [...store.documents.values()].flatMap(({ body }) =>
+              body === undefined ? [] : format2.fieldsOf(context.index(), body),
+            ),
+          ),
+      }),
+    close: () => {
+      isClosed = true;
+      return Promise.resolve();
+    },
   };
 }
 

@@ -11,7 +11,7 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { settledProbe } from "../virtual-clock.js";
-import { LibraryNode, type LibraryNodeOptions } from "./library-node.js";
+import { LibraryNode, type LibraryNodeOptions, type Format2Options } from "./library-node.js";
 import { documentLinesOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
 
@@ -47,12 +47,22 @@ export class ScriptedShard {
   }
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
-  static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
+  static async open(
+    nodesCount: number,
+    tuning: Partial<Tuning> = {},
+    {
+      format2,
+      featureVersion = featureVersionMax,
+    }: { readonly format2?: Format2Options; readonly featureVersion?: number } = {},
+  ): Promise<ScriptedShard> {
     // Seed 1 and no nodes, because the constructor adds `LibraryNode`s.
     const cluster = await DevNodeCluster.withNodes(1, 0);
-    await cluster.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    await cluster.propose({ kind: "cluster.upgrade", featureVersion });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
-    for (const node of shard.nodes) shard.start(node);
+    for (const node of shard.nodes) {
+      node.format2 = format2;
+      shard.start(node);
+    }
     await cluster.clock.advance(1000); // Lets the nodes register.
     await cluster.createIndex("books", 1, nodesCount - 1);
     await shard.untilAllStarted();

@@ -85,6 +85,7 @@ const newIndex = {
   }),
 };
 
+const formats = fc.record({ current: count, created: count });
 const slotRef = { ...shardRef, expectedShardVersion: count, slot: count };
 const copyOnNode = { ...slotRef, nodeId: text, allocationId: text };
 const forcedCopy = { ...copyOnNode, acceptDataLoss: flag };
@@ -163,7 +164,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
         version: text,
         labels: dictionary(text),
       }),
-      capabilities: shortList(fc.constantFrom("peer_recovery", "fencing", "tls")),
+      capabilities: shortList(fc.constantFrom("peer_recovery", "fencing", "tls", "disk_format_2")),
       processUuid: text,
     },
     { engineKind: text },
@@ -219,6 +220,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     },
     {
       aliasOptions: dictionary(aliasOptions),
+      formats,
       rollovers: dictionary(fc.record({ atMs: count, metConditions: dictionary(text) })),
     },
   ),
@@ -230,7 +232,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
       storedVersion: count,
       changes: shortList(fc.record({ key: text, value: text })),
     },
-    { mappings },
+    { mappings, formats },
   ),
   "index.discard": fc.record({
     name: text,
@@ -258,6 +260,18 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
   "index.state": fields({ name: text, state: fc.constantFrom("open", "closed") }, precondition),
   "index.aliases": fc.record({ actions: shortList(aliasAction) }),
   "index.mappings": fields({ name: text, mapping: text }, precondition),
+  "index.guess": fc.record({
+    name: text,
+    expectedUuid: text,
+    nodeId: text,
+    fields: shortList(fc.record({ name: text, mapping: text, isMixed: flag })),
+  }),
+  "index.switchFormat": fc.record({
+    epoch: count,
+    name: text,
+    expectedUuid: text,
+    checkedVersion: count,
+  }),
   "token.set": fc.record({
     name: text,
     role,

@@ -169,3 +169,13 @@ export function keywordFields(count: number): Record<string, FieldMapping> {
   const names = Array.from({ length: count }, (_, index) => `k${String(index)}`);
   return Object.fromEntries(names.map((name) => [name, field]));
 }
+
+/** Registers a node with an engine whose newest disk format is `format`. */
+export function engineNode(nodeId: string, format: 1 | 2, engineKind = "sqlite-1"): NodeRegister {
+  const capabilities = [
+    "fencing",
+    "peer_recovery",
+    ...(format === 2 ? ["disk_format_2" as const] : []),
+  ] as const;
+  return nodeRegister(nodeId, { engineKind, capabilities });
+}

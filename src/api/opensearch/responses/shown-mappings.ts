@@ -16,9 +16,10 @@ import {
 } from "../../../state/mappings/mapping.js";
 import { metadataFields } from "../../../state/mappings/requested-mapping.js";
 import type { Mappings } from "../../../state/model/model.js";
+import { markOf, withMark } from "../../../state/mappings/guess-marks.js";
 
 /** Matches the JSON text of every mapping from which `tidyMapping` would remove something. */
-const mayNeedTidying = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
+const mayNeedTidying = /"type":"object"|"guessed":"true"|"(?:_source|_routing|properties)":\{\}/;
 
 export function* shownMapping(mappings: Mappings): Steps<JsonObject> {
   const tree = yield* mappingTreeSteps(mappings);
@@ -49,12 +50,13 @@ function isEmpty(value: object | undefined): boolean {
 
 /**
  * At every level, omits an empty `properties`, and omits `"type": "object"` from groups that have
- * fields.
+ * fields. Only a mixed field shows that it is guessed, so that a copy of the mapping stays lenient.
  */
 function* tidyGroup(parent: JsonObject): Steps<JsonObject> {
   const others = Object.fromEntries(Object.entries(parent).filter(([key]) => key !== "properties"));
   const fields: [string, JsonObject][] = [];
-  for (const [name, field] of entriesOf(propertiesOf(parent))) {
+  for (const [name, stored] of entriesOf(propertiesOf(parent))) {
+    const field = markOf(stored) === "true" ? withMark(stored, undefined) : stored;
     fields.push([name, isGroup(field) ? withoutImpliedType(yield* tidyGroup(field)) : field]);
     yield;
   }

@@ -47,6 +47,11 @@ import {
   text,
 } from "../../rest/schema.js";
 import { selectedFields, shownMapping } from "../responses/shown-mappings.js";
+import {
+  mayHaveGuesses,
+  replacingGuesses,
+  withoutGuesses,
+} from "../../../state/mappings/guess-marks.js";
 
 export const mappingRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -112,8 +117,10 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   return { acknowledged: true };
 }
 
-function* requireMergeable({ mappings, settings }: IndexRecord, added: MappingTree): Steps<void> {
-  const existing = yield* mappingTreeSteps(mappings);
+function* requireMergeable({ mappings, settings }: IndexRecord, given: MappingTree): Steps<void> {
+  const stored = yield* mappingTreeSteps(mappings);
+  const hasGuesses = mayHaveGuesses(mappings);
+  const [existing, added] = hasGuesses ? yield* replacingGuesses(stored, given) : [stored, given];
   yield* requireSameObjects(existing, added, "");
   requireSameSource(existing, added);
   const result = yield* mergeSteps(existing, added);
@@ -121,7 +128,8 @@ function* requireMergeable({ mappings, settings }: IndexRecord, added: MappingTr
   const problem = yield* aliasProblem(added, result.merged);
   if (problem !== undefined) throw mapperParsingError(problem);
   yield* withRestErrors(requireDefined(added, settings.custom));
-  yield* withRestErrors(requireWithinLimits(result.merged, settings.custom));
+  const declared = hasGuesses ? yield* withoutGuesses(result.merged) : result.merged;
+  yield* withRestErrors(requireWithinLimits(declared, settings.custom));
 }
 
 /** Field parameters that cannot change, in addition to those that the state machine checks. */

@@ -17,7 +17,11 @@ export interface CreateShardRequest {
   'accept_data_loss'?: (boolean);
   'shard_version'?: (number | string | Long);
   'stored_index'?: (_quidditch_data_StoredIndex | null);
+  'allowed_disk_format'?: (number);
+  'index_disk_format'?: (number);
   '_shard_version'?: "shard_version";
+  '_allowed_disk_format'?: "allowed_disk_format";
+  '_index_disk_format'?: "index_disk_format";
 }
 
 export interface CreateShardRequest__Output {
@@ -31,5 +35,9 @@ export interface CreateShardRequest__Output {
   'accept_data_loss': (boolean);
   'shard_version'?: (number);
   'stored_index': (_quidditch_data_StoredIndex__Output | null);
+  'allowed_disk_format'?: (number);
+  'index_disk_format'?: (number);
   '_shard_version'?: "shard_version";
+  '_allowed_disk_format'?: "allowed_disk_format";
+  '_index_disk_format'?: "index_disk_format";
 }

@@ -24,6 +24,9 @@ export interface ShardStats {
   'log_term'?: (number | string | Long);
   'log_position'?: (number | string | Long);
   'index_version'?: (number | string | Long);
+  'disk_format'?: (number);
+  'converted_docs_count'?: (number | string | Long);
+  'conversion_problem'?: (string);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -34,6 +37,9 @@ export interface ShardStats {
   '_log_term'?: "log_term";
   '_log_position'?: "log_position";
   '_index_version'?: "index_version";
+  '_disk_format'?: "disk_format";
+  '_converted_docs_count'?: "converted_docs_count";
+  '_conversion_problem'?: "conversion_problem";
 }
 
 export interface ShardStats__Output {
@@ -57,6 +63,9 @@ export interface ShardStats__Output {
   'log_term'?: (number);
   'log_position'?: (number);
   'index_version'?: (number);
+  'disk_format'?: (number);
+  'converted_docs_count'?: (number);
+  'conversion_problem'?: (string);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -67,4 +76,7 @@ export interface ShardStats__Output {
   '_log_term'?: "log_term";
   '_log_position'?: "log_position";
   '_index_version'?: "index_version";
+  '_disk_format'?: "disk_format";
+  '_converted_docs_count'?: "converted_docs_count";
+  '_conversion_problem'?: "conversion_problem";
 }

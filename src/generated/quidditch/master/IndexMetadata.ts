@@ -40,6 +40,12 @@ export interface IndexMetadata {
   'state'?: (_quidditch_master_IndexMetadata_IndexState);
   'created_at'?: (_google_protobuf_Timestamp | null);
   'alias_options'?: ({[key: string]: _quidditch_master_AliasOptions});
+  'disk_format'?: (number);
+  'created_disk_format'?: (number);
+  'declared_version'?: (number | string | Long);
+  '_disk_format'?: "disk_format";
+  '_created_disk_format'?: "created_disk_format";
+  '_declared_version'?: "declared_version";
 }
 
 export interface IndexMetadata__Output {
@@ -52,4 +58,10 @@ export interface IndexMetadata__Output {
   'state': (_quidditch_master_IndexMetadata_IndexState__Output);
   'created_at': (_google_protobuf_Timestamp__Output | null);
   'alias_options': ({[key: string]: _quidditch_master_AliasOptions__Output});
+  'disk_format'?: (number);
+  'created_disk_format'?: (number);
+  'declared_version'?: (number);
+  '_disk_format'?: "disk_format";
+  '_created_disk_format'?: "created_disk_format";
+  '_declared_version'?: "declared_version";
 }

@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AddGuessedFieldsRequest as _quidditch_master_AddGuessedFieldsRequest, AddGuessedFieldsRequest__Output as _quidditch_master_AddGuessedFieldsRequest__Output } from '../../quidditch/master/AddGuessedFieldsRequest.js';
+import type { AddGuessedFieldsResponse as _quidditch_master_AddGuessedFieldsResponse, AddGuessedFieldsResponse__Output as _quidditch_master_AddGuessedFieldsResponse__Output } from '../../quidditch/master/AddGuessedFieldsResponse.js';
 import type { AllocateShardRequest as _quidditch_master_AllocateShardRequest, AllocateShardRequest__Output as _quidditch_master_AllocateShardRequest__Output } from '../../quidditch/master/AllocateShardRequest.js';
 import type { AllocateShardResponse as _quidditch_master_AllocateShardResponse, AllocateShardResponse__Output as _quidditch_master_AllocateShardResponse__Output } from '../../quidditch/master/AllocateShardResponse.js';
 import type { ClusterStateEvent as _quidditch_master_ClusterStateEvent, ClusterStateEvent__Output as _quidditch_master_ClusterStateEvent__Output } from '../../quidditch/master/ClusterStateEvent.js';
@@ -32,6 +34,15 @@ import type { UpdateIndexSettingsResponse as _quidditch_master_UpdateIndexSettin
 import type { WatchClusterStateRequest as _quidditch_master_WatchClusterStateRequest, WatchClusterStateRequest__Output as _quidditch_master_WatchClusterStateRequest__Output } from '../../quidditch/master/WatchClusterStateRequest.js';
 
 export interface MasterServiceClient extends grpc.Client {
+  AddGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  AddGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  AddGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  AddGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  addGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  addGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  addGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  addGuessedFields(argument: _quidditch_master_AddGuessedFieldsRequest, callback: grpc.requestCallback<_quidditch_master_AddGuessedFieldsResponse__Output>): grpc.ClientUnaryCall;
+  
   AllocateShard(argument: _quidditch_master_AllocateShardRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AllocateShardResponse__Output>): grpc.ClientUnaryCall;
   AllocateShard(argument: _quidditch_master_AllocateShardRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AllocateShardResponse__Output>): grpc.ClientUnaryCall;
   AllocateShard(argument: _quidditch_master_AllocateShardRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AllocateShardResponse__Output>): grpc.ClientUnaryCall;
@@ -157,6 +168,8 @@ export interface MasterServiceClient extends grpc.Client {
 }
 
 export interface MasterServiceHandlers extends grpc.UntypedServiceImplementation {
+  AddGuessedFields: grpc.handleUnaryCall<_quidditch_master_AddGuessedFieldsRequest__Output, _quidditch_master_AddGuessedFieldsResponse>;
+  
   AllocateShard: grpc.handleUnaryCall<_quidditch_master_AllocateShardRequest__Output, _quidditch_master_AllocateShardResponse>;
   
   CreateIndex: grpc.handleUnaryCall<_quidditch_master_CreateIndexRequest__Output, _quidditch_master_CreateIndexResponse>;
@@ -188,6 +201,7 @@ export interface MasterServiceHandlers extends grpc.UntypedServiceImplementation
 }
 
 export interface MasterServiceDefinition extends grpc.ServiceDefinition {
+  AddGuessedFields: MethodDefinition<_quidditch_master_AddGuessedFieldsRequest, _quidditch_master_AddGuessedFieldsResponse, _quidditch_master_AddGuessedFieldsRequest__Output, _quidditch_master_AddGuessedFieldsResponse__Output>
   AllocateShard: MethodDefinition<_quidditch_master_AllocateShardRequest, _quidditch_master_AllocateShardResponse, _quidditch_master_AllocateShardRequest__Output, _quidditch_master_AllocateShardResponse__Output>
   CreateIndex: MethodDefinition<_quidditch_master_CreateIndexRequest, _quidditch_master_CreateIndexResponse, _quidditch_master_CreateIndexRequest__Output, _quidditch_master_CreateIndexResponse__Output>
   DeleteIndex: MethodDefinition<_quidditch_master_DeleteIndexRequest, _quidditch_master_DeleteIndexResponse, _quidditch_master_DeleteIndexRequest__Output, _quidditch_master_DeleteIndexResponse__Output>

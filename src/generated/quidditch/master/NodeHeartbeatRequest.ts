@@ -6,6 +6,7 @@ export interface NodeHeartbeatRequest {
   'node_id'?: (string);
   'stats'?: (_quidditch_master_NodeStats | null);
   'process_uuid'?: (string);
+  'capabilities'?: (string)[];
   '_process_uuid'?: "process_uuid";
 }
 
@@ -13,5 +14,6 @@ export interface NodeHeartbeatRequest__Output {
   'node_id': (string);
   'stats': (_quidditch_master_NodeStats__Output | null);
   'process_uuid'?: (string);
+  'capabilities': (string)[];
   '_process_uuid'?: "process_uuid";
 }

@@ -7,8 +7,10 @@ export interface NodeHeartbeatResponse {
   'cluster_version'?: (number | string | Long);
   'cluster_uuid'?: (string);
   'accepts_plain_text'?: (boolean);
+  'allowed_disk_format'?: (number);
   '_cluster_uuid'?: "cluster_uuid";
   '_accepts_plain_text'?: "accepts_plain_text";
+  '_allowed_disk_format'?: "allowed_disk_format";
 }
 
 export interface NodeHeartbeatResponse__Output {
@@ -16,6 +18,8 @@ export interface NodeHeartbeatResponse__Output {
   'cluster_version': (number);
   'cluster_uuid'?: (string);
   'accepts_plain_text'?: (boolean);
+  'allowed_disk_format'?: (number);
   '_cluster_uuid'?: "cluster_uuid";
   '_accepts_plain_text'?: "accepts_plain_text";
+  '_allowed_disk_format'?: "allowed_disk_format";
 }
