@@ -116,7 +116,7 @@ function strictReaders(): Readers {
     year_month_day: date,
   });
   const rfcTime = sequence(hour, minute, optional(second, anyDecimals));
-  const rfcZone = offset(/[Zz]|([-+]\d\d:\d\d)/y);
+  const rfcZone = offset(/[Zz]|(?!-00:00)([-+]\d\d:\d\d)/y);
   const rfcSeparator = either(sequence("T"), either(sequence("t"), sequence(" ")));
   return {
     ...Object.fromEntries(readers.map(([name, reader]) => [`strict_${name}`, reader])),

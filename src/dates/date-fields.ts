@@ -125,7 +125,7 @@ function dayOf(fields: DateFields, isAdjusting: boolean): number | undefined {
   const month = fields.get(field.month);
   const dayOfYear = fields.get(field.dayOfYear);
   const year = calendarYear ?? weekYear ?? 1970;
-  if (month === undefined && dayOfYear !== undefined) {
+  if (dayOfYear !== undefined && fields.get(field.day) === undefined) {
     const day = epochDayOf(year, 1, dayOfYear);
     return day < epochDayOf(year + 1, 1, 1) ? day : undefined;
   }

@@ -28,7 +28,7 @@ export interface DateFormat {
   /**
    * Returns undefined if the text does not have the format. Never throws.
    *
-   * @param zone Applies if the text has no offset. Default: UTC.
+   * @param zone Applies if the text has no offset; as in OpenSearch, also to `epoch_millis`.
    */
   parse(text: string, rounding?: Rounding, zone?: TimeZone): Instant | undefined;
 }
@@ -75,7 +75,7 @@ function instantOf({ localMs, nanos, offsetMs }: ParsedDate, zone?: TimeZone): I
   return { ms: ZonedTime.atLocal(localMs, zone).epochMs, nanos };
 }
 
-/** Built-in formats in which OpenSearch adjusts February 30 and 24:00, as it does in patterns. */
+/** Built-in formats in which OpenSearch adjusts February 30 and 24:00 without rounding up. */
 const adjustingNames = /^strict_date_hour(_minute(_second)?)?$/;
 
 function parserOf(alternative: string): Parser | undefined {
@@ -89,7 +89,11 @@ function parserOf(alternative: string): Parser | undefined {
   const parser: Parser = (text, rounding) =>
     readDate(text, reader, rounding, isAdjusting || rounding === "up");
   if (!/date_optional_time|iso8601/.test(name)) return parser;
-  return (text, rounding) => readIsoTime(text, rounding) ?? parser(text, rounding);
+  return (text, rounding) => {
+    // OpenSearch reads -86400 as a year. Here, it is left to `epoch_millis`, as in release 0.6.
+    if (text[0] === "-" && /^-\d{5,}$/.test(text)) return undefined;
+    return readIsoTime(text, rounding) ?? parser(text, rounding);
+  };
 }
 
 function readEpoch(text: string, rounding: Rounding, unitMs: number): ParsedDate | undefined {
@@ -102,12 +106,12 @@ function readEpoch(text: string, rounding: Rounding, unitMs: number): ParsedDate
   }
   const sign = start === 0 ? 1 : -1;
   const nanos =
-    places === 0 && rounding === "up"
+    point === text.length && rounding === "up"
       ? unitMs * 1e6 - 1
       : (sign * nanosAt(text, point + 1, places) * unitMs) / 1_000;
   const restMs = Math.floor(nanos / 1e6);
   // Adding to 0 avoids a negative zero.
   const localMs = 0 + sign * numberAt(text, start, point - start) * unitMs + restMs;
   if (!Number.isSafeInteger(localMs)) return undefined;
-  return { localMs, nanos: nanos - restMs * 1e6, offsetMs: 0 };
+  return { localMs, nanos: nanos - restMs * 1e6, offsetMs: undefined };
 }
