@@ -16,8 +16,9 @@ export interface Analyzer {
   /** Equal signatures give equal words in all releases. It does not cover `positionGap`. */
   readonly signature: string;
   /**
-   * Positions start at 0 and never decrease, and words can share one. Words are well-formed Unicode,
-   * and can be empty. Returns the number of positions used, including removed words. Never throws.
+   * Positions start at 0 and never decrease, and words can share one. Words are well-formed
+   * Unicode, and can be empty. Returns the number of positions used, including those of removed
+   * words. Never throws.
    */
   analyze(text: string, onWord: OnWord): number;
   /** Number of unused positions between the values of an array. */

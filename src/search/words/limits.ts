@@ -1,4 +1,4 @@
-/** Limits of analyzers. Those that apply to a text affect stored words, so they must not change. */
+/** Limits of analyzers. The limits for a text affect stored words, so they must not change. */
 
 export const wordLengthDefault = 255;
 /** Maximum of `max_token_length`, as in OpenSearch. */

@@ -10,11 +10,14 @@ export interface Stemmer {
   readonly stem: (word: string) => string;
 }
 
-/** Languages in which the library agrees with the newer Snowball release in OpenSearch. */
-const languages =
-  `arabic armenian basque catalan danish dutch english finnish french german hungarian irish italian norwegian porter portuguese romanian russian spanish swedish tamil turkish`.split(
-    /\s+/,
-  );
+/**
+ * The library is older than the Snowball release in OpenSearch. Their stems differ for French words
+ * with `ë` or `ï`, and for Finnish words with digits or foreign letters.
+ */
+const languages = `armenian basque catalan danish dutch english finnish french german hungarian
+  irish italian norwegian porter portuguese romanian russian spanish swedish tamil turkish`.split(
+  /\s+/,
+);
 
 const cachedStemsMax = 10_000;
 /** V8 stores a longer part of a text as a reference, so a cache would retain the whole text. */
@@ -47,9 +50,21 @@ export const possessiveStemmer: Stemmer = {
 export const snowballStemmers: ReadonlyMap<string, Stemmer> = new Map(
   languages.map((language) => {
     const library = lazy(() => newStemmer(language));
-    return [language, cached(`snowball ${language}`, (word) => library().stem(word))];
+    return [
+      language,
+      cached(`snowball ${language}`, (word) => snowballStem(language, library(), word)),
+    ];
   }),
 );
+
+/** Adds two corrections of later Snowball releases. */
+function snowballStem(language: string, library: Pick<Stemmer, "stem">, word: string): string {
+  const stem = library.stem(language === "russian" ? word.replaceAll("ё", "е") : word);
+  if (language !== "danish" && language !== "finnish") return stem;
+  // The library shortens each doubled character like a consonant, so that 100 would equal 10.
+  const last = stem.slice(-1);
+  return word[stem.length] === last && /[^a-zäöæåø]/.test(last) ? stem + last : stem;
+}
 
 const englishStemmers = {
   english: porterStemmer,
@@ -60,7 +75,7 @@ const englishStemmers = {
 
 /** Returns a stemmer of the `stemmer` filter. */
 export function stemmerOf(language: string): Stemmer | undefined {
-  // OpenSearch does not use Snowball for these names.
-  if (language === "arabic" || language === "tamil") return undefined;
+  // OpenSearch has this language only in the `snowball` filter.
+  if (language === "tamil") return undefined;
   return ownValue(englishStemmers, language) ?? snowballStemmers.get(language);
 }

@@ -119,6 +119,7 @@ function licensesOf(files) {
       const text = file === undefined ? "" : readFileSync(join(root, folder, file), "utf8").trim();
       return `${name} ${version}\nLicense: ${license}\n\n${text}\n`;
     })
+    .concat(readFileSync(join(root, "src/search/words/notices.txt"), "utf8"))
     .join(`\n${"-".repeat(80)}\n`);
 }
 
