@@ -143,7 +143,8 @@ export default defineConfig({
     { files: ["src/**/*.{ts,tsx}", "test/**/*.ts"], rules },
     { files: ["src/config/**/*.ts"], rules: banned() },
     {
-      files: pure,
+      // search/ uses zstd and buffers, so it needs the types of Node.js.
+      files: [...pure, "src/search/**/*.ts"],
       excludeFiles: ["src/placement/threads/**"],
       rules: {
         ...banned(bannedEnvironment, ...bannedInPure),

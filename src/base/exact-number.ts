@@ -48,10 +48,10 @@ const sourceJson = JSON as unknown as SourceJson;
 /**
  * Matches every JSON text that contains an {@link ExactNumber}, and few other texts. Such a number
  * begins with `-0` or `0.000000`, ends with a zero after the point, or has an exponent or at least
- * 16 characters.
+ * 16 characters. The check of its end excludes most times, such as `10:00:00.000Z`.
  */
 const mayNeedExactNumbers =
-  /(?:^|[[,:])\s*-?(?:(?<=-)0|0\.0{6}|\d[\d.]{15}|\d+\.\d*0(?!\d)|[\d.]+[eE])/;
+  /(?:^|[[,:])\s*-?(?:(?<=-)0|0\.0{6}|\d[\d.]{15}|\d+\.\d*0(?!\d)|[\d.]+[eE])(?=[-+.\deE]*\s*(?:[,}\]]|$))/;
 
 /** For an object with such a key, `JSON.parse` can need almost twice as much memory. */
 const smallNumericKey = /"\d\d"\s*:/;

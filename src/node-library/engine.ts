@@ -77,6 +77,12 @@ export interface ShardStore {
    * list.
    */
   scan(afterId: string, bytesTarget: number): Promise<readonly StoredDocument[]>;
+  /**
+   * Like {@link scan}, in the order that is best for reading the documents and storing them again.
+   * The first cursor is empty. The pages must have each document and marker that no batch changes
+   * between the first call and the last one. They can have others, and repetitions.
+   */
+  scanStored?(cursor: string, bytesTarget: number): Promise<StoredPage>;
   /** Returns the records after a position in order, and stops like {@link scan}. */
   readLog(afterPosition: number, bytesTarget: number): Promise<readonly LogRecord[]>;
   /** Returns the log records that have one of these request IDs, in any order. */
@@ -97,6 +103,12 @@ export interface ShardStore {
   newFields?(): Promise<readonly NewField[]>;
   /** Lets running calls finish. */
   close(): Promise<void>;
+}
+
+export interface StoredPage {
+  readonly documents: readonly StoredDocument[];
+  /** Not empty. Undefined after the last page. */
+  readonly cursor: string | undefined;
 }
 
 export interface Conversion {
@@ -143,7 +155,11 @@ export type Prepared =
  * Validates a document on the primary, and returns the body that all copies store. Replicas must be
  * able to index the body without further information.
  */
-export type Prepare = (proposal: Proposal) => Prepared;
+export interface Prepare {
+  (proposal: Proposal): Prepared;
+  /** If it returns a promise, that result counts. Use it for work that would block the event loop. */
+  readonly inBackground?: (proposal: Proposal) => Promise<Prepared> | undefined;
+}
 
 /** Reports damage that an open store has found outside a call, as in a background check. */
 export type OnDamage = (error: DamagedStoreError) => void;

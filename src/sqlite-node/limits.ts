@@ -3,24 +3,7 @@
 export const sourceBytesMax: number = 4 * 2 ** 20;
 /** Maximum nesting of objects and arrays in a source. */
 export const sourceLevelsMax = 100;
-/** Maximum number of different fields in one document. */
-export const documentFieldsMax = 10_000;
-/** Maximum length of a field name, including the names of the objects around it. */
-export const fieldNameLengthMax = 1000;
-/** Lucene has the same limit. */
-export const keywordBytesMax = 32_766;
 
-export const hitsMax = 10_000;
-/** Maximum total size of the sources in the result of one shard. */
-export const resultBytesMax: number = 15 * 2 ** 20;
-export const queryLevelsMax = 20;
-/** Maximum number of clauses and of words in a query. */
-export const clausesMax = 1024;
-/** Maximum length of the text of `multi_match`, times the number of its fields. */
-export const matchedLengthMax: number = 8 * 2 ** 20;
-/** SQLite allows 32,766 parameters in a statement. */
-export const queryValuesMax = 30_000;
-export const sortKeysMax = 16;
 /** Number of parsed mappings that a search thread keeps. */
 export const searchedMappingsCountMax = 32;
 /** Below the time after which the node that sent the search gives up. */
@@ -90,6 +73,8 @@ export const httpStopGraceMs = 10_000;
 export const masterCallMs = 3000;
 /** Interval at which a node fetches the changed mappings of its copies. */
 export const mappingsIntervalMs = 1000;
+/** Time for which requests wait for a mapping that has only gained guessed fields. */
+export const guessesWaitMs = 1000;
 /** Time for which a node uses the roles of a token without asking a master again. */
 export const accessCacheMs = 10_000;
 /** The same while no master responds. */
@@ -149,3 +134,18 @@ export const activeTicksMin = 3;
 export const activeBytesMin = 1024;
 /** Time from a signal to the exit, even if the disk hangs. */
 export const stopMsMax = 25_000;
+
+/** Per thread: decoded parts of segments, and the recent documents of all copies. */
+export const cachedPartsBytesMax: number = 40 * 2 ** 20;
+export const viewsBytesMax: number = 16 * 2 ** 20;
+/** The writes of a copy wait while this many blocks are not sealed. */
+export const recentBlocksCountMax = 14;
+/** A copy without writes also seals this part of a block. */
+export const quietBlocksCountMin: number = 1 / 32;
+/** Time after which the next copy starts its rebuild, even if the last one has not ended. */
+export const rebuildTurnMsMax = 5000;
+/** A document of this size is checked in another thread. */
+export const backgroundSourceBytesMin: number = 2 ** 16;
+/** Bounds of the disk space that a conversion leaves free. */
+export const conversionReserveBytesMin: number = 4 * 2 ** 20;
+export const conversionReserveBytesMax: number = 256 * 2 ** 20;

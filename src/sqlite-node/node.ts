@@ -51,7 +51,13 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   const phase: Phase = { isRegistered: false, isStopping: false, coordinationCallMs: undefined };
   const mappings = Promise.withResolvers<Mappings>();
   const engine = createSqliteEngine({
-    mappingOf: async (index) => (await mappings.promise).of(index),
+    rulesOf: async (index) => (await mappings.promise).of(index),
+    onRebuildError: (error) => {
+      log.warn(
+        { event: "rebuild-failed", error },
+        "A rebuild of segments has failed, and will be repeated",
+      );
+    },
     searchMsMax,
     openFilesMax: () => openFilesMax("copies"),
   });

@@ -10,6 +10,7 @@ import { afterEach, expect, it, onTestFinished } from "vitest";
 
 import { assembleNode } from "../../src/node-library/assembly.js";
 import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
+import { emptyRules } from "../../src/search/fields/index-rules.js";
 import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, waitForLeader, prepareMasters } from "../support/masters.js";
@@ -20,8 +21,7 @@ import { eventually } from "../support/processes.js";
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
 const running = new Map<string, DataNode>();
-const mapping = {};
-const engine = createSqliteEngine({ mappingOf: () => Promise.resolve(mapping) });
+const engine = createSqliteEngine({ rulesOf: () => Promise.resolve(emptyRules) });
 
 afterEach(async () => {
   await Promise.all([...running.values()].map((node) => node.kill()));

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
-import { databaseName } from "../../src/sqlite-node/sqlite/schema.js";
+import { databaseNameOf } from "../../src/sqlite-node/database/files.js";
 import { runAdmin } from "../support/admin-program.js";
 import { isLongRun } from "../support/cases.js";
 import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
@@ -18,7 +18,7 @@ import { skipOptional } from "../support/optional-skips.js";
 import { eventually } from "../support/processes.js";
 
 const patience = { timeout: 300_000 };
-const walName = `store/${databaseName}-wal`;
+const walName = `store/${databaseNameOf(2)}-wal`;
 const ids = idsFrom(0, 20);
 const sourceOf = (id: string): object => ({ text: `Text of ${id}` });
 let cluster: NodeCluster;
@@ -190,7 +190,7 @@ describe("bit flips in a data node's files", patience, () => {
     const node = await holderOf(cluster, "lone", "p");
     await node.process.stop();
     for (const index of ["lone", "paired"]) {
-      flip(await fileOf(node, index, `store/${databaseName}`), `Text of ${ids[10]}`);
+      flip(await fileOf(node, index, `store/${databaseNameOf(2)}`), `Text of ${ids[10]}`);
     }
     await restart(node);
     await untilGreen(cluster, "lone,paired");

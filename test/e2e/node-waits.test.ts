@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { describe, expect, it, type TestContext } from "vitest";
 
 import { serverHeldBytesMax } from "../../src/node-library/limits.js";
-import { batchesName } from "../../src/sqlite-node/sqlite/notes.js";
+import { batchesName } from "../../src/sqlite-node/database/notes.js";
 import { holderOf } from "../support/node/cluster-requests.js";
 import { JsonClient } from "../support/node/json-client.js";
 import { NodeCluster, send } from "../support/node/node-cluster.js";

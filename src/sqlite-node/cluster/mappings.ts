@@ -7,18 +7,23 @@ import type { JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { pause } from "../../host/pause.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
-import { nodeClock } from "../../node-library/async.js";
+import { nodeClock, within } from "../../node-library/async.js";
 import { textOf } from "../../node-library/call-error.js";
 import type { IndexIdentity } from "../../node-library/engine.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
-import { defaultAnalyzerKey } from "../documents/mapping.js";
-import { mappingsIntervalMs, masterCallMs } from "../limits.js";
+import { type IndexRules, isRuleSetting } from "../../search/fields/index-rules.js";
+import { guessesWaitMs, mappingsIntervalMs, masterCallMs } from "../limits.js";
 
 type Node = Pick<AssembledNode, "view" | "barrier" | "masters" | "copies" | "stopping">;
 
 interface Entry {
   readonly version: number;
-  readonly mapping: Promise<JsonObject>;
+  readonly mapping: Promise<IndexRules>;
+  /** Undefined after a failure or a short time. At once, if the attempt before it has failed. */
+  readonly briefly: Promise<IndexRules | undefined>;
+  /** The last mapping that was loaded. */
+  usable: { readonly version: number; readonly rules: IndexRules } | undefined;
+  hasFailed: boolean;
 }
 
 export class Mappings {
@@ -26,7 +31,7 @@ export class Mappings {
   /** By index UUID. */
   readonly #entries = new Map<string, Entry>();
   /** By JSON text, so that the indices of one template share their mapping. */
-  readonly #shared = new Map<string, WeakRef<JsonObject>>();
+  readonly #shared = new Map<string, WeakRef<IndexRules>>();
 
   constructor(node: Node) {
     this.#node = node;
@@ -37,12 +42,17 @@ export class Mappings {
   }
 
   /** Returns the mapping that is current in this node's cluster state, or a newer one. */
-  async of({ name, uuid }: IndexIdentity): Promise<JsonObject> {
+  async of({ name, uuid }: IndexIdentity): Promise<IndexRules> {
     const { view, barrier } = this.#node;
     if (view.indices.get(name)?.uuid !== uuid) await barrier.onThisNode();
     const index = view.indices.get(name);
     if (index?.uuid !== uuid) throw new Error(`index [${name}] is not in the cluster state`);
-    return this.#entryOf(index).mapping;
+    const entry = this.#entryOf(index);
+    const { usable } = entry;
+    if (usable?.version === index.version) return usable.rules;
+    if (usable === undefined || usable.version < index.declaredVersion) return entry.mapping;
+    // An older mapping lacks only guessed fields, for which a shard has its own guess.
+    return (await entry.briefly) ?? usable.rules;
   }
 
   /** Runs until the node stops. */
@@ -62,20 +72,25 @@ export class Mappings {
 
   #entryOf(index: IndexView): Entry {
     const known = this.#entries.get(index.uuid);
-    if (known?.version === index.version) return known;
-    const entry = { version: index.version, mapping: this.#load(index) };
+    const { version } = index;
+    if (known?.version === version && !known.hasFailed) return known;
+    const mapping = this.#load(index);
+    const waitMs = known?.hasFailed === true ? 0 : guessesWaitMs;
+    const briefly = within(nodeClock, waitMs, mapping).catch(() => undefined);
+    const entry: Entry = { version, mapping, briefly, usable: known?.usable, hasFailed: false };
     this.#entries.set(index.uuid, entry);
-    entry.mapping.catch(() => {
-      if (this.#entries.get(index.uuid) === entry) this.#entries.delete(index.uuid);
-    });
+    mapping.then(
+      (rules) => (entry.usable = { version, rules }),
+      () => (entry.hasFailed = true),
+    );
     return entry;
   }
 
   /** After a restore of the masters, a copy can have a newer mapping than they have. */
-  async #load(index: IndexView): Promise<JsonObject> {
+  async #load(index: IndexView): Promise<IndexRules> {
     const stored = await this.#node.copies.storedIndex(index.uuid, index.version);
     const text = stored?.mapping_json || (await this.#fetch(index));
-    return this.#share(text, hasDefaultAnalyzer(index.settings.custom));
+    return this.#share(text, index);
   }
 
   #fetch({ name, uuid, version }: IndexView): Promise<string> {
@@ -98,20 +113,16 @@ export class Mappings {
       });
   }
 
-  #share(text: string, hasAnalyzer: boolean): JsonObject {
-    const key = `${hasAnalyzer} ${text}`;
+  #share(text: string, { settings: { custom }, format, createdFormat }: IndexView): IndexRules {
+    const settings = Object.fromEntries(
+      Object.entries(custom).filter(([name]) => isRuleSetting(name)),
+    );
+    const others = { settings, format, createdFormat };
+    const key = JSON.stringify(others) + text;
     const known = this.#shared.get(key)?.deref();
     if (known !== undefined) return known;
-    const mapping = { ...(parseJson(text) as JsonObject), [defaultAnalyzerKey]: hasAnalyzer };
-    this.#shared.set(key, new WeakRef(mapping));
-    return mapping;
+    const rules = { mapping: parseJson(text) as JsonObject, ...others };
+    this.#shared.set(key, new WeakRef(rules));
+    return rules;
   }
-}
-
-function hasDefaultAnalyzer(settings: Readonly<Record<string, string>>): boolean {
-  return Object.entries(settings).some(
-    ([key, value]) =>
-      /^index\.analysis\.analyzer\.default(_search|_search_quoted)?\./.test(key) &&
-      !(key.endsWith(".type") && value === "standard"),
-  );
 }

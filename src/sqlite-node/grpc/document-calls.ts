@@ -14,7 +14,7 @@ import { dataMessages } from "../../net/protocol/load.js";
 import { nodeClock } from "../../node-library/async.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
-import { sourceOf, textOf } from "../documents/body.js";
+import { sourceOf, textOf } from "../../search/blocks/body.js";
 import { bulkItemsMax, itemBytes, largeTextLength } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";

@@ -9,13 +9,12 @@ import { dataMessages } from "../../net/protocol/load.js";
 import { nodeClock } from "../../node-library/async.js";
 import {
   coordinationMessageBytesMax,
-  hitsMax,
   itemBytes,
   largeTextLength,
-  sortKeysMax,
   textBytesPerCharacter,
 } from "../limits.js";
-import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
+import { hitsMax, sortKeysMax } from "../../search/limits.js";
+import { encodeRequest, type Hit, type ShardRequest } from "../../search/queries/messages.js";
 import { unsupported } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { requestOf, sortOfTexts } from "../requests/options.js";

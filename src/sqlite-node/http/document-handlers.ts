@@ -7,7 +7,7 @@ import { RestError } from "../../rest/errors.js";
 import { filtered } from "../../rest/filter-path.js";
 import { type Query, queryOf } from "../../rest/parameters.js";
 import { bodyBytesMax, largeTextLength, requestBytes, responseMsMax } from "../limits.js";
-import { preview } from "../request-error.js";
+import { preview } from "../../search/request-error.js";
 import { unsupported } from "../requests/errors.js";
 import { readText } from "./bodies.js";
 import { creatorFor } from "./forwarding.js";

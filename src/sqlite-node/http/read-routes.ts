@@ -9,7 +9,7 @@ import { requestMsMax } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
-import { sourceOf, textOf } from "../documents/body.js";
+import { sourceOf, textOf } from "../../search/blocks/body.js";
 import {
   itemBytes,
   largeTextLength,
@@ -18,7 +18,7 @@ import {
   responseBytesMax,
   textBytesPerCharacter,
 } from "../limits.js";
-import { withoutDefaults } from "../queries/syntax.js";
+import { withoutDefaults } from "../../search/queries/syntax.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { runSliced } from "../requests/sliced.js";

@@ -3,9 +3,9 @@ import { illegalArgument, invalidRequest } from "../../rest/errors.js";
 import { durationMsOf } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { trackedHitsCount } from "../limits.js";
-import type { ShardRequest } from "../queries/messages.js";
-import { withoutDefaults } from "../queries/syntax.js";
-import { preview } from "../request-error.js";
+import type { ShardRequest } from "../../search/queries/messages.js";
+import { withoutDefaults } from "../../search/queries/syntax.js";
+import { preview } from "../../search/request-error.js";
 import {
   countInBodyOf,
   countOf,
@@ -101,6 +101,7 @@ export function searchOptionsOf({ body: bytes, query }: RouteRequest): SearchOpt
       searchAfter,
       size: from + size,
       includesSources: filter !== false,
+      totalMax: totalMaxOf(trackedCount, isTotalNumber),
       timeoutMs: timeoutMsOf(given["timeout"]),
     },
     from,
@@ -143,6 +144,12 @@ function trackedCountOf(given: unknown): number | undefined {
   if (text === "true" || text === "") return Infinity;
   if (text === "false" || text === "-1") return undefined;
   return countOf("track_total_hits", given) ?? trackedHitsCount;
+}
+
+/** One more than the tracked number shows that the total is a lower bound. */
+function totalMaxOf(trackedCount: number | undefined, isTotalNumber: boolean): number | undefined {
+  if (trackedCount === undefined) return 0;
+  return isTotalNumber || trackedCount === Infinity ? undefined : trackedCount + 1;
 }
 
 function timeoutMsOf(given: unknown): number | undefined {

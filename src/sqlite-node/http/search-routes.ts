@@ -4,8 +4,8 @@ import { selectionParameters } from "../../rest/index-expressions.js";
 import type { Query } from "../../rest/parameters.js";
 import type { Steps } from "../../base/steps.js";
 import { largeTextLength } from "../limits.js";
-import type { ShardRequest } from "../queries/messages.js";
-import { syntaxErrorOf } from "../queries/search-syntax.js";
+import type { ShardRequest } from "../../search/queries/messages.js";
+import { syntaxErrorOf } from "../../search/queries/search-syntax.js";
 import { itemError } from "../requests/errors.js";
 import type { SearchedIndex } from "../requests/index-names.js";
 import { type Found, type FoundHit, search, type ShardFailure } from "../requests/searches.js";
@@ -190,6 +190,7 @@ function* hitText(hit: FoundHit, options: SearchOptions): Steps<string> {
     ...(hasVersions && { _version: hit.version }),
     ...(hasSequences && { _seq_no: hit.sequence, _primary_term: hit.term }),
     _score: hit.score,
+    _ignored: hit.ignored,
     ...(!isSortedByScore && { sort: hit.sort }),
   };
   return withRawMember(

@@ -4,7 +4,7 @@ import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";
-import { withoutDefaults } from "../queries/syntax.js";
+import { withoutDefaults } from "../../search/queries/syntax.js";
 import type { WriteOptions, Written } from "../requests/writes.js";
 import { type countOf, objectOf, requireKeys, wordOf } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";

@@ -3,14 +3,14 @@ import { isUtf8 } from "node:buffer";
 
 import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isJsonNumber, parseJson } from "../../base/exact-number.js";
+import { isJsonNumber } from "../../base/exact-number.js";
 import {
   faultText,
-  findJsonFault,
   isEarlyEnd,
   jsonFaultSteps,
   tokensPerStepCount,
 } from "../../base/json-fault.js";
+import { parseStrictJson } from "../../base/strict-json.js";
 import {
   bodyTokensMax,
   pathIndexLengthMax,
@@ -18,7 +18,7 @@ import {
   textBytesPerCharacter,
   tokenBytes,
 } from "../limits.js";
-import { preview } from "../request-error.js";
+import { preview } from "../../search/request-error.js";
 
 export function parsingError(reason: string): RestError {
   return new RestError(400, "parsing_exception", reason);
@@ -38,13 +38,12 @@ export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError):
   if (!isUtf8(body)) throw new RestError(400, "json_parse_exception", "the body is not UTF-8");
   const text = body.toString();
   if (text.trim() === "") return {};
-  const fault = findJsonFault(text, sourceLevelsMax + 1);
+  const { value, fault } = parseStrictJson(text, sourceLevelsMax + 1);
   if (fault !== undefined) {
     if (fault.isNested && errorOf !== undefined) throw errorOf(faultText(fault));
     const type = isEarlyEnd(fault) ? "json_e_o_f_exception" : "json_parse_exception";
     throw new RestError(400, type, faultText(fault));
   }
-  const value = parseJson(text);
   if (isJsonObject(value)) return value;
   throw (errorOf ?? parsingError)("the body must be a JSON object");
 }

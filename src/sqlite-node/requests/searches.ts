@@ -8,7 +8,6 @@ import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
 import type { RequestLimits } from "../../node-library/routing/shard-calls.js";
 import {
-  hitsMax,
   itemBytes,
   largeTextLength,
   responseBytesMax,
@@ -19,13 +18,15 @@ import {
   shardBytes,
   textBytesPerCharacter,
 } from "../limits.js";
-import { decodeResult, encodeRequest, withIndex } from "../queries/messages.js";
-import type { Hit, ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
+import { hitsMax } from "../../search/limits.js";
+import { decodeResult, encodeRequest, withIndex } from "../../search/queries/messages.js";
+import type { Hit, ShardRequest, ShardResult, SortOrder } from "../../search/queries/messages.js";
 import { errorOfFailure } from "./errors.js";
-import { compareHits } from "./hit-order.js";
+import { commonOrder, compareHits, inOrder } from "./hit-order.js";
 import type { SearchedIndex } from "./index-names.js";
 import type { Hold } from "./memory-budget.js";
 import { largeTurn } from "./sliced.js";
+import { SortFields } from "./sort-fields.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -54,6 +55,11 @@ export interface Found {
   readonly hits: readonly FoundHit[];
 }
 
+const statusesOfErrors = new Map([
+  ["timeout_exception", 504],
+  ["no_shard_available_action_exception", 503],
+]);
+
 type ShardHits = Extract<ShardResult, { kind: "hits" }>;
 
 /** @throws RestError if the hits cannot be merged, or the node has no memory for them. */
@@ -66,7 +72,7 @@ export async function search(
   const shards = indices.flatMap(({ index, filters }) =>
     Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
   );
-  const common = encodeRequest(request);
+  const common = encodeRequest({ ...request, nowMs: Date.now() });
   const startMs = deps.clock.monotonicMs();
   const endMs = startMs + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
   const best = new BestHits(request.size, hold);
@@ -77,6 +83,7 @@ export async function search(
   const runMs = timeoutMs === undefined ? undefined : timeoutMs + callGraceMs;
   const scope = new RequestScope();
   const failures = new Array<ShardFailure | undefined>(shards.length);
+  const sortFields = new SortFields();
   let total = 0;
   const searchOne = async ([shardRank, shard]: [number, Shard & SearchedIndex]): Promise<
     RestError | undefined
@@ -92,8 +99,11 @@ export async function search(
       failures[shardRank] = { ...shard, error: result };
       return undefined;
     }
-    total += result.total;
-    best.add(result, { indexName: shard.index.name, shardRank });
+    const error = sortFields.add(shard.index.name, result.order ?? []);
+    if (error === undefined) {
+      total += result.total;
+      best.add(result, { indexName: shard.index.name, shardRank });
+    } else failures[shardRank] = { ...shard, error };
     return undefined;
   };
   const hasTime = (): boolean => deps.clock.monotonicMs() - startMs < (timeoutMs ?? searchMsMax);
@@ -103,6 +113,9 @@ export async function search(
     throw error;
   });
   const failed = failures.filter((one) => one !== undefined);
+  // A shard that has failed may have the field.
+  const error = failed.length === 0 ? sortFields.error : undefined;
+  if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
   return { shardsCount: shards.length, failures: failed, total, hits: best.hits };
 }
 
@@ -147,7 +160,7 @@ export async function searchShard(
   }
   const result = decodeResult(response.bytes);
   if (result.kind === "hits") return result;
-  return new RestError(result.type === "timeout_exception" ? 504 : 400, result.type, result.reason);
+  return new RestError(statusesOfErrors.get(result.type) ?? 400, result.type, result.reason);
 }
 
 function windowErrorOf({ settings }: IndexView, size: number): RestError | undefined {
@@ -164,7 +177,7 @@ class BestHits {
   hits: FoundHit[] = [];
   readonly #countMax: number;
   readonly #hold: Hold;
-  #order: readonly SortOrder[] | undefined;
+  #order: readonly SortOrder[] = [];
   #heldBytes = 0;
 
   constructor(countMax: number, hold: Hold) {
@@ -172,19 +185,21 @@ class BestHits {
     this.#countMax = countMax;
   }
 
-  add({ hits, order = [] }: ShardHits, place: Pick<FoundHit, "indexName" | "shardRank">): void {
+  add(
+    { hits, order: own = [] }: ShardHits,
+    { indexName, shardRank }: Pick<FoundHit, "indexName" | "shardRank">,
+  ): void {
     if (hits.length === 0) return;
-    if (this.#order?.some((key, at) => key.isKeyword !== order[at]?.isKeyword) === true) {
-      throw illegalArgument(
-        "cannot sort by a field that is a keyword in one shard and a number in another; " +
-          "set [unmapped_type] to the type of the field, or search the indices separately",
-      );
-    }
-    this.#order = order;
+    const order = commonOrder(this.#order, own);
+    const added = inOrder(hits, own, order).map((hit) =>
+      Object.assign(hit, { indexName, shardRank }),
+    );
+    const all = [...inOrder(this.hits, this.#order, order), ...added];
     // The sort is stable, so equal hits of one shard keep their order.
-    this.hits = [...this.hits, ...hits.map((hit) => ({ ...hit, ...place }))]
-      .sort((one, other) => compareHits(one, other, order) || one.shardRank - other.shardRank)
-      .slice(0, this.#countMax);
+    if (this.hits.length > 0)
+      all.sort((one, other) => compareHits(one, other, order) || one.shardRank - other.shardRank);
+    this.#order = order;
+    this.hits = all.slice(0, this.#countMax);
     const length = this.hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
     if (length > responseBytesMax) {
       throw illegalArgument(

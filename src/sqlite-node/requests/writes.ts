@@ -148,6 +148,11 @@ function conflictText(
   return `version conflict, required seqNo [${expected.sequence}], primary term [${expected.term}]. ${found}`;
 }
 
+/** The characters of base64url, in the order of their codes. */
+const idDigits = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz";
+/** Added to the time, so that an ID begins with a letter, and never looks like an option. */
+const idOffsetMs = 11 * 2 ** 42;
+const idText = Buffer.alloc(20);
 const idBytes = Buffer.alloc(15);
 const randomIdBytes = 9;
 /** Random bytes for many IDs, because each call for them is slow. */
@@ -156,14 +161,18 @@ let usedBytes = randomBytes.length;
 
 /**
  * Returns 20 characters, like OpenSearch: the time, and 72 random bits that no client can guess.
- * IDs of one moment share their start, so SQLite stores them in few pages.
+ * Later IDs sort higher, so a write can skip the segments of earlier ones.
  */
 export function newDocumentId(): string {
   if (usedBytes === randomBytes.length) {
     randomFillSync(randomBytes);
     usedBytes = 0;
   }
-  idBytes.writeUIntBE(Date.now(), 0, 6);
+  idBytes.writeUIntBE(idOffsetMs + Date.now(), 0, 6);
   usedBytes += randomBytes.copy(idBytes, 6, usedBytes, usedBytes + randomIdBytes);
-  return idBytes.toString("base64url");
+  for (let at = 0; at < idText.length; at++) {
+    const bits = idBytes.readUIntBE(3 * (at >> 2), 3) >> (18 - 6 * (at & 3));
+    idText[at] = idDigits.charCodeAt(bits & 63);
+  }
+  return idText.toString("latin1");
 }

@@ -1,5 +1,5 @@
 /** The messages and the shared memory between the main thread and a worker thread. */
-import type { Failure } from "./failures.js";
+import type { Failure } from "../database/failures.js";
 import type { Operations } from "./operations.js";
 
 export type Name = keyof Operations;

@@ -1,23 +1,38 @@
 /** The storage engine of `quidditch-node`: one SQLite database for each shard copy. */
 import { resolve } from "node:path";
-import type { JsonObject } from "../../base/canonical-json.js";
-import type { Engine, IndexIdentity, OnDamage, Prepare } from "../../node-library/engine.js";
-import { Mapping } from "../documents/mapping.js";
-import { preparerFor } from "../documents/prepare.js";
+import { Mutex } from "../../node-library/async.js";
+import type {
+  Engine,
+  IndexIdentity,
+  OnDamage,
+  Prepare,
+  Prepared,
+  Proposal,
+  StoreContext,
+} from "../../node-library/engine.js";
+import type { IndexRules } from "../../search/fields/index-rules.js";
+import { type BlockSizes, defaultBlockSizes } from "../../search/limits.js";
+import { errorOf } from "../database/failures.js";
 import {
+  backgroundSourceBytesMin,
   connectionsCountMax,
   copyWalBytesMax,
   filesPerConnectionCount,
   nodeWalBytesMax,
 } from "../limits.js";
-import { databaseName, formatVersion } from "./schema.js";
-import { SqliteStore, type StoreThreads, type StoreTimes } from "./store.js";
+import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
+import { ParsedRules } from "./parsed-rules.js";
+import { preparerFor } from "./prepare.js";
+import { pathsIn, SqliteStore } from "./store.js";
 import { ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
-  /** Returns the mapping in OpenSearch's format. It is read again only if it is a new object. */
-  readonly mappingOf: (index: IndexIdentity) => Promise<JsonObject>;
+  /** The rules are read again only if they are a new object. */
+  readonly rulesOf: (index: IndexIdentity) => Promise<IndexRules>;
+  /** Called if a rebuild of segments fails for another reason than damage. It is repeated later. */
+  readonly onRebuildError?: (error: unknown) => void;
+  readonly blockSizes?: BlockSizes;
   /** Default: 2. */
   readonly writeThreadsCount?: number;
   /** Default: 2. */
@@ -28,7 +43,7 @@ export interface SqliteEngineOptions extends Partial<StoreTimes> {
 }
 
 export interface SqliteEngine extends Engine {
-  open(folder: string, onDamage?: OnDamage): Promise<SqliteStore>;
+  open(folder: string, onDamage?: OnDamage, context?: StoreContext): Promise<SqliteStore>;
   preparerOf(index: IndexIdentity): Promise<Prepare>;
   isWorking(folder: string): boolean;
   hasCalls(): boolean;
@@ -36,40 +51,66 @@ export interface SqliteEngine extends Engine {
   stop(): Promise<void>;
 }
 
+const defaultContext: StoreContext = { index: () => ({ name: "", uuid: "" }), format: 2 };
+
 export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   const { searchMsMax = 30_000, idleMs = 60_000, checkIntervalMs = 24 * 3_600_000 } = options;
   const { walLimits = { copyBytesMax: copyWalBytesMax, nodeBytesMax: nodeWalBytesMax } } = options;
-  const stores = new Map<string, SqliteStore>();
-  const wals = new WalBudget(walLimits);
-  const threads = threadsOf(options, (path) => stores.get(path)?.onReleased());
-  const pools = [threads.writer, threads.searcher, threads.checker];
-  const preparers = new WeakMap<JsonObject, Prepare>();
-  const texts = new WeakMap<JsonObject, string>();
-  const mappingTextOf = async (index: IndexIdentity): Promise<string> => {
-    const json = await options.mappingOf(index);
-    const text = texts.get(json) ?? JSON.stringify(json);
-    texts.set(json, text);
-    return text;
+  const {
+    quietMs = 10_000,
+    blockSizes = defaultBlockSizes,
+    onRebuildError = () => undefined,
+  } = options;
+  const times = { searchMsMax, idleMs, checkIntervalMs, quietMs };
+  const databases = new Map<string, CopyDatabase>();
+  const threads = threadsOf(options, (path) => databases.get(path)?.onReleased());
+  const pools = [threads.writer, threads.searcher, threads.builder, threads.checker];
+  const parsed = new WeakMap<IndexRules, ParsedRules>();
+  const rulesOf = async (index: IndexIdentity): Promise<ParsedRules> => {
+    const rules = await options.rulesOf(index);
+    const one = parsed.get(rules) ?? new ParsedRules(rules);
+    parsed.set(rules, one);
+    return one;
   };
+  const shared = { databases, wals: new WalBudget(walLimits), rebuildTurns: new Mutex() };
+  const deps = { ...shared, threads, times, blockSizes, rulesOf, onRebuildError };
   return {
-    kind: `sqlite-${formatVersion}`,
-    open(folder, onDamage) {
-      const times = { searchMsMax, idleMs, checkIntervalMs };
-      const deps = { threads, times, mappingTextOf, onDamage, wals, stores };
-      return SqliteStore.open(resolve(folder, databaseName), deps);
-    },
-    isWorking: (folder) => !pools.some((pool) => pool.isStalled(resolve(folder, databaseName))),
+    // The masters unassign all copies of a node whose kind changes, so it stays for all formats.
+    kind: "sqlite-1",
+    formatMax: 2,
+    open: (folder, onDamage, { index, format } = defaultContext) =>
+      SqliteStore.open(resolve(folder), format, { ...deps, onDamage, index }),
+    isWorking: (folder) =>
+      !pathsIn(resolve(folder)).some((path) => pools.some((pool) => pool.isStalled(path))),
     hasCalls: () => pools.some((pool) => pool.hasCalls),
     async preparerOf(index) {
-      const json = await options.mappingOf(index);
-      const prepare = preparers.get(json) ?? preparerFor(new Mapping(json));
-      preparers.set(json, prepare);
-      return prepare;
+      const rules = await rulesOf(index);
+      const inBackground = (proposal: Proposal): Promise<Prepared> | undefined =>
+        proposal.source.length + (proposal.mergeInto?.length ?? 0) < backgroundSourceBytesMin
+          ? undefined
+          : prepareIn(threads.checker, proposal, rules);
+      return Object.assign(preparerFor(rules), { inBackground });
     },
     async stop() {
       await Promise.all(pools.map((pool) => pool.stop()));
     },
   };
+}
+
+async function prepareIn(
+  pool: ThreadPool,
+  { id, source, mergeInto }: Proposal,
+  rules: ParsedRules,
+): Promise<Prepared> {
+  // The message would otherwise contain the whole request of which the source is a part.
+  const proposal = { id, source: new Uint8Array(source), mergeInto };
+  const reply = await pool.callOnce({
+    name: "prepare",
+    path: "a document",
+    rest: [proposal, rules.text],
+  });
+  if ("failure" in reply) throw errorOf(reply.failure);
+  return reply.result as Prepared;
 }
 
 function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => void): StoreThreads {
@@ -84,7 +125,8 @@ function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => voi
     });
   return {
     writer: poolOf(writeThreadsCount, 0.65, true),
-    searcher: poolOf(searchThreadsCount, 0.33),
+    searcher: poolOf(searchThreadsCount, 0.31),
+    builder: poolOf(1, 0.02),
     checker: poolOf(1, 0.02),
   };
 }

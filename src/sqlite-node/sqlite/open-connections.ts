@@ -3,7 +3,8 @@
  * last few that were used keep their page cache.
  */
 import { cachingConnectionsCountMax } from "../limits.js";
-import type { Connection } from "./connection.js";
+import type { Connection } from "../database/connection.js";
+import { forgetView } from "../format-2/views.js";
 
 export class OpenConnections {
   readonly #all = new Map<string, Connection>();
@@ -23,7 +24,9 @@ export class OpenConnections {
   close(path: string): void {
     const connection = this.#all.get(path);
     for (const paths of [this.#all, this.#caching, this.#shrunk]) paths.delete(path);
-    connection?.database.close();
+    if (connection === undefined) return;
+    forgetView(connection);
+    connection.database.close();
   }
 
   /**

@@ -1,40 +1,77 @@
 /** The operations that a worker thread runs on the database at a path. */
-import { DamagedStoreError, type StoreBatch, type StoreSizes } from "../../node-library/engine.js";
-import { checkStep } from "./checking.js";
-import { Connection } from "./connection.js";
-import { createIfMissing, sizesOf } from "./files.js";
-import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "./notes.js";
+import { dirname } from "node:path";
+import { DamagedStoreError } from "../../node-library/engine.js";
+import type {
+  LogRecord,
+  NewField,
+  Prepared,
+  Proposal,
+  StoreBatch,
+} from "../../node-library/engine.js";
+import type { StoredDocument, StoredPage, StoreSizes } from "../../node-library/engine.js";
+import { bytesOf } from "../../search/blocks/page.js";
+import type { Rebuilt } from "../../search/blocks/rebuilds.js";
+import type { BlockSizes } from "../../search/limits.js";
+import { decodeRequest, encodeResult, requireValidSize } from "../../search/queries/messages.js";
+import { RequestError } from "../../search/request-error.js";
+import { Connection } from "../database/connection.js";
+import { monotonicMs } from "../database/deadline.js";
+import {
+  createIfMissing,
+  findFormat,
+  formatOf,
+  freeBytesAt,
+  moveDurably,
+  sizesOf,
+} from "../database/files.js";
+import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "../database/notes.js";
+import { indexAll } from "../format-1/writing.js";
+import { newFields } from "../format-2/reading.js";
+import { type Backlog, build, type Built, type Goal } from "../format-2/rebuilding.js";
+import { readState } from "../format-2/rows.js";
+import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
+import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
-import { findRequests, read, readLog, readState, scan } from "./reading.js";
-import type { State } from "./rows.js";
-import { search } from "./searching.js";
-import { applyBatch, indexAll } from "./writing.js";
-
-type Operation<Run> = Run extends (connection: Connection, ...rest: infer Rest) => infer Result
-  ? (path: string, ...rest: Rest) => Result
-  : never;
+import { ParsedRules } from "./parsed-rules.js";
+import { preparerFor } from "./prepare.js";
 
 export interface Stored {
   readonly sizes: StoreSizes;
-  readonly hasUnindexed: boolean;
   readonly walBytes: number;
+  readonly hasUnindexed: boolean;
+  readonly backlog: Backlog | undefined;
 }
 
 export interface Operations {
-  readonly open: (path: string) => Stored;
-  readonly apply: (path: string, batch: StoreBatch) => Stored;
+  /** Uses only the folder of the path. */
+  findFormat(path: string): number | undefined;
+  open(path: string, sizes: BlockSizes): Stored;
+  apply(path: string, batch: StoreBatch, sizes: BlockSizes): Stored;
   /** Empties the write-ahead log. No other connection may be reading. */
-  readonly resetWal: (path: string) => Stored;
-  readonly indexAll: Operation<typeof indexAll>;
-  readonly readState: Operation<typeof readState>;
-  readonly read: Operation<typeof read>;
-  readonly scan: Operation<typeof scan>;
-  readonly readLog: Operation<typeof readLog>;
-  readonly findRequests: Operation<typeof findRequests>;
-  readonly search: Operation<typeof search>;
-  readonly checkStep: Operation<typeof checkStep>;
+  resetWal(path: string): Stored;
+  progress(path: string): string;
+  read(path: string, ids: readonly string[], bytesTarget: number): (StoredDocument | undefined)[];
+  scan(path: string, afterId: string, bytesTarget: number): StoredDocument[];
+  scanStored(path: string, cursor: string, bytesTarget: number): StoredPage;
+  readLog(path: string, afterPosition: number, bytesTarget: number): LogRecord[];
+  findRequests(path: string, requestIds: readonly string[]): LogRecord[];
+  search(path: string, query: Uint8Array, rulesText: string, options: SearchOptions): Uint8Array;
+  checkStep(path: string, position: object | undefined): object | undefined;
   /** Closes the files. The next operation opens them again. */
-  readonly release: (path: string) => void;
+  release(path: string): void;
+  /** Uses no database. */
+  prepare(path: string, proposal: Proposal, rulesText: string): Prepared;
+
+  // Only for format 1.
+  indexAll(path: string): void;
+  freeBytes(path: string): number;
+  move(path: string, from: string, to: string): void;
+
+  // Only for format 2.
+  newFields(path: string, rulesText: string, sizes: BlockSizes): NewField[];
+  build(path: string, goal: Goal, rulesText: string, sizes: BlockSizes): Built | undefined;
+  applyRebuilt(path: string, rebuilt: Rebuilt, sizes: BlockSizes): Stored;
+  shrink(path: string): boolean;
 }
 
 export const connections: OpenConnections = new OpenConnections();
@@ -44,10 +81,11 @@ function connectionTo(path: string): Connection {
 }
 
 function connect(path: string): Connection {
-  const connection = new Connection(path);
+  const format = formatAt(path);
+  const connection = new Connection(path, format.probe);
   try {
     // In this order, a concurrent batch cannot make the database look too old.
-    const lostCount = notedBatchesCount(path) - readState(connection).batchesCount;
+    const lostCount = notedBatchesCount(path) - format.summaryOf(connection).batchesCount;
     if (lostCount > 0) throw new DamagedStoreError(`it has lost its last ${lostCount} batches`);
   } catch (error) {
     connection.database.close();
@@ -57,44 +95,106 @@ function connect(path: string): Connection {
 }
 
 /** The state must be durable. */
-function noted(path: string, { batchesCount, documentsCount, unindexedCount }: State): Stored {
+function noted(
+  path: string,
+  { batchesCount, documentsCount, unindexedCount = 0, backlog }: Summary,
+): Stored {
   noteBatches(path, batchesCount);
   const { diskBytes, walBytes } = sizesOf(path);
-  return { sizes: { documentsCount, diskBytes }, hasUnindexed: unindexedCount > 0, walBytes };
+  return {
+    sizes: { documentsCount, diskBytes },
+    hasUnindexed: unindexedCount > 0,
+    walBytes,
+    backlog,
+  };
 }
 
-function connected<Rest extends unknown[], Result>(
-  run: (connection: Connection, ...rest: Rest) => Result,
-): (path: string, ...rest: Rest) => Result {
-  return (path, ...rest) => run(connectionTo(path), ...rest);
+/** A cursor has the format, the next number, and the first number that the first call did not see. */
+function scanStored(path: string, cursor: string, bytesTarget: number): StoredPage {
+  const [format, connection] = [formatAt(path), connectionTo(path)];
+  const [given, ...numbers] = /^\d \d+ \d+$/.test(cursor) ? cursor.split(" ").map(Number) : [];
+  // A conversion changes all numbers, so the scan then begins again.
+  const [next = 0, end = format.nextNumberOf(connection)] = given === formatOf(path) ? numbers : [];
+  const documents: StoredDocument[] = [];
+  let bytesCount = 0;
+  for (const { number, id, sequence, term, version, body } of format.documentsFrom(
+    connection,
+    next,
+  )) {
+    if (number >= end) break;
+    if (bytesCount >= bytesTarget)
+      return { documents, cursor: `${formatOf(path)} ${number} ${end}` };
+    const document = { id, sequence, term, version, body };
+    documents.push(document);
+    bytesCount += bytesOf(document);
+  }
+  return { documents, cursor: undefined };
+}
+
+function search(
+  path: string,
+  query: Uint8Array,
+  rulesText: string,
+  options: SearchOptions,
+): Uint8Array {
+  try {
+    const request = decodeRequest(query);
+    requireValidSize(request);
+    const connection = connectionTo(path);
+    const untilMs = Math.min(options.untilMs, monotonicMs() + (request.timeoutMs ?? Infinity));
+    const rules = ParsedRules.ofText(rulesText);
+    return encodeResult(formatAt(path).search(connection, request, rules, { ...options, untilMs }));
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    return encodeResult({ kind: "rejected", type: error.type, reason: error.message });
+  }
 }
 
 export const operations: Operations = {
-  open(path) {
+  findFormat(path) {
     requireNoNotedDamage(path);
-    createIfMissing(path);
+    return findFormat(dirname(path));
+  },
+  open(path, sizes) {
+    createIfMissing(path, formatAt(path).schema);
     const connection = connectionTo(path);
     // A killed process can leave a batch that is written but not synced. A checkpoint syncs it.
     connection.row("PRAGMA wal_checkpoint(PASSIVE)");
-    return noted(path, readState(connection));
+    if (formatOf(path) === 1) return noted(path, formatAt(path).summaryOf(connection));
+    return noted(path, withBacklog(connection, readState(connection), sizes));
   },
-  apply(path, batch) {
-    return noted(path, applyBatch(connectionTo(path), batch));
-  },
+  apply: (path, ...rest) => noted(path, formatAt(path).apply(connectionTo(path), ...rest)),
   resetWal(path) {
     const connection = connectionTo(path);
     connection.row("PRAGMA wal_checkpoint(TRUNCATE)");
-    return noted(path, readState(connection));
+    return noted(path, formatAt(path).summaryOf(connection));
   },
-  indexAll: connected(indexAll),
-  readState: connected(readState),
-  read: connected(read),
-  scan: connected(scan),
-  readLog: connected(readLog),
-  findRequests: connected(findRequests),
-  search: connected(search),
-  checkStep: connected(checkStep),
+  progress: (path) => formatAt(path).summaryOf(connectionTo(path)).progress,
+  read: (path, ...rest) => formatAt(path).read(connectionTo(path), ...rest),
+  scan: (path, ...rest) => formatAt(path).scan(connectionTo(path), ...rest),
+  scanStored,
+  readLog: (path, ...rest) => formatAt(path).readLog(connectionTo(path), ...rest),
+  findRequests: (path, requestIds) => formatAt(path).findRequests(connectionTo(path), requestIds),
+  search,
+  checkStep: (path, position) => formatAt(path).checkStep(connectionTo(path), position),
   release(path) {
     connections.close(path);
   },
+  prepare: (_, proposal, rulesText) => preparerFor(ParsedRules.ofText(rulesText))(proposal),
+  indexAll(path) {
+    indexAll(connectionTo(path));
+  },
+  freeBytes: freeBytesAt,
+  move(_, from, to) {
+    moveDurably(from, to);
+  },
+  newFields: (path, text, sizes) =>
+    newFields(connectionTo(path), ParsedRules.ofText(text).mapping, sizes),
+  build: (path, goal, text, sizes) =>
+    build(connectionTo(path), goal, ParsedRules.ofText(text).mapping, sizes),
+  applyRebuilt(path, rebuilt, sizes) {
+    const connection = connectionTo(path);
+    return noted(path, withBacklog(connection, applyRebuilt(connection, rebuilt), sizes));
+  },
+  shrink: (path) => shrinkQuietCopy(connectionTo(path)),
 };

@@ -24,7 +24,6 @@ export class ThreadPool {
   /** By path, in an ordered pool. */
   readonly #assigned = new Map<string, Thread>();
   #timer: NodeJS.Timeout | undefined;
-  #turnsCount = 0;
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -39,6 +38,14 @@ export class ThreadPool {
     return new Promise((resolve) => {
       this.#dispatch({ ...call, resolve });
     });
+  }
+
+  /** For a call that opens no database. */
+  async callOnce(call: Call): Promise<Reply> {
+    const isKnown = this.#users.has(call.path) || this.#assigned.has(call.path);
+    const reply = await this.call(call);
+    if (!isKnown) for (const paths of [this.#users, this.#assigned]) paths.delete(call.path);
+    return reply;
   }
 
   isOpen(path: string): boolean {
@@ -122,10 +129,10 @@ export class ThreadPool {
       const mayGrow = threads.length < threadsCount + spareThreadsCountMax;
       return mayGrow ? this.#addThread() : (assigned ?? leastBusy(threads));
     }
-    this.#turnsCount += 1;
-    return (
-      (isOrdered ? running[this.#turnsCount % running.length] : undefined) ?? leastBusy(running)
-    );
+    if (!isOrdered) return leastBusy(running);
+    const all = [...this.#assigned.values()];
+    const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;
+    return running.reduce((one, other) => (countOf(other) < countOf(one) ? other : one));
   }
 
   #check(): void {

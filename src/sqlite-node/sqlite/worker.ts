@@ -1,9 +1,9 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort, workerData } from "node:worker_threads";
 import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
-import { failureOf } from "./failures.js";
+import { failureOf } from "../database/failures.js";
 import { limitGarbage } from "./garbage.js";
-import { noteDamage } from "./notes.js";
+import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
 import { ownThreadId } from "./thread-activity.js";
 

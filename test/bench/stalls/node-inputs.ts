@@ -2,6 +2,7 @@
 import { commonParameters } from "../../../src/rest/parameters.js";
 import type { Schema } from "../../../src/api/rest/schema.js";
 import { routes, unsupportedPaths } from "../../../src/sqlite-node/http/routes.js";
+import * as searchLimits from "../../../src/search/limits.js";
 import * as limits from "../../../src/sqlite-node/limits.js";
 import { type DescribedRoute, EncodedBody, type HttpRequest, type Input } from "./input.js";
 import { largeIndex, scratch } from "./large-state.js";
@@ -101,13 +102,13 @@ const documents: Readonly<Record<string, () => object>> = {
     a: itemsWithin(documentBytes, () => nested(18, null, (inner) => ({ 34: inner }))),
   }),
   "long names": () => ({
-    [`${"a.".repeat(limits.fieldNameLengthMax / 2 - 10)}a`]: itemsWithin(
+    [`${"a.".repeat(searchLimits.fieldNameLengthMax / 2 - 10)}a`]: itemsWithin(
       documentBytes - 1000,
       () => ({ b: null }),
     ),
   }),
   words: () => ({ a: listOf(documentBytes / 6, word).join(" ") }),
-  fields: () => recordOf(limits.documentFieldsMax, (at) => [word(at), word(at)]),
+  fields: () => recordOf(searchLimits.documentFieldsMax, (at) => [word(at), word(at)]),
   levels: () => {
     const deep = nested(
       limits.sourceLevelsMax - 3,
@@ -134,17 +135,17 @@ const writes: Readonly<Record<string, () => HttpRequest>> = {
 };
 
 const searches: Readonly<Record<string, () => HttpRequest>> = {
-  "the most hits": () => post(`/${scratch}/_search`, { size: limits.hitsMax, sort: "_id" }),
+  "the most hits": () => post(`/${scratch}/_search`, { size: searchLimits.hitsMax, sort: "_id" }),
   "the most IDs": () => post(`/${scratch}/_mget`, { ids: listOf(limits.multiGetItemsMax, word) }),
   "the most values in a query": () =>
     post(`/${largeIndex},${scratch}/_search`, {
       size: 0,
       // In a field without a mapping, each value would also count as a word.
-      query: { terms: { [numberField]: listOf(limits.queryValuesMax - 100, (at) => at) } },
+      query: { terms: { [numberField]: listOf(searchLimits.queryValuesMax - 100, (at) => at) } },
     }),
   "the most clauses": () => {
     // One `bool` combines at most 500 clauses.
-    const some = listOf(limits.clausesMax / 4 - 2, (at) => ({ ids: { values: [word(at)] } }));
+    const some = listOf(searchLimits.clausesMax / 4 - 2, (at) => ({ ids: { values: [word(at)] } }));
     const should = listOf(4, () => ({ bool: { should: some } }));
     return post("/_count", { query: { bool: { should } } });
   },

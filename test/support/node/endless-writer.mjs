@@ -3,9 +3,10 @@
  * store. Each round replaces all 50 documents, and then prints the number of the round.
  * The store saves that number as its `progress`, so a restarted program continues from there.
  */
+import { emptyRules } from "../../../src/search/fields/index-rules.js";
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
-const engine = createSqliteEngine({ mappingOf: async () => ({}) });
+const engine = createSqliteEngine({ rulesOf: () => Promise.resolve(emptyRules) });
 const prepare = await engine.preparerOf({ name: "books", uuid: "books" });
 const store = await engine.open(process.argv[2]);
 for (let round = Number(await store.progress()) + 1; ; round++) {

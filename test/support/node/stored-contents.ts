@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { ShardStore } from "../../../src/node-library/engine.js";
 import { diskFiles } from "../../../src/node-library/files.js";
 import { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
+import { emptyRules } from "../../../src/search/fields/index-rules.js";
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
 export interface StoredContent {
@@ -38,8 +39,10 @@ export async function storedContents(
   dataDirs: readonly string[],
   includesIndex: (index: string) => boolean,
 ): Promise<StoredContent[]> {
-  const mappingOf = (): Promise<Record<string, never>> => Promise.resolve({});
-  const engine = createSqliteEngine({ mappingOf, writeThreadsCount: 1 });
+  const engine = createSqliteEngine({
+    rulesOf: () => Promise.resolve(emptyRules),
+    writeThreadsCount: 1,
+  });
   const contents: StoredContent[] = [];
   try {
     const copiesByDirectory = await Promise.all(dataDirs.map(copiesIn));

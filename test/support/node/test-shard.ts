@@ -3,25 +3,28 @@ import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { parseJson } from "../../../src/base/exact-number.js";
 import type { IndexIdentity, StoredDocument } from "../../../src/node-library/engine.js";
-import { Mapping } from "../../../src/sqlite-node/documents/mapping.js";
-import { preparerFor } from "../../../src/sqlite-node/documents/prepare.js";
-import { decodeResult, encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
-import type { ShardRequest, ShardResult } from "../../../src/sqlite-node/queries/messages.js";
+import { emptyRules, type IndexRules } from "../../../src/search/fields/index-rules.js";
+import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
+import { decodeResult, encodeRequest } from "../../../src/search/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 import { scratchDirectory } from "../storage/scratch.js";
 
-/**
- * Returns the mapping of an index to the engine. Tests have no cluster state to look it up in, so
- * {@link TestShard.search} passes the mapping as JSON in place of the index UUID.
- */
-function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
-  return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
+const knownRules = new Map<string, IndexRules>();
+
+/** Tests have no cluster state, so a {@link TestShard} has its rules as JSON in place of a UUID. */
+function rulesOf({ uuid }: IndexIdentity): Promise<IndexRules> {
+  const rules =
+    knownRules.get(uuid) ?? (uuid.startsWith("{") ? (parseJson(uuid) as IndexRules) : emptyRules);
+  knownRules.set(uuid, rules);
+  return Promise.resolve(rules);
 }
 
 export function testEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
-  return createSqliteEngine({ mappingOf, ...options });
+  return createSqliteEngine({ rulesOf, ...options });
 }
 
 /** Number of operations for which a deleted document's tombstone ("marker") is kept. */
@@ -30,22 +33,44 @@ const tombstoneOperationsMax = 100;
 export class TestShard {
   readonly store: SqliteStore;
   mapping: JsonObject = {};
+  settings: IndexRules["settings"] = {};
+  /** The format of the index, which stays 1 after the conversion of the store. */
+  format: number;
+  createdFormat: number;
   #nextSequence = 0;
 
   /** Opens a store in `folder`, and closes it after the test. */
-  static async open(engine: SqliteEngine, folder: string = scratchDirectory()): Promise<TestShard> {
-    const store = await engine.open(folder);
+  static async open(
+    engine: SqliteEngine,
+    folder: string = scratchDirectory(),
+    format = 2,
+  ): Promise<TestShard> {
+    let index = (): IndexIdentity => ({ name: "test", uuid: "" });
+    const store = await engine.open(folder, undefined, { format, index: () => index() });
     onTestFinished(() => store.close());
-    return new TestShard(store);
+    const shard = new TestShard(store);
+    index = () => shard.index;
+    return shard;
   }
 
   private constructor(store: SqliteStore) {
     this.store = store;
+    this.format = store.format;
+    this.createdFormat = store.format;
+  }
+
+  get rules(): IndexRules {
+    const { mapping, settings, format, createdFormat } = this;
+    return { mapping, settings, format, createdFormat };
+  }
+
+  get index(): IndexIdentity {
+    return { name: "test", uuid: JSON.stringify(this.rules) };
   }
 
   /** Writes the sources, keyed by ID, in one batch. An undefined source deletes the document. */
   async put(sources: Readonly<Record<string, object | undefined>>): Promise<void> {
-    const prepare = preparerFor(new Mapping(this.mapping));
+    const prepare = preparerFor(new ParsedRules(this.rules));
     const bodies = Object.entries(sources).map(([id, fields]) => {
       if (fields === undefined) return { id, body: undefined };
       const source = Buffer.from(JSON.stringify(fields));
@@ -73,8 +98,7 @@ export class TestShard {
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {
     const query = encodeRequest({ size: 100, includesSources: false, ...request });
-    const index = { name: "test", uuid: JSON.stringify(this.mapping) };
-    return decodeResult(await this.store.search(query, index));
+    return decodeResult(await this.store.search(query, this.index));
   }
 
   /** Returns the IDs of the hits in order, or `type: reason` if the engine rejects the search. */

@@ -3,7 +3,7 @@ import {
   defaultDateFormat,
   isSupportedDateFormat,
   parseDate,
-} from "../../../src/sqlite-node/documents/dates.js";
+} from "../../../src/sqlite-node/format-1/dates.js";
 
 describe("dates in disk format 1", () => {
   it("have only the formats of release 0.6", () => {

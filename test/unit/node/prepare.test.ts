@@ -1,51 +1,38 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import type { Prepared } from "../../../src/node-library/engine.js";
-import { sourceOf, textOf, visitValuesOfBody } from "../../../src/sqlite-node/documents/body.js";
-import { Mapping } from "../../../src/sqlite-node/documents/mapping.js";
-import { preparerFor } from "../../../src/sqlite-node/documents/prepare.js";
+import { visitValuesOfBody } from "../../../src/sqlite-node/format-1/body.js";
+import { sourceOf, textOf } from "../../../src/search/blocks/body.js";
+import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
 import { sourceBytesMax } from "../../../src/sqlite-node/limits.js";
-
-function prepare(
-  source: string | Buffer,
-  mapping: JsonObject = {},
-  mergeInto?: Uint8Array,
-): Prepared {
-  return preparerFor(new Mapping(mapping))({ id: "a", source: Buffer.from(source), mergeInto });
-}
 
 function bodyIn(prepared: Prepared): Uint8Array {
   if (prepared.kind !== "body") throw new Error(JSON.stringify(prepared));
   return prepared.body;
 }
 
-describe("preparing a document for storage", () => {
+describe.each([
+  [1, 1],
+  [2, 1],
+  [2, 2],
+])("preparing a document for format %i, after format %i", (format, createdFormat) => {
+  function prepare(
+    source: string | Buffer,
+    mapping: JsonObject = {},
+    mergeInto?: Uint8Array,
+  ): Prepared {
+    return preparerFor(new ParsedRules({ mapping, settings: {}, format, createdFormat }))({
+      id: "a",
+      source: Buffer.from(source),
+      mergeInto,
+    });
+  }
+
   it("keeps its JSON source byte for byte", () => {
     const source = '\n{ "b\\n": 1.0,\r\n "1": "\\u00e9é", "__proto__": 12345678901234567890 }\n';
     const mapping = { properties: { "b\n": { type: "long" } } };
     expect(textOf(sourceOf(bodyIn(prepare(source, mapping))))).toBe(source);
-  });
-
-  it("stores the mappings of only those fields that the document has", () => {
-    const properties = {
-      a: { type: "long" },
-      b: { type: "text", fields: { raw: { type: "keyword", ignore_above: 5 } } },
-      c: { type: "geo_point" },
-      absent: { type: "date" },
-    };
-    const source = '{"a":"7","b":1,"c":{"lat":1},"d":{"e":true}}';
-    const body = bodyIn(prepare(source, { properties }));
-    expect(textOf(body)).toBe(
-      `{"a":"long","b":${JSON.stringify(properties.b)},"c":"stored"}\n${source}`,
-    );
-    const values: unknown[] = [];
-    visitValuesOfBody(body, (value) => values.push(value));
-    expect(values).toEqual([
-      { name: "a", kind: "number", value: 7 },
-      { name: "b", kind: "text", value: "1" },
-      { name: "b.raw", kind: "keyword", value: "1" },
-      { name: "d.e", kind: "boolean", value: 1 },
-    ]);
   });
 
   it("merges a partial update into the stored source without rounding large numbers", () => {
@@ -91,4 +78,34 @@ describe("preparing a document for storage", () => {
       reason: "mapping set to strict, dynamic introduction of [x] within [a] is not allowed",
     });
   });
+});
+
+it("format 1 stores the mappings of only those fields that the document has", () => {
+  const properties = {
+    a: { type: "long" },
+    b: { type: "text", fields: { raw: { type: "keyword", ignore_above: 5 } } },
+    c: { type: "geo_point" },
+    absent: { type: "date" },
+  };
+  const source = '{"a":"7","b":1,"c":{"lat":1},"d":{"e":true}}';
+  const rules = new ParsedRules({
+    mapping: { properties },
+    settings: {},
+    format: 1,
+    createdFormat: 1,
+  });
+  const body = bodyIn(
+    preparerFor(rules)({ id: "a", source: Buffer.from(source), mergeInto: undefined }),
+  );
+  expect(textOf(body)).toBe(
+    `{"a":"long","b":${JSON.stringify(properties.b)},"c":"stored"}\n${source}`,
+  );
+  const values: unknown[] = [];
+  visitValuesOfBody(body, (value) => values.push(value));
+  expect(values).toEqual([
+    { name: "a", kind: "number", value: 7 },
+    { name: "b", kind: "text", value: "1" },
+    { name: "b.raw", kind: "keyword", value: "1" },
+    { name: "d.e", kind: "boolean", value: 1 },
+  ]);
 });

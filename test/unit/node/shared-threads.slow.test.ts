@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
 import type { SqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
-import { batchesName } from "../../../src/sqlite-node/sqlite/notes.js";
-import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
+import { batchesName } from "../../../src/sqlite-node/database/notes.js";
+import { databaseNameOf } from "../../../src/sqlite-node/database/files.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
@@ -81,7 +81,7 @@ it.each([
     const folders = Array.from({ length: count }, () => scratchDirectory());
     const shards = await Promise.all(folders.map((folder) => TestShard.open(engine, folder)));
     const sizeOf = (folder: string): number =>
-      statSync(join(folder, `${databaseName}-wal`), { throwIfNoEntry: false })?.size ?? 0;
+      statSync(join(folder, `${databaseNameOf(2)}-wal`), { throwIfNoEntry: false })?.size ?? 0;
     const run = { isWriting: true, peakBytes: 0 };
     const searches = Array.from({ length: 3 }, async () => {
       while (run.isWriting) await shards[0]?.find({ match_all: {} });

@@ -10,14 +10,14 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
-import { encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
-import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
-import { failureOf } from "../../../src/sqlite-node/sqlite/failures.js";
-import { checkIndexes, type IndexPosition } from "../../../src/sqlite-node/sqlite/index-check.js";
-import { batchesName, damageName } from "../../../src/sqlite-node/sqlite/notes.js";
-import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
-import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
-import { applyBatch } from "../../../src/sqlite-node/sqlite/writing.js";
+import { encodeRequest } from "../../../src/search/queries/messages.js";
+import { Connection } from "../../../src/sqlite-node/database/connection.js";
+import { failureOf } from "../../../src/sqlite-node/database/failures.js";
+import { checkIndexes, type IndexPosition } from "../../../src/sqlite-node/format-1/index-check.js";
+import { batchesName, damageName } from "../../../src/sqlite-node/database/notes.js";
+import { readState } from "../../../src/sqlite-node/format-1/reading.js";
+import { databaseNameOf } from "../../../src/sqlite-node/database/files.js";
+import { applyBatch } from "../../../src/sqlite-node/format-1/writing.js";
 import { casesCount } from "../../support/cases.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
@@ -41,7 +41,7 @@ async function filledStore(
   const log = [{ position: 0, requestId: "request", bytes: Buffer.from("effects") }];
   await shard.store.apply({ log, removedIds: [], documents: [], progress: "progress" });
   await shard.store.close();
-  return { folder, path: join(folder, databaseName) };
+  return { folder, path: join(folder, databaseNameOf(1)) };
 }
 
 describe("a damaged shard store", () => {
@@ -148,7 +148,7 @@ describe("a damaged shard store", () => {
     const shard = await TestShard.open(engine, running);
     for (const id of ["first", "second", "third"]) await shard.put({ [id]: {} });
     cpSync(running, folder, { recursive: true });
-    const path = join(folder, `${databaseName}-wal`);
+    const path = join(folder, `${databaseNameOf(1)}-wal`);
     const bytes = readFileSync(path);
     bytes.write("S", bytes.indexOf("second"));
     writeFileSync(path, bytes);
@@ -184,7 +184,7 @@ describe("a damaged shard store", () => {
     const folder = scratchDirectory();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
-    const connection = new Connection(join(folder, databaseName));
+    const connection = new Connection(join(folder, databaseNameOf(1)));
     onTestFinished(() => {
       connection.database.close();
     });
@@ -248,7 +248,7 @@ describe("the files of a shard store", () => {
       const shard = await TestShard.open(engine, folder);
       for (let round = 0; round < rounds; round++) await shard.put(each(sourceOf));
       await shard.store.close();
-      return statSync(join(folder, databaseName)).size;
+      return statSync(join(folder, databaseNameOf(1))).size;
     };
     const random = createRandom(1);
     const changing = (): object => ({
@@ -270,7 +270,7 @@ describe("the files of a shard store", () => {
       expect(await shard.find({ match_all: {} })).toContain(id);
       await expect
         .poll(() => readdirSync(folder), { timeout: 20_000 })
-        .toEqual([batchesName, databaseName]);
+        .toEqual([batchesName, databaseNameOf(1)]);
     }
   });
 
@@ -305,6 +305,6 @@ describe("the files of a shard store", () => {
     new DatabaseSync(join(folder, "shard-v2.db")).close();
     const error = await engine.open(folder).catch((thrown: unknown) => thrown);
     expect(String(error)).toMatch(/^Error: .*cannot read the format of shard-v2.db/);
-    expect(existsSync(join(folder, databaseName))).toBe(false);
+    expect(existsSync(join(folder, databaseNameOf(1)))).toBe(false);
   });
 });

@@ -1,39 +1,41 @@
 import { join } from "node:path";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { decodeResult, encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
-import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
-import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
-import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
-import { search } from "../../../src/sqlite-node/sqlite/searching.js";
-import { indexAll } from "../../../src/sqlite-node/sqlite/writing.js";
+import { emptyRules } from "../../../src/search/fields/index-rules.js";
+import { Mapping } from "../../../src/sqlite-node/format-1/mapping.js";
+import { Connection } from "../../../src/sqlite-node/database/connection.js";
+import { readState } from "../../../src/sqlite-node/format-1/reading.js";
+import { databaseNameOf } from "../../../src/sqlite-node/database/files.js";
+import { search } from "../../../src/sqlite-node/format-1/searching.js";
+import { indexAll } from "../../../src/sqlite-node/format-1/writing.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
 const engine = testEngine();
 afterAll(() => engine.stop());
 
+const mapping = new Mapping(emptyRules);
 const red = { match: { color: "red" } };
 
 async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection }> {
   const folder = scratchDirectory();
-  const shard = await TestShard.open(engine, folder);
-  const reader = new Connection(join(folder, databaseName));
+  const shard = await TestShard.open(engine, folder, 1);
+  const reader = new Connection(join(folder, databaseNameOf(1)));
   onTestFinished(() => {
     reader.database.close();
   });
   return { shard, reader };
 }
 
-describe("documents that are stored but not yet indexed", () => {
+describe("documents that format 1 has stored but not yet indexed", () => {
   it("are found by the next search, also after a restart", async () => {
     const folder = scratchDirectory();
-    const first = await TestShard.open(engine, folder);
+    const first = await TestShard.open(engine, folder, 1);
     await first.put({ a: { color: "red" } });
     expect(await first.find(red)).toEqual(["a"]);
     await first.put({ b: { color: "red" } });
     await first.store.close();
-    const second = await TestShard.open(engine, folder);
+    const second = await TestShard.open(engine, folder, 1);
     expect(await second.find(red, "_id")).toEqual(["a", "b"]);
   });
 
@@ -62,10 +64,12 @@ describe("documents that are stored but not yet indexed", () => {
     const { shard, reader } = await shardWithReader();
     await shard.put({ a: { color: "red" }, b: { color: "red" } });
     for (const query of [red, { match_all: {} }, { term: { "color.keyword": "red" } }]) {
-      const request = encodeRequest({ query, size: 1, includesSources: false });
-      const given = { query: request, mappingText: "{}", untilMs: Infinity };
-      const result = search(reader, { ...given, includesUnindexed: true });
-      expect(decodeResult(result)).toMatchObject({ total: 2, hits: [{ id: "a" }] });
+      const request = { query, size: 1, includesSources: false };
+      const result = search(reader, request, mapping, {
+        untilMs: Infinity,
+        includesUnindexed: true,
+      });
+      expect(result).toMatchObject({ total: 2, hits: [{ id: "a" }] });
     }
     expect(readState(reader).unindexedCount).toBe(2);
     indexAll(reader);
@@ -84,9 +88,12 @@ describe("documents that are stored but not yet indexed", () => {
       { bool: { must_not: red } },
     ];
     for (const query of queries) {
-      const request = encodeRequest({ query, size: 1, includesSources: false });
-      const result = search(reader, { query: request, mappingText: "{}", untilMs: Infinity });
-      expect(decodeResult(result)).toMatchObject({ total: 1, hits: [{ id: "old" }] });
+      const request = { query, size: 1, includesSources: false };
+      const result = search(reader, request, mapping, {
+        includesUnindexed: false,
+        untilMs: Infinity,
+      });
+      expect(result).toMatchObject({ total: 1, hits: [{ id: "old" }] });
     }
   });
 });

@@ -6,7 +6,7 @@ import { bulkIndex, getDocument } from "../../../src/sqlite-node/grpc/document-c
 import { search as searchCall } from "../../../src/sqlite-node/grpc/search-calls.js";
 import { decodeBulkRequest } from "../../../src/sqlite-node/grpc/write-requests.js";
 import { bulkItemsMax } from "../../../src/sqlite-node/limits.js";
-import { encodeResult, type Hit } from "../../../src/sqlite-node/queries/messages.js";
+import { encodeResult, type Hit } from "../../../src/search/queries/messages.js";
 import { MemoryBudget } from "../../../src/sqlite-node/requests/memory-budget.js";
 import { type Found, search } from "../../../src/sqlite-node/requests/searches.js";
 

@@ -1,0 +1,192 @@
+/** Writes and reads the numbers and lists of the disk format. All numbers are whole and not negative. */
+import { Buffer } from "node:buffer";
+
+/** The start and the length of some bytes in a segment. */
+export type Span = readonly [start: number, length: number];
+
+/** A list has groups of this size. Each has its minimum, a width in bits, and the differences. */
+const groupLength = 128;
+/** With a higher width, the differences are written as numbers of variable length. */
+const packedBitsMax = 24;
+
+export class ByteWriter {
+  length = 0;
+  #buffer: Buffer;
+
+  constructor(capacityBytes = 1024) {
+    this.#buffer = Buffer.allocUnsafe(capacityBytes);
+  }
+
+  /** Shares the memory of the writer. */
+  get written(): Buffer {
+    return this.#buffer.subarray(0, this.length);
+  }
+
+  spanOf(write: () => void): Span {
+    const start = this.length;
+    write();
+    return [start, this.length - start];
+  }
+
+  /** Writes 7 bits in each byte, the lowest first. */
+  number(value: number): void {
+    const buffer = this.#reserve(8);
+    let rest = value;
+    for (; rest >= 128; rest = Math.floor(rest / 128)) buffer[this.length++] = (rest % 128) | 128;
+    buffer[this.length++] = rest;
+  }
+
+  bytes(bytes: Uint8Array): void {
+    this.#reserve(bytes.length).set(bytes, this.length);
+    this.length += bytes.length;
+  }
+
+  /** Writes one byte for each character from `start` on. */
+  key(key: string, start = 0): void {
+    const buffer = this.#reserve(key.length);
+    let end = this.length;
+    for (let at = start; at < key.length; at++) buffer[end++] = key.charCodeAt(at);
+    this.length = end;
+  }
+
+  json(value: unknown): void {
+    this.bytes(Buffer.from(JSON.stringify(value)));
+  }
+
+  /** Does not write the length of the list. */
+  list(values: ArrayLike<number>, start = 0, end: number = values.length): void {
+    for (let at = start; at < end; at += groupLength) {
+      this.#group(values, at, Math.min(at + groupLength, end));
+    }
+  }
+
+  #group(values: ArrayLike<number>, start: number, end: number): void {
+    let min = values[start] ?? 0;
+    let max = min;
+    for (let at = start + 1; at < end; at++) {
+      const value = values[at] ?? 0;
+      if (value < min) min = value;
+      if (value > max) max = value;
+    }
+    this.number(min);
+    if (end - start === 1) return;
+    const width = 32 - Math.clz32(Math.min(max - min, 2 ** packedBitsMax));
+    this.number(width);
+    if (width > packedBitsMax) {
+      for (let at = start; at < end; at++) this.number((values[at] ?? 0) - min);
+      return;
+    }
+    const buffer = this.#reserve(3 * (end - start));
+    let { length } = this;
+    let bits = 0;
+    let bitsCount = 0;
+    for (let at = start; at < end; at++) {
+      bits |= ((values[at] ?? 0) - min) << bitsCount;
+      for (bitsCount += width; bitsCount >= 8; bitsCount -= 8, bits >>= 8) buffer[length++] = bits;
+    }
+    if (bitsCount > 0) buffer[length++] = bits;
+    this.length = length;
+  }
+
+  #reserve(bytesCount: number): Buffer {
+    if (this.length + bytesCount > this.#buffer.length) {
+      const larger = Buffer.allocUnsafe(2 * this.length + bytesCount);
+      this.#buffer.copy(larger, 0, 0, this.length);
+      this.#buffer = larger;
+    }
+    return this.#buffer;
+  }
+}
+
+export type Numbers = number[] | Uint16Array | Uint32Array;
+
+/** The bytes must have passed their checksum. */
+export class ByteReader {
+  at = 0;
+  readonly buffer: Buffer;
+
+  constructor(buffer: Buffer) {
+    this.buffer = buffer;
+  }
+
+  get rest(): Buffer {
+    return this.buffer.subarray(this.at);
+  }
+
+  number(): number {
+    let value = 0;
+    for (let factor = 1; ; factor *= 128) {
+      const byte = this.buffer[this.at++] ?? 0;
+      value += (byte & 127) * factor;
+      if (byte < 128) return value;
+    }
+  }
+
+  list(count: number): number[] {
+    return this.fill(new Array<number>(count));
+  }
+
+  /** Reads a list that is as long as `values`. */
+  fill<List extends Numbers>(values: List): List {
+    for (let at = 0; at < values.length; at += groupLength) {
+      this.#group(values, at, Math.min(at + groupLength, values.length));
+    }
+    return values;
+  }
+
+  #group(values: Numbers, start: number, end: number): void {
+    const min = this.number();
+    const width = end - start === 1 ? 0 : this.number() | 0;
+    if (width > packedBitsMax) {
+      for (let at = start; at < end; at++) values[at] = min + this.number();
+      return;
+    }
+    const { buffer } = this;
+    const mask = (1 << width) - 1;
+    let next = this.at;
+    let bits = 0;
+    let bitsCount = 0;
+    for (let at = start; at < end; at++) {
+      for (; bitsCount < width; bitsCount += 8) bits |= (buffer[next++] ?? 0) << bitsCount;
+      values[at] = min + (bits & mask);
+      bits >>= width;
+      bitsCount -= width;
+    }
+    this.at = next;
+  }
+}
+
+/** Replaces each value with its difference from the one before it. */
+export function toGaps<List extends Numbers>(values: List): List {
+  for (let at = values.length - 1; at > 0; at--)
+    values[at] = (values[at] ?? 0) - (values[at - 1] ?? 0);
+  return values;
+}
+
+/** Replaces each value with the sum of all values up to it. */
+export function toSums<List extends Numbers>(values: List): List {
+  let sum = 0;
+  for (let at = 0; at < values.length; at++) values[at] = sum += values[at] ?? 0;
+  return values;
+}
+
+/** Returns the start of an item, if each one begins at the end of the one before it. */
+export function startAt(ends: ArrayLike<number>, at: number): number {
+  return at === 0 ? 0 : (ends[at - 1] ?? 0);
+}
+
+/** Returns the first position for which `isBefore` is false. It must stay false after that. */
+export function firstNotBefore(count: number, isBefore: (at: number) => boolean): number {
+  let low = 0;
+  for (let high = count; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Shares the memory of `bytes`. */
+export function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}

@@ -1,0 +1,106 @@
+/** Indexes the recent rows of a view in memory, so that each write is searchable at once. */
+import type { Mapping } from "../fields/mapping.js";
+import type { BlockSizes } from "../limits.js";
+import { bufferOf } from "./bytes.js";
+import { MarkedSegment, markIn } from "./marked-segment.js";
+import type { Page } from "./page.js";
+import { buildSegments } from "./segment-builder.js";
+import { SegmentBytes } from "./segment-bytes.js";
+import { Segment } from "./segment.js";
+import type { ShardView } from "./shard-view.js";
+
+/** The segments of consecutive rows. */
+interface Run {
+  readonly startKey: number;
+  /** The share of a block that the rows fill. */
+  readonly share: number;
+  readonly bytes: number;
+  readonly segments: readonly MarkedSegment[];
+}
+
+/** Small runs are indexed again with the next rows, up to this share of a block. */
+const joinedShareMax = 1 / 8;
+
+export class RecentSegments {
+  readonly #view: ShardView;
+  readonly #runs: Run[] = [];
+  #digest = "";
+  #endKey: number;
+  /** Number of the removals of the view that the runs have as marks. */
+  #removalsCount = 0;
+
+  constructor(view: ShardView) {
+    this.#view = view;
+    this.#endKey = view.root.recentStart;
+  }
+
+  get memoryBytes(): number {
+    return this.#runs.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** Returns the sealed segments and the recent ones. If `checkTime` throws, the progress stays. */
+  all(mapping: Mapping, sizes: BlockSizes, checkTime: () => void): MarkedSegment[] {
+    const { root, sealed, removedNumbers } = this.#view;
+    if (mapping.digest !== this.#digest) this.clear();
+    this.#digest = mapping.digest;
+    while (this.#endKey < root.recentEnd) {
+      checkTime();
+      this.#addRun(mapping, sizes);
+    }
+    const segments = this.#runs.flatMap((run) => run.segments);
+    for (const number of removedNumbers.slice(this.#removalsCount)) markIn(segments, number);
+    this.#removalsCount = removedNumbers.length;
+    return [...sealed, ...segments];
+  }
+
+  clear(): void {
+    while (this.#runs.length > 0) this.#dropLast();
+  }
+
+  #addRun(mapping: Mapping, sizes: BlockSizes): void {
+    const view = this.#view;
+    const firstNewKey = this.#endKey;
+    const pages: Page[] = [];
+    let share = 0;
+    while (share < 1 && firstNewKey + pages.length < view.root.recentEnd) {
+      const page = view.recentPage(firstNewKey + pages.length);
+      pages.push(page);
+      share += Math.max(
+        page.numbers.length / sizes.blockChangesCount,
+        page.bytes / sizes.blockBytes,
+      );
+    }
+    for (let last = this.#runs.at(-1); last !== undefined; last = this.#runs.at(-1)) {
+      if (last.share > 2 * share || last.share + share > joinedShareMax) break;
+      share += last.share;
+      this.#dropLast();
+    }
+    const startKey = this.#endKey;
+    for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recentPage(key));
+    // Removed documents stay, so that all threads compute the same scores.
+    const built = buildSegments(
+      pages.map((page) => ({ page, documents: page.documents() })),
+      mapping,
+      sizes,
+    );
+    const segments = built.map(
+      (one) =>
+        new MarkedSegment(new Segment(SegmentBytes.inMemory(view.cache, bufferOf(one.bytes)), one)),
+    );
+    for (const number of view.removedNumbers) markIn(segments, number);
+    this.#runs.push({
+      startKey,
+      share,
+      segments,
+      bytes: built.reduce((sum, one) => sum + one.bytes.length, 0),
+    });
+    this.#endKey = startKey + pages.length;
+  }
+
+  #dropLast(): void {
+    const run = this.#runs.pop();
+    if (run === undefined) return;
+    for (const { segment } of run.segments) segment.bytes.clear();
+    this.#endKey = run.startKey;
+  }
+}

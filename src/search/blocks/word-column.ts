@@ -1,0 +1,216 @@
+/**
+ * The words of one field in a segment. The payload of a word is its word list: the gaps between its
+ * slots, its count in each document, and the gaps between its positions there. The values of the
+ * column are the lengths of the documents.
+ */
+import { keyOfText } from "../fields/keys.js";
+import type { Analyzer, OnWord } from "../words/analyzers.js";
+import { ByteReader, type ByteWriter, startAt, toSums } from "./bytes.js";
+import { Codes, type Cost, NumberList } from "./collections.js";
+import { type DictionaryEntry, writeDictionary } from "./dictionary.js";
+import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
+
+const bytesPerWord = 16;
+/** Only a huge gap between many values reaches this position. */
+const positionMax = 2 ** 31 - 1;
+/** As in Lucene, only the four highest bits count in the part of a length above this one. */
+const exactLengthMax = 24;
+
+/** The number of words that each stored byte stands for. */
+export const lengthsOfCodes: readonly number[] = Array.from({ length: 256 }, (_, code) => {
+  const rest = code - exactLengthMax;
+  return rest < 8 ? code : exactLengthMax + (8 + (rest % 8)) * 2 ** ((rest >> 3) - 1);
+});
+
+function codeOfLength(length: number): number {
+  const rest = length - exactLengthMax;
+  if (rest < 8) return length;
+  const shift = 28 - Math.clz32(rest);
+  return exactLengthMax + 8 * shift + (rest >> shift);
+}
+
+/** All occurrences, ordered by word, slot and position. */
+interface Occurrences {
+  /** By ordinal. */
+  readonly ends: Uint32Array;
+  readonly slots: Uint16Array;
+  readonly positions: Uint32Array;
+}
+
+export class WordColumnBuilder {
+  readonly #cost: Cost;
+  readonly #codes: Codes;
+  /** For each occurrence of a word. */
+  readonly #words = new NumberList();
+  readonly #positions = new NumberList();
+  /** For each document with the field. */
+  readonly #slots = new NumberList();
+  readonly #ends = new NumberList();
+  readonly #lengths = new NumberList();
+  /** For the present document. Words at the same position count once in its length. */
+  #slot = -1;
+  #length = 0;
+  #firstPosition = 0;
+  #lastPosition = -1;
+
+  constructor(cost: Cost) {
+    this.#cost = cost;
+    this.#codes = new Codes(cost);
+  }
+
+  /** Slots must not fall. */
+  add(slot: number, text: string, analyzer: Analyzer): void {
+    if (slot !== this.#slot) this.#continueAt(slot);
+    const before = this.#words.length;
+    const positionsCount = analyzer.analyze(text, this.#onWord);
+    this.#firstPosition += positionsCount + analyzer.positionGap;
+    this.#cost.bytes += bytesPerWord * (this.#words.length - before);
+  }
+
+  readonly #onWord: OnWord = (word, offset) => {
+    const position = Math.min(this.#firstPosition + offset, positionMax);
+    if (position !== this.#lastPosition) this.#length++;
+    this.#lastPosition = position;
+    this.#words.push(this.#codes.codeOf(word));
+    this.#positions.push(position);
+  };
+
+  /** Returns undefined for an empty column. */
+  write(writer: ByteWriter, slotsCount: number): ColumnHead | undefined {
+    this.#continueAt(-1);
+    const [slots, lengths] = [this.#slots.values, this.#lengths.values];
+    if (slots.length === 0) return undefined;
+    const { keys, ordinals } = this.#codes.sorted(keyOfText);
+    const writeList = listWriter(writer, this.#occurrences(ordinals), slots.length);
+    return {
+      keys: writeDictionary(writer, keys, writeList),
+      documentsCount: lengths.reduce((count, code) => count + Number(code > 0), 0),
+      keysCount: this.#words.length,
+      ...writeLists(writer, slots.length === slotsCount ? undefined : slots, lengths),
+    };
+  }
+
+  #continueAt(slot: number): void {
+    if (this.#slot >= 0) {
+      this.#slots.push(this.#slot);
+      this.#ends.push(this.#words.length);
+      this.#lengths.push(codeOfLength(this.#length));
+    }
+    this.#slot = slot;
+    this.#length = 0;
+    this.#firstPosition = 0;
+    this.#lastPosition = -1;
+  }
+
+  /** A counting sort, which keeps the order of the occurrences of each word. */
+  #occurrences(ordinals: Uint32Array): Occurrences {
+    const [words, givenPositions] = [this.#words.values, this.#positions.values];
+    const [givenSlots, givenEnds] = [this.#slots.values, this.#ends.values];
+    const ends = new Uint32Array(ordinals.length + 1);
+    for (let at = 0; at < words.length; at++) {
+      const ordinal = ordinals[words[at] ?? 0] ?? 0;
+      words[at] = ordinal;
+      ends[ordinal + 1] = (ends[ordinal + 1] ?? 0) + 1;
+    }
+    toSums(ends);
+    const [slots, positions] = [new Uint16Array(words.length), new Uint32Array(words.length)];
+    for (let document = 0, at = 0; document < givenSlots.length; document++) {
+      const slot = givenSlots[document] ?? 0;
+      for (const end = givenEnds[document] ?? 0; at < end; at++) {
+        const ordinal = words[at] ?? 0;
+        const to = ends[ordinal] ?? 0;
+        ends[ordinal] = to + 1;
+        slots[to] = slot;
+        positions[to] = givenPositions[at] ?? 0;
+      }
+    }
+    return { ends, slots, positions };
+  }
+}
+
+/** The returned function writes the list of a word, and returns the number of its documents. */
+function listWriter(
+  writer: ByteWriter,
+  { ends, slots, positions }: Occurrences,
+  documentsCount: number,
+): (ordinal: number) => number {
+  const [gaps, counts] = [new Uint32Array(documentsCount), new Uint32Array(documentsCount)];
+  return (ordinal) => {
+    const start = startAt(ends, ordinal);
+    const end = ends[ordinal] ?? 0;
+    let length = 0;
+    for (let at = start, lastSlot = 0; at < end; length++) {
+      const first = at;
+      const slot = slots[at] ?? 0;
+      for (let lastPosition = 0; at < end && slots[at] === slot; at++) {
+        const position = positions[at] ?? 0;
+        positions[at] = position - lastPosition;
+        lastPosition = position;
+      }
+      gaps[length] = slot - lastSlot;
+      counts[length] = at - first;
+      lastSlot = slot;
+    }
+    writer.list(gaps, 0, length);
+    writer.list(counts, 0, length);
+    writer.list(positions, start, end);
+    return length;
+  };
+}
+
+export interface WordList {
+  readonly slots: Uint16Array;
+  /** For each document: the number of occurrences in it and in the documents before it. */
+  readonly ends: Uint32Array;
+  /** Returns the positions of all occurrences. */
+  readonly positions: () => Uint32Array;
+}
+
+export function wordListOf(
+  { bytes }: Column,
+  { number: count, payload }: DictionaryEntry,
+): WordList {
+  const { slots, ends, length } = bytes.decoded(
+    payload,
+    (reader) => ({
+      slots: toSums(reader.fill(new Uint16Array(count))),
+      ends: toSums(reader.fill(new Uint32Array(count))),
+      length: reader.at,
+    }),
+    () => 6 * count,
+  );
+  const span = [payload[0] + length, payload[1] - length] as const;
+  const positions = (): Uint32Array =>
+    bytes.decoded(span, (reader) => positionsOf(reader, ends), byteLengthOf);
+  return { slots, ends, positions };
+}
+
+function positionsOf(reader: ByteReader, ends: Uint32Array): Uint32Array {
+  const positions = reader.fill(new Uint32Array(startAt(ends, ends.length)));
+  for (let document = 0, at = 0; document < ends.length; document++) {
+    const end = ends[document] ?? 0;
+    for (let sum = 0; at < end; at++) positions[at] = sum += positions[at] ?? 0;
+  }
+  return positions;
+}
+
+/** For a query with many words, which would push everything else out of the cache. */
+export function uncachedSlotsOf(
+  { bytes }: Column,
+  { number, payload }: DictionaryEntry,
+): Uint16Array {
+  return toSums(new ByteReader(bytes.read(payload)).fill(new Uint16Array(number)));
+}
+
+/** Returns the code of each document's length, by slot. */
+export function lengthCodesOf(column: Column): Uint8Array {
+  const { values, length } = column.head;
+  const decode = (reader: ByteReader): Uint8Array => {
+    const [codes, slots] = [reader.fill(new Uint16Array(length)), column.slots()];
+    if (slots === undefined) return new Uint8Array(codes);
+    const bySlot = new Uint8Array((slots.at(-1) ?? 0) + 1);
+    for (let at = 0; at < length; at++) bySlot[slots[at] ?? 0] = codes[at] ?? 0;
+    return bySlot;
+  };
+  return column.bytes.decoded(values, decode, byteLengthOf);
+}

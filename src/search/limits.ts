@@ -1,0 +1,50 @@
+/** Limits of fields, searches and blocks. */
+
+/** Maximum number of different fields in one document. */
+export const documentFieldsMax = 10_000;
+/** Maximum length of a field name, including the names of the objects around it. */
+export const fieldNameLengthMax = 1000;
+/** Lucene has the same limit. */
+export const keywordBytesMax = 32_766;
+export const hitsMax = 10_000;
+/** Maximum total size of the sources in the result of one shard. */
+export const resultBytesMax: number = 15 * 2 ** 20;
+export const queryLevelsMax = 20;
+/** Maximum number of clauses and of words in a query. */
+export const clausesMax = 1024;
+/** Maximum length of the text of `multi_match`, times the number of its fields. */
+export const matchedLengthMax: number = 8 * 2 ** 20;
+/** Format 1 needs this limit: SQLite allows 32,766 parameters in a statement. */
+export const queryValuesMax = 30_000;
+export const sortKeysMax = 16;
+/** Maximum number of new fields that one batch or one copy reports. */
+export const newFieldsMax = 10_000;
+/** Part of the disk format: a longer path in a `flat_object` is stored with a digest. */
+export const flatPathLengthMax = 128;
+/** Part of the disk format: maximum number of documents and markers in a segment. */
+export const slotsMax: number = 2 ** 16;
+/** Per thread: memory that searches reuse for their lists of documents. */
+export const scratchBytes: number = 4 * 2 ** 20;
+
+/** The disk format does not depend on these sizes, so tests can make them tiny. */
+export interface BlockSizes {
+  /** Size of the documents that are compressed together. */
+  readonly pageBytesTarget: number;
+  /** The recent rows are sealed when they have this many documents or removals, or this size. */
+  readonly blockChangesCount: number;
+  readonly blockBytes: number;
+  readonly segmentSlotsMax: number;
+  /** Estimated memory for building one segment. */
+  readonly segmentCostBytesMax: number;
+  /** This many small segments are merged, even if they do not fill a large one. */
+  readonly mergedSegmentsCount: number;
+}
+
+export const defaultBlockSizes: BlockSizes = {
+  pageBytesTarget: 16_384,
+  blockChangesCount: 4096,
+  blockBytes: 2 * 2 ** 20,
+  segmentSlotsMax: slotsMax,
+  segmentCostBytesMax: 112 * 2 ** 20,
+  mergedSegmentsCount: 16,
+};

@@ -1,0 +1,48 @@
+/** Scores by BM25, with the constants of OpenSearch. The counts include marked documents. */
+import type { Key } from "../fields/keys.js";
+import type { ColumnName } from "../fields/rule.js";
+import type { Part } from "./plan.js";
+
+const saturation = 1.2;
+const lengthShare = 0.75;
+
+export interface Statistics {
+  /** The limit of the score for ever more occurrences. */
+  readonly weight: number;
+  readonly averageLength: number;
+}
+
+/** @param groups The weights of the groups add up. The most frequent key of a group counts. */
+export function statisticsOf(
+  parts: readonly Part[],
+  name: ColumnName,
+  groups: readonly (readonly Key[])[],
+): Statistics {
+  const counts = new Map(groups.flat().map((key) => [key, 0]));
+  let [documentsCount, keysCount] = [0, 0];
+  for (const { fields, checkTime } of parts) {
+    checkTime();
+    const column = fields.column(name);
+    if (column === undefined) continue;
+    documentsCount += column.head.documentsCount;
+    keysCount += column.head.keysCount;
+    for (const [key, count] of counts)
+      counts.set(key, count + (column.keys.find(key)?.number ?? 0));
+  }
+  let rarity = 0;
+  for (const keys of groups) {
+    const count = Math.max(...keys.map((key) => counts.get(key) ?? 0));
+    if (count > 0) rarity += Math.log(1 + (documentsCount - count + 0.5) / (count + 0.5));
+  }
+  return { weight: (saturation + 1) * rarity, averageLength: keysCount / documentsCount || 1 };
+}
+
+/** `count` is the number of occurrences in a document with `length` words. */
+export function scoreOf(
+  { weight, averageLength }: Statistics,
+  count: number,
+  length: number,
+): number {
+  const damping = saturation * (1 - lengthShare + (lengthShare * length) / averageLength);
+  return (weight * count) / (count + damping);
+}

@@ -1,0 +1,101 @@
+/** Finds the documents that have certain keys in a column. */
+import type { Column } from "../blocks/value-column.js";
+import { uncachedSlotsOf } from "../blocks/word-column.js";
+import type { KeyRange } from "../fields/keys.js";
+import { everything, type Filter, type Part } from "./plan.js";
+import { scratch } from "./scratch.js";
+import { intersection, type Slots, Tally } from "./slots.js";
+
+type Ordinals = readonly [start: number, end: number];
+
+export function presenceFilter(part: Part, columns: readonly Column[]): Filter | undefined {
+  if (columns.length === 0) return undefined;
+  if (columns.some(({ head }) => head.slots === undefined)) return everything(part);
+  return {
+    estimate: columns.reduce((sum, { head }) => sum + head.length, 0),
+    match(within) {
+      const tally = new Tally(part.slotsCount);
+      for (const column of columns) tally.add(column.slots() ?? within);
+      return tally.atLeast(1, within);
+    },
+  };
+}
+
+/** Reads no values if the ranges have none or all of the keys in the segment. */
+export function valuesFilter(
+  part: Part,
+  column: Column,
+  ranges: readonly KeyRange[],
+): Filter | undefined {
+  const { length, keys } = column.head;
+  const all = ordinalsOf(column, ranges);
+  const [start, end] = all[0] ?? [0, 0];
+  if (start === end) return undefined;
+  if (end - start === keys.count) return presenceFilter(part, [column]);
+  return {
+    estimate: (length * countOf(all)) / keys.count,
+    match(within) {
+      const [slots, ordinals] = [column.slots(), column.ordinals()];
+      const wanted = scratch(Uint8Array, keys.count).fill(0);
+      for (const range of all) wanted.fill(1, ...range);
+      if (slots === undefined) return matchDense(ordinals, wanted, within);
+      return intersection(matchSparse(ordinals, wanted, slots), within);
+    },
+  };
+}
+
+export function wordsFilter(
+  part: Part,
+  column: Column,
+  ranges: readonly KeyRange[],
+): Filter | undefined {
+  const all = ordinalsOf(column, ranges);
+  if (all.length === 0) return undefined;
+  return {
+    estimate: (column.head.keysCount * countOf(all)) / column.head.keys.count,
+    match(within) {
+      const tally = new Tally(part.slotsCount);
+      for (const [start, end] of all) {
+        for (let ordinal = start; ordinal < end; ordinal++) {
+          part.checkTime();
+          tally.add(uncachedSlotsOf(column, column.keys.entryAt(ordinal)));
+        }
+      }
+      return tally.atLeast(1, within);
+    },
+  };
+}
+
+function ordinalsOf({ keys }: Column, ranges: readonly KeyRange[]): Ordinals[] {
+  return ranges.map((range) => keys.ordinalsOf(range)).filter(([start, end]) => start < end);
+}
+
+function countOf(all: readonly Ordinals[]): number {
+  return all.reduce((sum, [start, end]) => sum + end - start, 0);
+}
+
+function matchDense(ordinals: Uint16Array | Uint32Array, wanted: Uint8Array, within: Slots): Slots {
+  const result = scratch(Uint16Array, within.length);
+  let count = 0;
+  for (let at = 0; at < within.length; at++) {
+    const slot = within[at] ?? 0;
+    result[count] = slot;
+    count += wanted[ordinals[slot] ?? 0] ?? 0;
+  }
+  return result.subarray(0, count);
+}
+
+function matchSparse(
+  ordinals: Uint16Array | Uint32Array,
+  wanted: Uint8Array,
+  slots: Uint16Array,
+): Slots {
+  const result = scratch(Uint16Array, (slots.at(-1) ?? 0) + 1);
+  let count = 0;
+  for (let at = 0, last = -1; at < slots.length; at++) {
+    if (wanted[ordinals[at] ?? 0] === 0 || slots[at] === last) continue;
+    last = slots[at] ?? 0;
+    result[count++] = last;
+  }
+  return result.subarray(0, count);
+}

@@ -1,0 +1,149 @@
+/** Finds and scores a word or a phrase in one segment. */
+import { startAt, toSums } from "../blocks/bytes.js";
+import type { Column } from "../blocks/value-column.js";
+import { lengthCodesOf, lengthsOfCodes, type WordList, wordListOf } from "../blocks/word-column.js";
+import type { DictionaryEntry } from "../blocks/dictionary.js";
+import type { WordsLeaf } from "../queries/leaves.js";
+import { scoreOf, type Statistics } from "./bm25.js";
+import type { Matcher, Part } from "./plan.js";
+import { scratch } from "./scratch.js";
+import { allSlots, intersection, seek, type Slots } from "./slots.js";
+
+/** Number of positions that a phrase reads between two checks of the time. */
+const checkedPositionsCount = 100_000;
+
+export function wordsMatcher(
+  part: Part,
+  leaf: WordsLeaf,
+  statistics: Statistics,
+): Matcher | undefined {
+  const column = part.fields.column(leaf.column);
+  if (column === undefined) return undefined;
+  const entries = leaf.words.map(({ keys }) => keys.flatMap((key) => column.keys.find(key) ?? []));
+  const counts = entries.map((some) => some.reduce((sum, { number }) => sum + number, 0));
+  if (counts.includes(0)) return undefined;
+  const cursors = (): Cursor[] =>
+    leaf.words
+      .map(({ position }, at) => new Cursor(joinedList(part, column, entries[at] ?? []), position))
+      .sort((one, other) => one.list.slots.length - other.list.slots.length);
+  return {
+    estimate: Math.min(...counts),
+    scoreMax: statistics.weight,
+    match(within) {
+      const all = cursors();
+      const slots = all.reduce((some, { list }) => intersection(some, list.slots), within);
+      if (all.length === 1) return slots;
+      const occurrences = occurrencesOf(part, all, slots);
+      const result = scratch(Uint16Array, slots.length);
+      let count = 0;
+      for (let at = 0; at < slots.length; at++)
+        if (occurrences[at] !== 0) result[count++] = slots[at] ?? 0;
+      return result.subarray(0, count);
+    },
+    addScores(slots, scores) {
+      const occurrences = occurrencesOf(part, cursors(), slots);
+      const codes = leaf.usesLengths ? lengthCodesOf(column) : undefined;
+      for (let at = 0; at < slots.length; at++) {
+        const slot = slots[at] ?? 0;
+        const length = lengthsOfCodes[codes?.[slot] ?? 1] ?? 1;
+        scores[slot] = (scores[slot] ?? 0) + scoreOf(statistics, occurrences[at] ?? 0, length);
+      }
+    },
+  };
+}
+
+/** Moves forward through the documents of a word, and through its positions in one of them. */
+class Cursor {
+  readonly list: WordList;
+  /** The remaining occurrences in the present document. */
+  next = 0;
+  end = 0;
+  readonly #offset: number;
+  #positions: Uint32Array | undefined;
+  #document = 0;
+
+  /** @param offset The position of the word in the phrase. */
+  constructor(list: WordList, offset: number) {
+    this.list = list;
+    this.#offset = offset;
+  }
+
+  /** The position at which the phrase would begin, for the next occurrence. */
+  get start(): number {
+    return ((this.#positions ??= this.list.positions())[this.next] ?? 0) - this.#offset;
+  }
+
+  /** The document must have the word. */
+  moveTo(slot: number): void {
+    const { slots, ends } = this.list;
+    const at = seek(slots, slot, this.#document);
+    this.#document = at + 1;
+    this.next = at === 0 ? 0 : (ends[at - 1] ?? 0);
+    this.end = ends[at] ?? 0;
+  }
+
+  reaches(start: number): boolean {
+    while (this.next < this.end && this.start < start) this.next++;
+    return this.next < this.end && this.start === start;
+  }
+}
+
+/** Returns the number of occurrences for each of the slots, which must have all words. */
+function occurrencesOf(
+  part: Part,
+  [first, ...others]: readonly Cursor[],
+  slots: Slots,
+): Uint32Array {
+  const counts = scratch(Uint32Array, slots.length);
+  if (first === undefined) return counts.fill(0);
+  let work = 0;
+  for (let at = 0; at < slots.length; at++) {
+    const slot = slots[at] ?? 0;
+    first.moveTo(slot);
+    let count = first.end - first.next;
+    for (const other of others) other.moveTo(slot);
+    for (; others.length > 0 && first.next < first.end; first.next++) {
+      if (!allReach(others, first.start)) count--;
+      work += others.length;
+      if (work < checkedPositionsCount) continue;
+      work = 0;
+      part.checkTime();
+    }
+    counts[at] = count;
+  }
+  return counts;
+}
+
+function allReach(cursors: readonly Cursor[], start: number): boolean {
+  for (const cursor of cursors) if (!cursor.reaches(start)) return false;
+  return true;
+}
+
+/** Returns one list for the keys that a query has at the same position. */
+function joinedList(part: Part, column: Column, entries: readonly DictionaryEntry[]): WordList {
+  const lists = entries.map((entry) => wordListOf(column, entry));
+  if (lists.length === 1 && lists[0] !== undefined) return lists[0];
+  const counts = new Uint32Array(part.slotsCount);
+  for (const { slots, ends } of lists) {
+    part.checkTime();
+    for (const [at, slot] of slots.entries())
+      counts[slot] = (counts[slot] ?? 0) + (ends[at] ?? 0) - startAt(ends, at);
+  }
+  const slots = allSlots(part.slotsCount).filter((slot) => counts[slot] !== 0);
+  const ends = toSums(Uint32Array.from(slots, (slot) => counts[slot] ?? 0));
+  const positions = (): Uint32Array => {
+    const all = new Uint32Array(startAt(ends, ends.length));
+    const free = toSums(counts.slice());
+    for (const list of lists) {
+      part.checkTime();
+      const own = list.positions();
+      for (const [at, slot] of list.slots.entries()) {
+        const some = own.subarray(startAt(list.ends, at), list.ends[at]);
+        all.set(some, (free[slot] = (free[slot] ?? 0) - some.length));
+      }
+    }
+    for (const [at, end] of ends.entries()) all.subarray(startAt(ends, at), end).sort();
+    return all;
+  };
+  return { slots, ends, positions };
+}

@@ -1,0 +1,151 @@
+/**
+ * The queries on single fields. On a guessed field, they also find the values that do not fit the
+ * guess, and a value of the query that does not fit is no error.
+ */
+import { keysWithStart } from "../fields/keys.js";
+import { isWithin } from "../fields/mapping.js";
+import { guessMarkOf, isDate, type Rule } from "../fields/rule.js";
+import type { Scalar } from "../fields/scalars.js";
+import { clausesMax, queryValuesMax } from "../limits.js";
+import { invalidValue } from "../request-error.js";
+import { bestOf, boolOf, none } from "./clause.js";
+import type { Bounds, FieldQueries, MatchOptions, RangeOptions } from "./clause.js";
+import { MisfitError } from "./key-ranges.js";
+import type { Clause, Leaf } from "./leaves.js";
+import { RuleClauses } from "./rule-clauses.js";
+import { dateMathError, isDateMath, tooManyClauses } from "./syntax.js";
+import { type QueryContext, realNameOf, type Target, targetOf } from "./targets.js";
+
+export class ColumnQueries implements FieldQueries<Leaf> {
+  readonly #context: QueryContext;
+  #valuesCount = 0;
+  #wordsCount = 0;
+
+  constructor(context: QueryContext) {
+    this.#context = context;
+  }
+
+  match(name: string, text: Scalar, options: MatchOptions): Clause {
+    return this.#onField(name, (clauses) => {
+      const clause = clauses.match(text, options);
+      this.#wordsCount += wordsCountOf(clause);
+      if (this.#wordsCount > clausesMax) throw tooManyClauses();
+      return clause;
+    });
+  }
+
+  terms(name: string, values: readonly Scalar[]): Clause {
+    this.#valuesCount += values.length;
+    if (this.#valuesCount > queryValuesMax) {
+      throw invalidValue(`the query has more than ${queryValuesMax} values`);
+    }
+    return this.#onField(name, (clauses) => {
+      if (!clauses.rule.isGuessed || values.length === 1) return clauses.terms(values);
+      return clauses.terms(
+        values.filter((value) => ifFitting(() => clauses.terms([value])) !== undefined),
+      );
+    });
+  }
+
+  prefix(name: string, start: string): Clause {
+    return this.#onField(name, (clauses) => clauses.prefix(start));
+  }
+
+  range(name: string, bounds: Bounds, options: RangeOptions): Clause {
+    const target = targetOf(name, this.#context);
+    if (target === undefined) return none;
+    const { rule, fallbacks } = target;
+    const hasMath = bounds.some(([, bound]) => isDateMath(bound));
+    if (hasMath && !isDate(rule)) {
+      if (![rule, ...fallbacks].some(this.#context.hasValues)) return none;
+      throw dateMathError(name, "map the field as [date], or use a fixed bound");
+    }
+    const own = (): Clause => this.#clausesOf(target).range(bounds, options);
+    if (!rule.isGuessed || hasMath) return own();
+    const byJsonType = (one: Rule): Clause | undefined => this.#rangeByJsonType(one, bounds);
+    if (hasOwnOrder(rule)) {
+      // A misspelt time must not be compared as text, unless programs can rely on that.
+      const mayBeText = this.#context.mapping.isConverted || guessMarkOf(rule.json) === "mixed";
+      const clause = mayBeText ? ifFitting(own) : own();
+      return clause ?? bestOf(fallbacks.flatMap((one) => byJsonType(one) ?? []));
+    }
+    const clause = rule.kind === "text" ? byJsonType(rule) : ifFitting(own);
+    const others = bestOf(fallbacks.flatMap((one) => byJsonType(one) ?? []));
+    if (clause === undefined) return others;
+    return bestOf([clause, rule.kind === "text" ? others : withoutValueOf(rule, others)]);
+  }
+
+  exists(given: string): Clause {
+    const { mapping } = this.#context;
+    const name = realNameOf(given, mapping);
+    if (name === undefined) return none;
+    const field = mapping.fieldAt(name);
+    if (field.is === "value" && field.rule.name === name && field.rule.kind === "other") {
+      return { is: "present", column: field.rule };
+    }
+    const target = targetOf(name, this.#context);
+    const implied = mapping.implied.filter((rule) => isWithin(rule.name, name));
+    if (implied.some(({ type }) => type === "constant_keyword")) return { is: "all" };
+    if (target?.keyStart !== undefined) {
+      const inner = `${target.keyStart.slice(0, -1)}.`;
+      const ranges = [keysWithStart(target.keyStart), keysWithStart(inner)];
+      return { is: "keys", column: target.rule, ranges };
+    }
+    if (target?.rule.isGuessed === false) return { is: "present", column: target.rule };
+    const names = [name, ...implied.flatMap((alias) => realNameOf(alias.name, mapping) ?? [])];
+    return bestOf(names.map((one): Clause => ({ is: "exists", name: one })));
+  }
+
+  #clausesOf({ rule, keyStart }: Target): RuleClauses {
+    return new RuleClauses(rule, this.#context, keyStart);
+  }
+
+  #onField(name: string, build: (clauses: RuleClauses) => Clause): Clause {
+    const target = targetOf(name, this.#context);
+    if (target === undefined) return none;
+    const { rule, fallbacks } = target;
+    if (!rule.isGuessed) return build(this.#clausesOf(target));
+    const own = ifFitting(() => build(this.#clausesOf(target)));
+    const others = bestOf(
+      fallbacks.flatMap((one) => ifFitting(() => build(new RuleClauses(one, this.#context))) ?? []),
+    );
+    if (own === undefined || others === none) return own ?? others;
+    const clause = hasOwnOrder(rule) ? withoutValueOf(rule, others) : others;
+    // A document that fits the guess has the same score as in a declared field.
+    return bestOf<Leaf>([own, { is: "boosted", clause, boost: 0 }]);
+  }
+
+  /** Text is compared as a whole, and only with strings. */
+  #rangeByJsonType(rule: Rule, bounds: Bounds): Clause | undefined {
+    if (rule.kind === "text" && bounds.some(([, bound]) => typeof bound !== "string"))
+      return undefined;
+    const whole = rule.multiFields.find(({ name }) => name === `${rule.name}.keyword`) ?? rule;
+    return ifFitting(() => new RuleClauses(whole, this.#context).range(bounds, {}));
+  }
+}
+
+/** True for the kinds whose values are strings, but must not be compared as text. */
+function hasOwnOrder(rule: Rule): boolean {
+  return isDate(rule) || rule.kind === "ip";
+}
+
+function withoutValueOf(column: Rule, clause: Clause): Clause {
+  return clause === none
+    ? none
+    : boolOf<Leaf>({ must: [clause], mustNot: [{ is: "present", column }] });
+}
+
+function ifFitting(build: () => Clause): Clause | undefined {
+  try {
+    return build();
+  } catch (error) {
+    if (error instanceof MisfitError) return undefined;
+    throw error;
+  }
+}
+
+function wordsCountOf(clause: Clause): number {
+  if (clause.is === "bool") return clause.must.length + clause.should.length;
+  if ("clause" in clause) return wordsCountOf(clause.clause);
+  return clause.is === "words" ? clause.words.length : 0;
+}

@@ -1,0 +1,117 @@
+/** The request and the result of a search on one shard. Both are JSON that keeps all digits. */
+import { Buffer } from "node:buffer";
+import { parseJson, type ExactNumber } from "../../base/exact-number.js";
+import { textOf } from "../blocks/body.js";
+import type { Kind } from "../fields/rule.js";
+import { hitsMax, resultBytesMax } from "../limits.js";
+import { invalidValue, type RequestError } from "../request-error.js";
+
+/** `query`, `sort` and `searchAfter` are in OpenSearch's format. The shard validates them. */
+export interface ShardRequest {
+  /** Default: `match_all`. */
+  readonly query?: unknown;
+  readonly sort?: unknown;
+  readonly searchAfter?: unknown;
+  /** The sum of the client's `from` and `size`. With 0, the shard only counts. */
+  readonly size: number;
+  readonly includesSources: boolean;
+  /** If given, the hits end before their sources exceed this size. */
+  readonly hitsBytesMax?: number;
+  /** If given, the shard can stop counting at this total. */
+  readonly totalMax?: number | undefined;
+  /** The time of `now` in date math, so that all shards use the same one. */
+  readonly nowMs?: number;
+  readonly timeoutMs?: number | undefined;
+  /** The value of the sort key `_index`. */
+  readonly indexName?: string;
+  /** Queries of aliases. If there are any, a document must also match one of them. */
+  readonly filters?: readonly unknown[];
+}
+
+/**
+ * As in OpenSearch, a missing keyword is null, and a missing number is the highest or lowest value
+ * of its type, which can be the string `Infinity` or `-Infinity`. Keywords sort by UTF-8 bytes.
+ */
+export type SortValue = string | number | ExactNumber | null;
+
+export interface Hit {
+  readonly id: string;
+  /** Null if the sort order does not use scores. */
+  readonly score: number | null;
+  /** Empty if the request has no `sort`. */
+  readonly sort: readonly SortValue[];
+  readonly sequence: number;
+  readonly term: number;
+  readonly version: number;
+  /** The JSON text that the client sent. */
+  readonly source?: string | undefined;
+  /** The declared fields with a value that does not fit. */
+  readonly ignored?: readonly string[];
+}
+
+/** The meaning of one position in {@link Hit.sort}. */
+export interface SortOrder {
+  readonly isKeyword: boolean;
+  readonly isDescending: boolean;
+  readonly isMissingFirst: boolean;
+  /** Format 1 omits the members from here on. */
+  readonly kind?: Kind;
+  /** The value of a document without the field. */
+  readonly missing?: SortValue;
+  /** Set if neither the mapping nor a document of the shard has the field. */
+  readonly unknownName?: string;
+  /** True if the search must fail unless another shard knows that field. */
+  readonly isRequired?: boolean;
+}
+
+export type ShardResult =
+  | {
+      readonly kind: "hits";
+      readonly total: number;
+      readonly hits: readonly Hit[];
+      /** Omitted if the request only counts. */
+      readonly order?: readonly SortOrder[];
+    }
+  /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
+  | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
+
+export function encodeRequest(request: ShardRequest): Uint8Array {
+  return Buffer.from(JSON.stringify(request));
+}
+
+/** Adds members to an encoded request, so that a large query is converted only once. */
+export function withIndex(
+  request: Uint8Array,
+  members: Required<Pick<ShardRequest, "indexName" | "filters">>,
+): Uint8Array {
+  const rest = Buffer.from(`,${JSON.stringify(members).slice(1)}`);
+  return Buffer.concat([request.subarray(0, -1), rest]);
+}
+
+export function decodeRequest(bytes: Uint8Array): ShardRequest {
+  return parseJson(textOf(bytes)) as ShardRequest;
+}
+
+export function encodeResult(result: ShardResult): Uint8Array {
+  const text = JSON.stringify(result);
+  // Its own memory lets a thread send the result without a copy.
+  const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
+  bytes.write(text);
+  return bytes;
+}
+
+export function decodeResult(bytes: Uint8Array): ShardResult {
+  return parseJson(textOf(bytes)) as ShardResult;
+}
+
+export function tooLarge(): RequestError {
+  return invalidValue(`the hits have more than ${resultBytesMax} bytes; use a lower [size]`);
+}
+
+/** @throws RequestError */
+export function requireValidSize({ size }: ShardRequest): void {
+  if (Number.isInteger(size) && size >= 0 && size <= hitsMax) return;
+  throw invalidValue(
+    `from + size must be from 0 to ${hitsMax}; use [search_after] to get more hits`,
+  );
+}

@@ -1,0 +1,25 @@
+/** Finds the errors of a search that do not depend on an index. */
+import { RequestError } from "../request-error.js";
+import { type FieldQueries, none } from "./clause.js";
+import type { ShardRequest } from "./messages.js";
+import { parseQuery } from "./parse-query.js";
+import { sortOptionsOf } from "./sort-syntax.js";
+
+const noFields: FieldQueries<never> = {
+  match: () => none,
+  terms: () => none,
+  range: () => none,
+  prefix: () => none,
+  exists: () => none,
+};
+
+export function syntaxErrorOf({ query, sort }: ShardRequest): RequestError | undefined {
+  try {
+    if (query !== undefined) parseQuery(query, noFields);
+    sortOptionsOf(sort);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    return error.type === "too_many_clauses" ? undefined : error;
+  }
+}

@@ -1,0 +1,90 @@
+/** Reads and searches the documents of a copy. */
+import type { NewField, StoredDocument } from "../../node-library/engine.js";
+import { documentAt, documentsAfterId, placesOf } from "../../search/blocks/lookups.js";
+import { newFieldsIn } from "../../search/blocks/stored-fields.js";
+import type { Mapping } from "../../search/fields/mapping.js";
+import type { BlockSizes } from "../../search/limits.js";
+import { searchSegments } from "../../search/matching/shard-search.js";
+import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
+import { timeoutError } from "../../search/queries/syntax.js";
+import type { Connection } from "../database/connection.js";
+import { monotonicMs } from "../database/deadline.js";
+import { measureView, type Viewed, viewOf } from "./views.js";
+
+export function read(
+  connection: Connection,
+  ids: readonly string[],
+  bytesTarget: number,
+): (StoredDocument | undefined)[] {
+  return connection.transaction("DEFERRED", () => {
+    const { view } = viewOf(connection);
+    const documents: (StoredDocument | undefined)[] = [];
+    let bytesCount = 0;
+    for (const place of placesOf(view, ids)) {
+      const document = place && copyOf(documentAt(view, place));
+      documents.push(document);
+      bytesCount += document?.body?.length ?? 0;
+      if (bytesCount >= bytesTarget) break;
+    }
+    return documents;
+  });
+}
+
+export function scan(
+  connection: Connection,
+  afterId: string,
+  bytesTarget: number,
+): StoredDocument[] {
+  return connection.transaction("DEFERRED", () => {
+    const documents: StoredDocument[] = [];
+    let bytesCount = 0;
+    for (const document of documentsAfterId(viewOf(connection).view, afterId)) {
+      documents.push(copyOf(document));
+      bytesCount += Buffer.byteLength(document.id) + (document.body?.length ?? 0);
+      if (bytesCount >= bytesTarget) break;
+    }
+    return documents;
+  });
+}
+
+/** A message to another thread would otherwise contain the whole page of each body. */
+function copyOf({ id, sequence, term, version, body }: StoredDocument): StoredDocument {
+  return { id, sequence, term, version, body: body && new Uint8Array(body) };
+}
+
+/** @throws RequestError */
+export function search(
+  connection: Connection,
+  request: ShardRequest,
+  mapping: Mapping,
+  { untilMs, sizes }: { readonly untilMs: number; readonly sizes: BlockSizes },
+): ShardResult {
+  // This clock is faster, but each thread has its own.
+  const endMs = performance.now() + untilMs - monotonicMs();
+  const checkTime = (): void => {
+    if (performance.now() >= endMs) throw timeoutError();
+  };
+  const { nowMs = Date.now() } = request;
+  return withRecent(connection, ({ recent, state }) => {
+    const segments = recent.all(mapping, sizes, checkTime);
+    const { documentsCount } = state.root;
+    return searchSegments({ segments, documentsCount, mapping, nowMs, checkTime }, request);
+  });
+}
+
+export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {
+  return withRecent(connection, ({ recent }) =>
+    newFieldsIn(
+      recent.all(mapping, sizes, () => undefined),
+      mapping,
+    ),
+  );
+}
+
+function withRecent<Result>(connection: Connection, work: (viewed: Viewed) => Result): Result {
+  try {
+    return connection.transaction("DEFERRED", () => work(viewOf(connection)));
+  } finally {
+    measureView(connection);
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Runs the rebuilds of one copy in format 2, one at a time. No result of a read depends on them, so
+ * after a failure, such as a full disk, the copy keeps working and they are repeated later.
+ */
+import { ended, type Mutex, nodeClock, within } from "../../node-library/async.js";
+import type { StoreBatch } from "../../node-library/engine.js";
+import { emptyRules } from "../../search/fields/index-rules.js";
+import type { Backlog, Goal } from "../format-2/rebuilding.js";
+import { quietBlocksCountMin, rebuildTurnMsMax, recentBlocksCountMax } from "../limits.js";
+import { ParsedRules } from "./parsed-rules.js";
+
+export interface MaintenanceDeps {
+  /** Shared by all copies. A copy that waits for its turn can close at once. */
+  readonly turns: Mutex;
+  readonly rules: () => Promise<ParsedRules>;
+  /** Returns the first number of the replaced segments, or undefined if the goal is reached. */
+  readonly rebuild: (goal: Goal, rules: ParsedRules) => Promise<number | undefined>;
+  readonly shrink: () => Promise<void>;
+  readonly onError: (error: unknown) => void;
+}
+
+const noRules = new ParsedRules(emptyRules);
+
+export class Maintenance {
+  readonly #deps: MaintenanceDeps;
+  #backlog: Backlog = { recentBlocks: 0, needsCompaction: false, hasSegments: false };
+  #rules = noRules;
+  /** The segments that begin below this number may not fit the rules. */
+  #uncheckedBelow = 0;
+  #running: Promise<void> | undefined;
+  #lastGoal: Goal["is"] = "compaction";
+  #quietTicksCount = 0;
+  #mayShrink = false;
+  #hasFailed = false;
+
+  constructor(deps: MaintenanceDeps) {
+    this.#deps = deps;
+  }
+
+  /** True if the next batch should wait for {@link untilCaughtUp}, which limits the recent rows. */
+  get isBehind(): boolean {
+    return this.#backlog.recentBlocks > recentBlocksCountMax;
+  }
+
+  async untilCaughtUp(): Promise<void> {
+    while (this.isBehind && this.#running !== undefined) await this.#running;
+  }
+
+  /** Waits for at most two rebuilds, of which one seals the present rows. */
+  async untilSealed(): Promise<void> {
+    if (this.#backlog.recentBlocks < recentBlocksCountMax / 2) return;
+    await this.#running;
+    await this.#running;
+  }
+
+  async untilIdle(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+  }
+
+  noteBacklog(backlog: Backlog): void {
+    this.#backlog = backlog;
+    this.#continue();
+  }
+
+  noteBatch({ dropLogThrough }: StoreBatch): void {
+    this.#quietTicksCount = 0;
+    this.#mayShrink ||= dropLogThrough !== undefined;
+  }
+
+  noteRules(rules: ParsedRules): void {
+    if (rules === this.#rules) return;
+    this.#rules = rules;
+    this.#uncheckedBelow = Infinity;
+    this.#continue();
+  }
+
+  /** Must be called regularly. A replica has no searches that would report new rules. */
+  tick(): void {
+    this.#quietTicksCount++;
+    this.#hasFailed = false;
+    if (this.#backlog.hasSegments) this.#fetchRules().catch(this.#deps.onError);
+    this.#continue();
+  }
+
+  /** Without the present rules, a copy still seals its rows. A later update corrects their columns. */
+  async #fetchRules(): Promise<void> {
+    this.noteRules(await this.#deps.rules().catch(() => this.#rules));
+  }
+
+  #continue(): void {
+    if (this.#running !== undefined || this.#hasFailed) return;
+    if (this.#goal() === undefined && !(this.#isQuiet && this.#mayShrink)) return;
+    this.#running = this.#step()
+      .catch((error: unknown) => {
+        this.#hasFailed = true;
+        this.#deps.onError(error);
+      })
+      .then(() => {
+        this.#running = undefined;
+        this.#continue();
+      });
+  }
+
+  get #isQuiet(): boolean {
+    return this.#quietTicksCount > 1;
+  }
+
+  /** Sealing takes turns with the other goals, so that a stream of writes cannot starve them. */
+  #goal(): Goal | undefined {
+    const { recentBlocks, needsCompaction, hasSegments } = this.#backlog;
+    const maySeal = recentBlocks >= (this.#isQuiet ? quietBlocksCountMin : 1);
+    if (maySeal && this.#lastGoal !== "sealing") return { is: "sealing" };
+    if (needsCompaction) return { is: "compaction" };
+    if (hasSegments && this.#uncheckedBelow > 0)
+      return { is: "update", belowNumber: this.#uncheckedBelow };
+    return maySeal ? { is: "sealing" } : undefined;
+  }
+
+  async #step(): Promise<void> {
+    await this.#fetchRules();
+    let work = Promise.resolve();
+    // A disk that hangs for one copy must not stop the rebuilds of the others.
+    await this.#deps.turns.run(() =>
+      within(nodeClock, rebuildTurnMsMax, ended((work = this.#work()))),
+    );
+    await work;
+  }
+
+  async #work(): Promise<void> {
+    const [goal, rules] = [this.#goal(), this.#rules];
+    this.#mayShrink = goal !== undefined;
+    if (goal === undefined) return this.#deps.shrink();
+    this.#lastGoal = goal.is;
+    const firstNumber = await this.#deps.rebuild(goal, rules);
+    if (goal.is === "update" && rules === this.#rules) this.#uncheckedBelow = firstNumber ?? 0;
+  }
+}

@@ -1,0 +1,11 @@
+/** Sizes with which a few documents fill several pages, blocks and segments. */
+import type { BlockSizes } from "../../../src/search/limits.js";
+
+export const tinyBlocks: BlockSizes = {
+  pageBytesTarget: 150,
+  blockChangesCount: 4,
+  blockBytes: 4000,
+  segmentSlotsMax: 16,
+  segmentCostBytesMax: 2 ** 20,
+  mergedSegmentsCount: 3,
+};
