@@ -31,7 +31,8 @@ export function withNewerRecords(
     const { mappings = index.mappings, storedVersion, formats } = command;
     if (mappingsProblem(mappings) !== undefined) continue;
     const version = Math.min(storedVersion + 1, cluster.version);
-    indices = indices.set(index.name, { ...index, mappings, version, ...(formats && { formats }) });
+    const corrected = { ...index, mappings, version };
+    indices = indices.set(index.name, formats ? { ...corrected, formats } : corrected);
     logCorrection(command, log);
     if (!isEnabled(cluster, "losses")) continue;
     losses = [...losses, ...lossRecordsOf(command, nowMs)].slice(-stateLimits.lossesCountMax);

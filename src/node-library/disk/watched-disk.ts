@@ -56,6 +56,10 @@ export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string)
 function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardStore {
   const run = <Result>(start: () => Promise<Result>): Promise<Result> =>
     watch.run({ ...place, start });
+  // Only the engine can tell long work from a hanging disk.
+  const runLong: typeof run = place.isWorking === undefined ? (start) => start() : run;
+  const convert = store.convert?.bind(store);
+  const newFields = store.newFields?.bind(store);
   return {
     get sizes() {
       return store.sizes;
@@ -66,20 +70,15 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
     get conversion() {
       return store.conversion;
     },
-    // These two can run for hours, so they have no deadline. Other calls reveal a hanging disk.
-    ...(store.convert && { convert: store.convert.bind(store) }),
-    ...(store.newFields && { newFields: store.newFields.bind(store) }),
+    ...(convert && { convert: () => runLong(convert) }),
+    ...(newFields && { newFields: () => runLong(newFields) }),
     progress: () => run(() => store.progress()),
     apply: (batch) => run(() => store.apply(batch)),
     read: (ids, bytesTarget) => run(() => store.read(ids, bytesTarget)),
     scan: (afterId, bytesTarget) => run(() => store.scan(afterId, bytesTarget)),
     readLog: (position, bytesTarget) => run(() => store.readLog(position, bytesTarget)),
     findRequests: (requestIds) => run(() => store.findRequests(requestIds)),
-    // Only the engine can tell a slow query from a hanging disk.
-    search: (query, index) =>
-      place.isWorking === undefined
-        ? store.search(query, index)
-        : run(() => store.search(query, index)),
+    search: (query, index) => runLong(() => store.search(query, index)),
     close: () => watch.close({ ...place, start: () => store.close() }),
   };
 }

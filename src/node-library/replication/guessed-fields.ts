@@ -1,5 +1,5 @@
 /**
- * Adds the new fields of documents to the mappings. A write sends its own fields, and waits briefly.
+ * Adds the new fields of documents to the mappings. A write sends its own, and waits briefly.
  * A scan of the store finds all others. It follows the start of a primary, a failed call, and each
  * change of the index, which includes a switch of its format, an adoption and a restore.
  */
@@ -17,7 +17,7 @@ import { type IndexVersions, switchedIndexOf } from "../routing/cluster-view.js"
 import { FieldQueue, type FieldsResult } from "./field-queue.js";
 import {
   backgroundCheckMs,
-  fieldScanPauseFactor,
+  fieldScanPausePercent,
   fieldScanPauseMs,
   fieldsWaitMsMax,
   mastersAwayMs,
@@ -96,7 +96,7 @@ export class GuessedFields {
     if (last?.queue !== queue) return true;
     const pauseMs = Math.max(
       queue.isQuiet ? quietScanPauseMs : fieldScanPauseMs,
-      fieldScanPauseFactor * last.durationMs,
+      (fieldScanPausePercent * last.durationMs) / 100,
     );
     return (
       last.generation !== queue.generation && this.#deps.clock.monotonicMs() >= last.endMs + pauseMs

@@ -122,9 +122,9 @@ export const conversionRetryMsMax = 60_000;
 export const fieldsWaitMsMax = 2000;
 /** After a call for new fields has failed, writes do not wait for this time, or until one succeeds. */
 export const mastersAwayMs = 30_000;
-/** Pause between two scans of a store for new fields. After a long scan, it is a multiple of that scan. */
+/** Minimum pause between two scans of a store for new fields, also relative to the last scan. */
 export const fieldScanPauseMs = 2000;
-export const fieldScanPauseFactor = 10;
+export const fieldScanPausePercent = 1000;
 /** After this many calls without an effect, only scans send the fields of an index, with this pause. */
 export const uselessCallsCountMax = 4;
 export const quietScanPauseMs = 60_000;

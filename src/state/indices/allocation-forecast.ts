@@ -23,7 +23,7 @@ import {
   settingValue,
 } from "../settings/settings-table.js";
 import { commandFor } from "../../base/text.js";
-import { lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
+import { lacksFormatOf, olderFormatText, isFormat2Allowed } from "../nodes/disk-formats.js";
 
 export interface NewIndex extends KindSubject {
   readonly name: string;
@@ -203,7 +203,7 @@ export function replicaWarnings(state: ClusterState, index: NewIndex): string[] 
   if (replicas === 0) return [];
   const ofKind = nodesOfTier(state.nodes, tierKey(engineKindFor(state, index), ""));
   const copyingCount = ofKind.nodes.length - ofKind.withoutRecovery.length;
-  if (!hasAllocationRules(state, settings) && replicas < copyingCount) return [];
+  if (!hasAllocationRules(state, index) && replicas < copyingCount) return [];
   const dataNodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   if (dataNodes.length === 0) return [];
   const disabled = disabledBy(state, settings);
@@ -233,7 +233,9 @@ export function replicaWarnings(state: ClusterState, index: NewIndex): string[] 
   ];
 }
 
-function hasAllocationRules(state: ClusterState, ofIndex: IndexSettings): boolean {
+function hasAllocationRules(state: ClusterState, index: KindSubject): boolean {
+  const { settings: ofIndex, formats, engineKind } = index;
+  if (formats !== undefined && !isFormat2Allowed(state, engineKind)) return true;
   const cluster = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);
   const filters = [cluster.filters, own.filters].flatMap(({ include, require, exclude }) => [

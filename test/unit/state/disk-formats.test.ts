@@ -19,6 +19,7 @@ import {
   nodeRegister,
 } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
+import { replicaWarnings } from "../../../src/state/indices/allocation-forecast.js";
 
 const created = { current: 2, created: 2 };
 
@@ -117,6 +118,7 @@ it.each([
     } as const;
     const { message } = cluster.rejects(cluster.assignCommand("logs", assignment), "wrong_state");
     expect(message).toContain("n2 cannot read disk format 2");
+    expect(replicaWarnings(cluster.state, cluster.index("logs")).join()).toContain("disk format 2");
     const question = {
       view: cluster,
       index: cluster.index("logs"),
