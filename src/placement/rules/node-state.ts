@@ -17,6 +17,7 @@ import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type DeciderCode, type Decision, type NodeQuestion } from "./decision.js";
 import { isEmptying } from "./node-selection.js";
+import { sqliteKind } from "../../state/nodes/engine-kind.js";
 
 /**
  * Only a healthy data node gets copies, and only after it has reported its shards: before that, the
@@ -150,7 +151,7 @@ export function canSendTo(sender: NodeRecord, receiver: NodeRecord): boolean {
 }
 
 /** All releases of `quidditch-node` with this engine exchange copies, so a node can go back. */
-const stableEngineKind = "sqlite-1";
+const stableEngineKind = sqliteKind;
 
 function mayBeUnreadable(sender: NodeRecord, receiver: NodeRecord): boolean {
   return sender.engineKind !== stableEngineKind && isOlder(receiver.attributes, sender.attributes);

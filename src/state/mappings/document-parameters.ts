@@ -23,6 +23,8 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
   numeric_detection: parseFlagSetting,
 };
 
+export const rootParameterNames: readonly string[] = Object.keys(checks);
+
 /**
  * Returns the normalized top-level parameters of a mapping, without `properties`.
  *

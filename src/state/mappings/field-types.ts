@@ -104,6 +104,18 @@ export function words(text: string): string[] {
   return text.split(/\s+/);
 }
 
+export function fieldTypeNames(): string[] {
+  return [...parametersOfType.keys(), ...strictTypes.keys(), ...otherTypes];
+}
+
+/** Returns the parameters of all types whose parameters are checked. */
+export function fieldParameterNames(): string[] {
+  const ofTypes = [...parametersOfType.values(), sharedParameters].flatMap((one) => [
+    ...one.keys(),
+  ]);
+  return [...ofTypes, ...[...strictTypes.values()].flat(), ...ignoredParameters];
+}
+
 export function isFieldType(type: string): boolean {
   return parametersOfType.has(type) || strictTypes.has(type) || otherTypes.has(type);
 }

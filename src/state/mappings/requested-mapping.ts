@@ -198,7 +198,12 @@ export function isEmptyCollection(value: unknown): boolean {
   return (Array.isArray(value) || isJsonObject(value)) && keysOf(value).length === 0;
 }
 
-const objectParameters = ["dynamic", "enabled", "include_in_parent", "include_in_root"];
+export const objectParameters: readonly string[] = [
+  "dynamic",
+  "enabled",
+  "include_in_parent",
+  "include_in_root",
+];
 
 function* checkedObject(name: string, type: string, given: JsonObject): Steps<JsonObject> {
   const known = ["type", "properties", ...objectParameters];

@@ -6,6 +6,9 @@
  */
 import type { IndexRecord, NodeRecord, ShardRecord } from "../model/model.js";
 
+/** The kind of quidditch-node, in all its disk formats. */
+export const sqliteKind = "sqlite-1";
+
 export interface WithEngineKind {
   readonly engineKind?: string | undefined;
 }

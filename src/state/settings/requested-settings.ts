@@ -43,6 +43,7 @@ import {
 import { indexFields, indexSettings, type OwnedSetting } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../versions.js";
+import { supportOf, ignoredSettingWarning } from "../opensearch/node-support.js";
 
 type Changes = Readonly<Record<string, string | null>>;
 type Stored = Readonly<Record<string, string>>;
@@ -211,6 +212,9 @@ function warningsOf({ key, value, hasEffect, row }: NamedSetting): string[] {
   if (hasEffect || value === null || isTransientMark(key)) return [];
   const warning = row?.warning ?? warningsOfNodeSettings.get(key);
   if (warning !== undefined) return [`[${key}] ${warning}`];
+  const support = key.startsWith("index.") ? supportOf("setting", key) : undefined;
+  if (support === "obeyed") return [`[${key}] applies only to quidditch-node, in disk format 2`];
+  if (support === "ignored") return [ignoredSettingWarning(key)];
   return [`[${key}] has no effect here: the masters only store it for programs that read it`];
 }
 

@@ -32,6 +32,7 @@ import {
   withRestErrors,
 } from "./requested-mappings.js";
 import { requireSortable } from "./sort-fields.js";
+import { mappingWarnings } from "./mapping-warnings.js";
 
 const sortKey = "index.sort.field";
 
@@ -64,7 +65,11 @@ export function* requireValidMergedMapping(
     yield;
   }
   yield;
-  const warnings = [...unsorted, ...analysisWarnings(requested.settings.named, settings)];
+  const warnings = [
+    ...unsorted,
+    ...analysisWarnings(requested.settings.named, settings),
+    ...(yield* mappingWarnings(all, state)),
+  ];
   if ((yield* bestTemplate(name, state)) !== undefined) return warnings;
   yield* requireLegacyTypesFit(own, yield* legacyTemplates(name, state));
   return warnings;

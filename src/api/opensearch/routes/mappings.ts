@@ -52,6 +52,7 @@ import {
   replacingGuesses,
   withoutGuesses,
 } from "../../../state/mappings/guess-marks.js";
+import { mappingWarnings } from "../requests/mapping-warnings.js";
 
 export const mappingRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -109,7 +110,10 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   const defaults = { allow_no_indices: "false" };
   const indices = await selectedIndices({ ...change, view, part }, "write", defaults);
   // The changes of all indices are validated before any index is changed.
-  for (const index of indices) await change.slicer.runAll(requireMergeable(index, added));
+  for (const index of indices) {
+    await change.slicer.runAll(requireMergeable(index, added));
+    change.warn(await change.slicer.runAll(mappingWarnings(added, view.state, index)));
+  }
   await changeEach(indices, deps.clock, ({ name, uuid: expectedUuid }) => {
     const command = { kind: "index.mappings", name, mapping, expectedUuid } as const;
     return deps.writer.write(command, writeOptions(change.context));

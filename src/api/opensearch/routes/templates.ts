@@ -58,6 +58,7 @@ import {
   requireValidTemplate,
 } from "../requests/template-checks.js";
 import { readOutlines, TemplateComposer } from "../requests/template-composer.js";
+import { templateWarnings } from "../requests/mapping-warnings.js";
 
 const template = { "template?": object(indexParts), "version?": count, "_meta?": open };
 const indexTemplate = object({
@@ -188,6 +189,7 @@ async function putTemplate(
     const { settings: indexSettings } = newIndexSettings(named, state);
     change.warn(replicaWarnings(state, { name, settings: indexSettings }));
   }
+  change.warn(await slicer.runAll(templateWarnings(body, state)));
   if (slicer.due()) await slicer.pause();
   await deps.writer.write(
     { kind: "template.set", template: kind, name, body: template.body, mustBeNew },
