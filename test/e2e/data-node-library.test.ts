@@ -14,9 +14,11 @@ import { emptyRules } from "../../src/search/fields/index-rules.js";
 import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, waitForLeader, prepareMasters } from "../support/masters.js";
-import { createExampleProject } from "../support/node-library/example-programs.js";
+import { createExampleProject, examplePages } from "../support/node-library/example-programs.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
+import { diskFiles } from "../../src/node-library/files.js";
+import { createMemoryEngine } from "../support/node-library/memory-engine.js";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
@@ -131,30 +133,34 @@ it("reads of a 4 MiB document reflect closing, deleting and recreating its index
   expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
 }, 90_000);
 
-it("the built data node library works in an example project, with type checking", async () => {
-  const cluster = await startMasters(1);
-  const cwd = createExampleProject();
-  onTestFinished(() => {
-    rmSync(cwd, { recursive: true });
-  });
-  await ask(cluster, "PUT /books?wait_for_active_shards=0", {
-    settings: { number_of_replicas: 0 },
-  });
-  const args = ["node.mjs", cluster.grpcAddress(0), "n1", "data"];
-  expect((await run(process.execPath, args, { cwd })).stdout).toBe("created moby\n");
-  const program = [
-    'import { startDataNode } from "quidditch-master/data-node";',
-    'startDataNode({ nodeId: "n1" });',
-  ];
-  writeFileSync(join(cwd, "typed.mts"), program.join("\n"));
-  const compiler = join(root, "node_modules/typescript-7/bin/tsc");
-  const flags = ["--noEmit", "--strict", "--module", "nodenext", "--types", "node"];
-  const typeRoots = ["--typeRoots", join(root, "node_modules/@types")];
-  const checked = run(process.execPath, [compiler, ...flags, ...typeRoots, "typed.mts"], { cwd });
-  const { stdout } = (await checked.catch((error: unknown) => error)) as { stdout: string };
-  expect(stdout.match(/^\S.*error TS/gm)).toEqual([expect.stringMatching(/^typed\.mts\(2,/)]);
-  expect(stdout).toContain("engine");
-}, 90_000);
+it.each(examplePages)(
+  "the built data node library works in the example project of %s, with type checking",
+  async (_, page) => {
+    const cluster = await startMasters(1);
+    const cwd = createExampleProject(page);
+    onTestFinished(() => {
+      rmSync(cwd, { recursive: true });
+    });
+    await ask(cluster, "PUT /books?wait_for_active_shards=0", {
+      settings: { number_of_replicas: 0 },
+    });
+    const args = ["node.mjs", cluster.grpcAddress(0), "n1", "data"];
+    expect((await run(process.execPath, args, { cwd })).stdout).toBe("created moby\n");
+    const program = [
+      'import { startDataNode } from "quidditch-master/data-node";',
+      'startDataNode({ nodeId: "n1" });',
+    ];
+    writeFileSync(join(cwd, "typed.mts"), program.join("\n"));
+    const compiler = join(root, "node_modules/typescript-7/bin/tsc");
+    const flags = ["--noEmit", "--strict", "--module", "nodenext", "--types", "node"];
+    const typeRoots = ["--typeRoots", join(root, "node_modules/@types")];
+    const checked = run(process.execPath, [compiler, ...flags, ...typeRoots, "typed.mts"], { cwd });
+    const { stdout } = (await checked.catch((error: unknown) => error)) as { stdout: string };
+    expect(stdout.match(/^\S.*error TS/gm)).toEqual([expect.stringMatching(/^typed\.mts\(2,/)]);
+    expect(stdout).toContain("engine");
+  },
+  90_000,
+);
 
 it("a data node that shuts down unregisters from the master before closing its port", async () => {
   const cluster = await startMasters(1);
@@ -173,3 +179,35 @@ it("a data node that shuts down unregisters from the master before closing its p
   await handle.stop();
   expect(seen).toEqual([[]]);
 });
+
+it("an engine with disk format 2 extends the mapping of an index that precedes its node", async () => {
+  const cluster = await startMasters(1);
+  await ask(cluster, "PUT /books?wait_for_active_shards=0", {
+    settings: { number_of_replicas: 0 },
+  });
+  const format2 = {
+    fieldsOf: () => [{ name: "a.b", mappingJson: '{"type":"long"}', isMixed: false }],
+    convert: expect.unreachable,
+    onFormat2: () => undefined,
+  };
+  const newer = createMemoryEngine({ files: diskFiles, stores: [], format2 });
+  const dataDir = join(cluster.directory, "n1");
+  const options = {
+    nodeId: "n1",
+    dataDir,
+    masters: [cluster.grpcAddress(0)],
+    grpcPort: 0,
+    logger: silentLogger,
+  };
+  const node = await startDataNode({ ...options, engine: newer });
+  running.set("n1", node);
+  expect(await node.documents.write("books", creations(0, 1))).toMatchObject([
+    { result: "created" },
+  ]);
+  const response = await fetch(`http://127.0.0.1:${cluster.config(0).httpPort}/books/_mapping`);
+  expect(await response.text()).toContain('{"a":{"properties":{"b":{"type":"long"}}}}');
+  await node.stop();
+  await expect(startDataNode({ ...options, engine: { ...newer, formatMax: 1 } })).rejects.toThrow(
+    "it has format 2",
+  );
+}, 90_000);

@@ -37,6 +37,8 @@ export interface Drawn {
     readonly indicesCount: number;
     /** Name of the drill of this run, if it has one. */
     readonly drill?: string | undefined;
+    /** The way in which the cluster gets disk format 2. */
+    readonly formatStory?: string;
   };
   readonly plan: Plan<string>;
 }

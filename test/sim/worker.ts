@@ -43,5 +43,8 @@ function* seedsForMutant({
 }
 
 function draws({ config, plan }: Drawn, name: string): boolean {
-  return config.drill === name || plan.faults.some(({ kind }) => kind === name);
+  return (
+    [config.drill, config.formatStory].includes(name) ||
+    plan.faults.some(({ kind }) => kind === name)
+  );
 }

@@ -12,6 +12,7 @@ import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
 import { systemMutants } from "./system-mutants.js";
 import { timelineMutants } from "./timeline-mutants.js";
+import { formatMutants } from "./format-mutants.js";
 
 export const allMutants: readonly Mutant[] = [
   ...shellMutants,
@@ -24,6 +25,7 @@ export const allMutants: readonly Mutant[] = [
   ...chartMutants,
   ...systemMutants,
   ...replicationMutants,
+  ...formatMutants,
   ...recoveryMutants,
   ...timelineMutants,
 ];

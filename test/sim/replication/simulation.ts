@@ -29,6 +29,7 @@ import { drills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
+import { drawFormatStory, Formats, requiredOfFormats } from "./formats.js";
 
 const clientsCount = 4;
 const settleMsMax = 600_000;
@@ -57,6 +58,7 @@ export const documentsMode: SimMode = {
     "log: replica-unreachable",
     "write with a new ID",
     ...requiredOfDisasters,
+    ...requiredOfFormats,
   ],
   largeSeedsCount: 200,
 };
@@ -65,13 +67,17 @@ function draw(seed: number): Drawn & { readonly config: DocumentsConfig } {
   const { config, plan } = drawDocuments(seed, faultKinds);
   const faults = [...plan.faults, ...drawDisaster(seed, config.stormMs)];
   const drill = config.isCalm ? undefined : pick(streamOf(seed, "drill"), Object.keys(drills));
-  return { config: { ...config, drill }, plan: { ...plan, faults } };
+  const formatStory = drawFormatStory(seed, config.isCalm);
+  return {
+    config: { ...config, drill, ...(formatStory && { formatStory }) },
+    plan: { ...plan, faults },
+  };
 }
 
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
   const { config, plan } = draw(seed);
   const steps = plan.faults.filter(({ no }) => !dropped.has(no));
-  const scene = await openScene(seed, config);
+  const { scene, formats } = await openScene(seed, config);
   const { findings } = scene;
   const history: History = [];
   const clients = Array.from({ length: clientsCount }, (_, number) =>
@@ -88,6 +94,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   };
   const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
   for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
+  if (formats !== undefined) request(() => formats.runInStorm());
   for (const fault of steps.filter((step) => !isDisasterStep(step))) {
     const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
     if (await scene.pass(waitMs)) break;
@@ -98,6 +105,11 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
   await finish(scene, clients, history);
+  if (formats !== undefined) {
+    scene.run("the upgrade", () => formats.upgradeAll());
+    await formats.checkHealing();
+    await finish(scene, clients, history);
+  }
   if (config.drill !== undefined && !findings.isFailed()) {
     await runDrill(scene, config.drill, streamOf(seed, "steps of the drill"));
     await finish(scene, clients, history);
@@ -107,6 +119,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   const disaster = runDisaster(scene, seed, steps.filter(isDisasterStep));
   scene.run("the disaster", () => disaster.finally(() => (hasEnded = true)));
   await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
+  await formats?.checkHealing();
   return scene.outcome(history.length);
 }
 
@@ -140,14 +153,20 @@ async function runUntil(scene: Scene, client: Client, endMs: number): Promise<vo
   }
 }
 
-async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
+async function openScene(
+  seed: number,
+  config: DocumentsConfig,
+): Promise<{ readonly scene: Scene; readonly formats: Formats | undefined }> {
   const cluster = await openCluster(seed);
   const { clock, plane } = cluster;
   cluster.networkConditions = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
   const scene = new Scene(cluster, config);
+  const story = drawFormatStory(seed, config.isCalm);
+  const formats = story && new Formats(scene, story, seed);
   plane.watch(undefined, {
     onDelta: ({ changes }) => {
       for (const change of changes) {
+        formats?.check(change);
         if (change.kind !== "move") continue;
         const { shard, event, allocationId, fromNode, toNode, reason } = change.after;
         const copy = `${shard} ${allocationId.replace(/-+$/, "")}`;
@@ -157,14 +176,17 @@ async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> 
     onSnapshot: () => undefined,
     onEnd: () => undefined,
   });
-  await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  await scene.propose({
+    kind: "cluster.upgrade",
+    featureVersion: formats?.firstFeatureVersion ?? featureVersionMax,
+  });
   const changes = { "cluster.routing.allocation.mass_loss_delay": "20s" };
   await scene.propose({ kind: "cluster.settings", changes });
   for (const node of scene.nodes) scene.start(node);
   await clock.advance(2000);
   await cluster.createIndex(indexName, config.shardsCount, config.replicasCount);
   await until(scene, "the index starts", () => cluster.isComplete(indexName));
-  return scene;
+  return { scene, formats };
 }
 
 async function until(

@@ -41,6 +41,9 @@ function drawShard(random: Random): ShardStats {
     shard_version: pick(random, longs),
     failure: pick(random, texts),
     write_block: random.below(2) === 0,
+    disk_format: pick(random, [1, 2]),
+    converted_docs_count: pick(random, longs),
+    conversion_problem: pick(random, ["", "no space"]),
   });
 }
 

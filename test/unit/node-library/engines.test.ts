@@ -10,23 +10,24 @@ import { engineSuite } from "../../contract/engine.suite.js";
 import {
   createExampleProject,
   examplePrograms,
+  examplePages,
 } from "../../support/node-library/example-programs.js";
 import { createMemoryEngine } from "../../support/node-library/memory-engine.js";
-
-const project = createExampleProject();
-
-afterAll(() => {
-  rmSync(project, { recursive: true });
-});
 
 engineSuite("the simulator's in-memory engine", () =>
   createMemoryEngine({ files: diskFiles, stores: [] }),
 );
 
-engineSuite("the documentation's example engine", () => {
-  const load = createRequire(join(project, "node.mjs"));
-  return (load("./engine.mjs") as { readonly engine: Engine }).engine;
-});
+for (const [name, page] of examplePages) {
+  const project = createExampleProject(page);
+  afterAll(() => {
+    rmSync(project, { recursive: true });
+  });
+  engineSuite(`the example engine of ${name}`, () => {
+    const load = createRequire(join(project, "node.mjs"));
+    return (load("./engine.mjs") as { readonly engine: Engine }).engine;
+  });
+}
 
 it("the example storage engine in the documentation has fewer than 100 lines", () => {
   expect(examplePrograms().engine.split("\n").length).toBeLessThan(100);

@@ -29,6 +29,7 @@ describe("mutation testing of the simulator", () => {
       const drawn = Array.from({ length: 100 }, (_, seed) => modes[mode].draw(seed));
       const names = drawn.flatMap(({ config, plan }) => [
         config.drill,
+        config.formatStory,
         ...plan.faults.map(({ kind }) => kind),
       ]);
       expect(names).toContain(needs);
