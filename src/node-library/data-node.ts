@@ -31,6 +31,7 @@ export type {
   StoreBatch,
   StoreContext,
   StoredDocument,
+  StoredPage,
   StoreSizes,
 } from "./engine.js";
 export { DamagedStoreError } from "./engine.js";

@@ -57,6 +57,8 @@ export const unreadMsMax = 15_000;
 /** Maximum time in which a client must read a large response. */
 export const responseMsMax = 300_000;
 export const bulkItemsMax = 200_000;
+/** With fewer items, a filtered response is written whole, and waits for no large one. */
+export const lazyItemsCountMin = 200;
 export const multiGetItemsMax = 10_000;
 /** Maximum size of the documents in the response to `_mget` or `_search`. */
 export const responseBytesMax: number = 100 * 2 ** 20;

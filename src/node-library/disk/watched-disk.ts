@@ -60,6 +60,7 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
   const runLong: typeof run = place.isWorking === undefined ? (start) => start() : run;
   const convert = store.convert?.bind(store);
   const newFields = store.newFields?.bind(store);
+  const scanStored = store.scanStored?.bind(store);
   return {
     get sizes() {
       return store.sizes;
@@ -76,6 +77,7 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
     apply: (batch) => run(() => store.apply(batch)),
     read: (ids, bytesTarget) => run(() => store.read(ids, bytesTarget)),
     scan: (afterId, bytesTarget) => run(() => store.scan(afterId, bytesTarget)),
+    ...(scanStored && { scanStored: (...given) => run(() => scanStored(...given)) }),
     readLog: (position, bytesTarget) => run(() => store.readLog(position, bytesTarget)),
     findRequests: (requestIds) => run(() => store.findRequests(requestIds)),
     search: (query, index) => runLong(() => store.search(query, index)),

@@ -112,6 +112,7 @@ export const noBytes: Buffer = Buffer.alloc(0);
 
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {
+  if (Buffer.isBuffer(bytes)) return bytes;
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 

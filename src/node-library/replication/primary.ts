@@ -31,6 +31,7 @@ export class Primary {
   readonly #copy: StoredCopy;
   readonly #log: ShardLog;
   readonly #authority: Authority;
+  readonly #runId: string;
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
   readonly #retention: Retention;
@@ -47,6 +48,7 @@ export class Primary {
     this.#copy = copy;
     this.#log = copy.log;
     this.#authority = authority;
+    this.#runId = runId;
     this.#group = new ReplicaGroup(deps, copy, authority);
     this.#recovering = new RecoveringCopies(this.#group);
     this.#retention = new Retention(this.#group, this.#recovering);
@@ -138,6 +140,11 @@ export class Primary {
     const { batchBytesTarget, repairBytesMax } = this.#deps.tuning;
     const log = this.#log;
     if (ids.length > 0) return { repair: (await log.repairOf(ids, repairBytesMax)) ?? null };
+    const page =
+      request.stored_cursor === undefined
+        ? undefined
+        : await this.#storedPage(request.stored_cursor);
+    if (page !== undefined) return page;
     if (afterId !== undefined) {
       const documents = await log.use((store) => store.scan(afterId, batchBytesTarget));
       return { documents: documents.map(wireDocument) };
@@ -145,6 +152,18 @@ export class Primary {
     const { floor, end } = log.progress;
     if (position < floor.position || position >= end.position) return {};
     return { entries: (await log.entriesAfter(position, batchBytesTarget)).map(bufferOf) };
+  }
+
+  /** A cursor of the engine is valid only for one store, so this one begins with the ID of the run. */
+  async #storedPage(given: string): Promise<Partial<Response<"Fetch">> | undefined> {
+    const start = `${this.#runId} `;
+    const cursor = given.startsWith(start) ? given.slice(start.length) : "";
+    const page = await this.#log.use(async (store) =>
+      store.scanStored?.(cursor, this.#deps.tuning.batchBytesTarget),
+    );
+    if (page === undefined) return undefined;
+    const next = page.cursor === undefined ? "" : start + page.cursor;
+    return { documents: page.documents.map(wireDocument), stored_cursor: next };
   }
 
   async #start(runId: string): Promise<void> {

@@ -2,10 +2,10 @@
  * Brings a copy up to date with its primary, in steps that each survive a restart.
  *
  * If both logs have a common position, the copy drops its later entries and reads those of the
- * primary. Otherwise, it reads the primary's log and a snapshot of its documents, in the order of
- * their IDs. Writes continue meanwhile, so a repair or a part of the snapshot can be ahead of the
- * copy's log. Replaying an entry overwrites its documents, so both agree once the log has caught
- * up.
+ * primary. Otherwise, it reads the primary's log and a snapshot of its documents. An empty copy
+ * reads them in the primary's order of storage, and any other in the order of their IDs. Writes
+ * continue meanwhile, so a repair or a part of the snapshot can be ahead of the copy's log.
+ * Replaying an entry overwrites its documents, so both agree once the log has caught up.
  */
 import { assertDefined } from "../../base/assert.js";
 import type { RecoveryAttempt } from "../copies/recoveries.js";
@@ -125,8 +125,14 @@ export class Recovery {
   }
 
   async #copyPage(afterId: string): Promise<void> {
-    const { history, documents } = await this.#fetch({ after_id: afterId });
+    const cursor = afterId === "" ? await this.#storedCursor() : undefined;
+    const page = await this.#fetch({
+      after_id: afterId,
+      ...(cursor !== undefined && { stored_cursor: cursor }),
+    });
+    const { history, documents } = page;
     if (this.#positionIn(history) !== this.#log.progress.end.position) return;
+    if (page.stored_cursor !== undefined) return this.#addStoredPage(page);
     const lastId = documents.at(-1)?.id;
     const changed = new Map(documents.map((document) => [document.id, document]));
     for await (const own of this.#ownDocuments(afterId, lastId)) {
@@ -137,6 +143,29 @@ export class Recovery {
     await this.#change({
       repair: { ids: [...changed.keys()], documents: [...changed.values()] },
       recovery: { snapshotAfterId: lastId, ahead: endMark(history) },
+    });
+    await this.#slowDown(bytesOf(documents));
+  }
+
+  /** Returns undefined if the copy has old documents: only a snapshot by ID finds the extra ones. */
+  async #storedCursor(): Promise<string | undefined> {
+    const { storedCursor } = this.#log.progress;
+    if (storedCursor !== undefined) return storedCursor;
+    return this.#log.use(async (store) => {
+      const isEmpty = store.scanStored !== undefined && (await store.scan("", 1)).length === 0;
+      return isEmpty ? "" : undefined;
+    });
+  }
+
+  async #addStoredPage({
+    history,
+    documents,
+    stored_cursor: storedCursor,
+  }: Fetched): Promise<void> {
+    const rest = storedCursor === "" ? {} : { snapshotAfterId: "", storedCursor };
+    await this.#change({
+      repair: { ids: [], documents },
+      recovery: { ...rest, ahead: endMark(history) },
     });
     await this.#slowDown(bytesOf(documents));
   }

@@ -40,6 +40,11 @@ import {
 export interface Progress extends History {
   /** During a snapshot: the documents after this ID are still those of an earlier copy. */
   readonly snapshotAfterId?: string | undefined;
+  /**
+   * Set during a snapshot in the primary's order of storage. The copy then has only documents from
+   * this recovery. `snapshotAfterId` is empty, so a snapshot by ID can take over at any time.
+   */
+  readonly storedCursor?: string | undefined;
   /** During a recovery: some documents already have their state at this later point. */
   readonly ahead?: Mark | undefined;
 }
@@ -55,7 +60,7 @@ export interface LogChange {
   readonly floor?: LogPoint;
   /** Replaces these documents, after those of the entries. */
   readonly repair?: Repair;
-  readonly recovery?: Pick<Progress, "snapshotAfterId" | "ahead">;
+  readonly recovery?: Pick<Progress, "snapshotAfterId" | "storedCursor" | "ahead">;
 }
 
 /** The entries of a copy that its primary lacks. */
@@ -264,7 +269,8 @@ export function compareIds(one: string, other: string): number {
 }
 
 /** A snapshot copies such a document later, so an entry need not write it. */
-function isAfterSnapshot(id: string, { snapshotAfterId }: Progress): boolean {
+function isAfterSnapshot(id: string, { snapshotAfterId, storedCursor }: Progress): boolean {
+  if (storedCursor !== undefined) return false;
   return snapshotAfterId !== undefined && compareIds(id, snapshotAfterId) > 0;
 }
 
@@ -275,7 +281,7 @@ function progressAfter(before: Progress, change: LogChange): Progress {
   for (const { entry } of entries) {
     history = extended(history, { id: entry.run_id, term: entry.term }, endOf(entry));
   }
-  const { snapshotAfterId, ahead } = change.recovery ?? before;
+  const { snapshotAfterId, storedCursor, ahead } = change.recovery ?? before;
   const isReached = ahead === undefined || contains(history, ahead);
   const position = floor?.position ?? 0;
   if (
@@ -286,5 +292,12 @@ function progressAfter(before: Progress, change: LogChange): Progress {
     history = trimmed(history, floor);
   }
   const { end, runs } = history;
-  return { floor: history.floor, end, runs, snapshotAfterId, ahead: isReached ? undefined : ahead };
+  return {
+    floor: history.floor,
+    end,
+    runs,
+    snapshotAfterId,
+    storedCursor,
+    ahead: isReached ? undefined : ahead,
+  };
 }

@@ -3,7 +3,7 @@
  * log entry. It changes nothing.
  */
 import { assertDefined } from "../../base/assert.js";
-import type { Prepare, Prepared, StoredDocument, NewField } from "../engine.js";
+import type { Prepare, Prepared, Proposal, StoredDocument, NewField } from "../engine.js";
 import type { LogPoint } from "./history.js";
 import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
@@ -90,11 +90,14 @@ export class WriteBatch {
     for (const operation of request.operations) {
       if (bytes >= bytesTarget) break;
       const known = this.#known.get(operation.id) ?? absent;
-      const isMerged = known.exists && ["update", "upsert"].includes(operation.action);
-      const mergeInto = isMerged ? (known.body ?? (await this.#bodyOf(operation.id))) : undefined;
+      const mergeInto = isMerged(operation, known)
+        ? (known.body ?? (await this.#bodyOf(operation.id)))
+        : undefined;
+      const proposal = { id: operation.id, source: operation.source, mergeInto };
+      const running = this.#inBackground(proposal);
+      const ready = running && (await running);
       while (slices?.isSpent === true) await slices.next();
-      const prepare = (): Prepared => prepared(this.#context.prepare, operation, mergeInto);
-      const decision = decide(operation, known, () => slices?.run(prepare) ?? prepare());
+      const decision = decide(operation, known, () => ready ?? this.#prepare(proposal));
       if (!("body" in decision)) {
         const outcome = { ...outcomeOf("", known), ...decision };
         outcomes.push(outcome);
@@ -106,7 +109,13 @@ export class WriteBatch {
       this.#noteFields(request, decision.newFields);
       const sequence = this.#end.sequence + documents.length;
       const document = { id: operation.id, sequence, term, version: known.version + 1, body };
-      this.#known.set(operation.id, { ...document, exists: body !== undefined });
+      this.#known.set(operation.id, {
+        sequence,
+        term,
+        version: document.version,
+        body,
+        exists: body !== undefined,
+      });
       documents.push(wireDocument(document));
       outcomes.push(outcomeOf(result, document));
       bytes += bytesOf([document]);
@@ -117,6 +126,16 @@ export class WriteBatch {
     this.entries.push(encodeEntry(entry));
     this.#end = endOf(entry);
     return outcomes;
+  }
+
+  #inBackground(proposal: Proposal): Promise<Prepared> | undefined {
+    if (proposal.source.length > sourceBytesMax) return undefined;
+    return this.#context.prepare.inBackground?.(proposal);
+  }
+
+  #prepare(proposal: Proposal): Prepared {
+    const { prepare, slices } = this.#context;
+    return slices?.run(() => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
   }
 
   #noteFields(request: Request<"Write">, fields: readonly NewField[] = []): void {
@@ -185,6 +204,10 @@ function decide(operation: WireOperation, known: Known, prepare: () => Prepared)
   };
 }
 
+function isMerged({ action }: WireOperation, { exists }: Known): boolean {
+  return exists && (action === "update" || action === "upsert");
+}
+
 function isConflict(operation: WireOperation, known: Known): boolean {
   const { action, if_sequence: sequence, if_term: term } = operation;
   if ((action === "create" || operation.has_new_id === true) && known.exists) return true;
@@ -193,13 +216,9 @@ function isConflict(operation: WireOperation, known: Known): boolean {
 }
 
 /** An error for one document must not fail the other requests of the batch. */
-function prepared(
-  prepare: Prepare,
-  { id, source }: WireOperation,
-  mergeInto: Uint8Array | undefined,
-): Prepared {
+function prepared(prepare: Prepare, proposal: Proposal): Prepared {
   try {
-    return prepare({ id, source, mergeInto });
+    return prepare(proposal);
   } catch (error) {
     return { kind: "invalid", type: "exception", reason: String(error) };
   }
@@ -222,7 +241,8 @@ function tooLarge(bytes: number, bytesMax: number): string {
 
 export function idProblem(id: string): string | undefined {
   if (id === "") return "the ID of the document is empty";
-  if (/\p{Surrogate}/u.test(id)) return "the ID of the document is not valid Unicode";
+  if (!id.isWellFormed()) return "the ID of the document is not valid Unicode";
+  if (3 * id.length <= idBytesMax) return undefined;
   const bytes = Buffer.byteLength(id);
   if (bytes <= idBytesMax) return undefined;
   return `the ID of the document has ${bytes} bytes, but the limit is ${idBytesMax}`;

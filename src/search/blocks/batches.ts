@@ -4,7 +4,8 @@ import { keyAfter, keyOfNumber } from "../fields/keys.js";
 import type { BlockSizes } from "../limits.js";
 import type { BlockWriter, Root } from "./layout.js";
 import { placesOf } from "./lookups.js";
-import { bytesOf, encodeRecentRow, type NumberedDocument } from "./page.js";
+import { bytesOf, type NumberedDocument } from "./page.js";
+import { encodeRecentRow } from "./recent-row.js";
 import type { ShardView } from "./shard-view.js";
 
 /** Returns the root after the batch. The view stays unchanged, because the transaction can fail. */
@@ -22,9 +23,9 @@ export function writeDocuments(
   );
   for (const place of placesOf(view, [...removedIds, ...newest.keys()])) {
     if (place === undefined) continue;
-    const isSealed = "slot" in place;
-    const number = isSealed ? place.part.segment.numberAt(place.slot) : place.number;
-    const isMarker = isSealed ? place.part.isMarker(place.slot) : place.isMarker;
+    const isSealed = typeof place !== "number";
+    const number = isSealed ? place.part.segment.numberAt(place.slot) : place;
+    const isMarker = isSealed ? place.part.isMarker(place.slot) : view.recent.markers.has(place);
     if (!isMarker && !removed.has(number)) documentsCount--;
     removed.add(number);
   }
@@ -32,7 +33,11 @@ export function writeDocuments(
   const pages = pagesOf([...newest.values()], view.root.nextNumber, sizes);
   if (pages.length === 0 && removed.size > 0) pages.push([]);
   for (const [at, page] of pages.entries()) {
-    writer.addRecentRow(recentEnd++, encodeRecentRow(at === 0 ? [...removed] : [], page));
+    const firstNumber = page[0]?.number ?? view.root.nextNumber;
+    writer.addRecentRow(
+      recentEnd++,
+      encodeRecentRow(at === 0 ? [...removed] : [], firstNumber, page),
+    );
   }
   return {
     ...view.root,
@@ -78,7 +83,7 @@ function* markersThrough(view: ShardView, sequenceMax: number): Generator<number
       if (ordinal < end && !part.isMarked(slot)) yield part.segment.numberAt(slot);
     }
   }
-  for (const { isMarker, sequence, number } of view.recent.values()) {
-    if (isMarker && sequence <= sequenceMax) yield number;
+  for (const [number, sequence] of view.recent.markers) {
+    if (sequence <= sequenceMax) yield number;
   }
 }

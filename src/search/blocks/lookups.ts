@@ -4,18 +4,25 @@ import { firstNotBefore } from "./bytes.js";
 import { hashOfId, passes } from "./id-filter.js";
 import type { MarkedSegment } from "./marked-segment.js";
 import type { NumberedDocument } from "./page.js";
-import type { RecentDocument, ShardView } from "./shard-view.js";
+import type { ShardView } from "./shard-view.js";
 
-export type Place = RecentDocument | { readonly part: MarkedSegment; readonly slot: number };
+/** The number of a recent document, or a slot in a segment. */
+export type Place = number | { readonly part: MarkedSegment; readonly slot: number };
 
 export function documentAt(view: ShardView, place: Place): NumberedDocument {
-  return "slot" in place ? place.part.segment.documentAt(place.slot) : view.recentDocument(place);
+  return typeof place === "number"
+    ? view.recent.document(place)
+    : place.part.segment.documentAt(place.slot);
 }
 
 /** Reads the filter of each segment at most once. */
 export function placesOf(view: ShardView, ids: readonly string[]): (Place | undefined)[] {
-  const places: (Place | undefined)[] = ids.map((id) => view.recent.get(id));
   const keys = ids.map(keyOfText);
+  const numbers = view.recent.numbersById();
+  const places = keys.map((key): Place | undefined => {
+    const number = numbers.get(key);
+    return number === undefined || view.recent.removed.has(number) ? undefined : number;
+  });
   const hashes = keys.map(hashOfId);
   const lowest = keys.reduce((min, key) => (key < min ? key : min), afterAllKeys);
   const highest = keys.reduce((max, key) => (key > max ? key : max), "");
@@ -41,9 +48,8 @@ type Entry = readonly [id: Key, place: Place];
 
 export function* documentsAfterId(view: ShardView, afterId: string): Generator<NumberedDocument> {
   const from = keyAfter(keyOfText(afterId));
-  const recent = [...view.recent]
-    .map(([id, place]): Entry => [keyOfText(id), place])
-    .filter(([id]) => id >= from)
+  const recent = [...view.recent.numbersById()]
+    .filter(([id, number]) => id >= from && !view.recent.removed.has(number))
     .sort(([one], [other]) => (one < other ? -1 : 1));
   /** The next entry of each list, the lowest ID last. */
   const heads: { readonly entry: Entry; readonly rest: Iterator<Entry, undefined> }[] = [];
@@ -77,7 +83,5 @@ export function* documentsFromNumber(view: ShardView, from: number): Generator<N
     if (slot === part.segment.facts.slotsCount) continue;
     for (const { documents } of part.keptPages(slot)) yield* documents.filter(isIncluded);
   }
-  const first = [...view.recent.values()].find(isIncluded);
-  if (first === undefined) return;
-  for (const { documents } of view.keptRecentPages(first.key)) yield* documents.filter(isIncluded);
+  for (const { documents } of view.recent.keptPages(from)) yield* documents.filter(isIncluded);
 }

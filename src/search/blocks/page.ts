@@ -2,7 +2,7 @@
 import type { Buffer } from "node:buffer";
 import type { StoredDocument } from "../../node-library/engine.js";
 import { keyOfText, textOfKey } from "../fields/keys.js";
-import { ByteReader, ByteWriter, startAt, toGaps, toSums } from "./bytes.js";
+import { ByteReader, ByteWriter, startAt, toSums } from "./bytes.js";
 import { compressed, decompressed } from "./compression.js";
 
 export interface NumberedDocument extends StoredDocument {
@@ -87,28 +87,4 @@ export class Page {
   documents(): NumberedDocument[] {
     return this.numbers.map((_, at) => this.documentAt(at));
   }
-}
-
-/** A part of a batch that is not sealed yet. */
-export interface RecentRow {
-  /** The numbers of earlier documents and markers that the batch has replaced or removed. */
-  readonly removedNumbers: readonly number[];
-  readonly page: Page;
-}
-
-export function encodeRecentRow(
-  removedNumbers: readonly number[],
-  documents: readonly NumberedDocument[],
-): Buffer {
-  const writer = new ByteWriter(16);
-  writer.number(removedNumbers.length);
-  writer.list(toGaps(removedNumbers.toSorted((one, other) => one - other)));
-  writer.bytes(encodePage(documents));
-  return writer.written;
-}
-
-export function decodeRecentRow(bytes: Buffer): RecentRow {
-  const reader = new ByteReader(bytes);
-  const removedNumbers = toSums(reader.list(reader.number()));
-  return { removedNumbers, page: new Page(reader.rest) };
 }

@@ -32,11 +32,8 @@ const markedShareMax = 1 / 4;
 const largestShareMax = 2 / 3;
 
 /** Returns the size of the recent rows, in blocks. */
-export function recentBlocksOf(
-  { changesCount, recentBytes }: ShardView,
-  sizes: BlockSizes,
-): number {
-  return Math.max(changesCount / sizes.blockChangesCount, recentBytes / sizes.blockBytes);
+export function recentBlocksOf({ recent }: ShardView, sizes: BlockSizes): number {
+  return Math.max(recent.changesCount / sizes.blockChangesCount, recent.bytes / sizes.blockBytes);
 }
 
 export function sealingOf({ sealed }: ShardView): Task {
@@ -87,7 +84,7 @@ export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: Bl
   const isSealing = task.start === task.end;
   function* pages(): Generator<KeptPage> {
     for (const part of view.sealed.slice(task.start, task.end)) yield* part.keptPages();
-    if (isSealing) yield* view.keptRecentPages();
+    if (isSealing) yield* view.recent.keptPages();
   }
   const marked = [...view.sealed.entries()].filter(
     ([at, { marksCount }]) => isSealing && marksCount !== view.layout[at]?.marksCount,

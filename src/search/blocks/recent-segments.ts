@@ -40,7 +40,7 @@ export class RecentSegments {
 
   /** Returns the sealed segments and the recent ones. If `checkTime` throws, the progress stays. */
   all(mapping: Mapping, sizes: BlockSizes, checkTime: () => void): MarkedSegment[] {
-    const { root, sealed, removedNumbers } = this.#view;
+    const { root, sealed, recent } = this.#view;
     if (mapping.digest !== this.#digest) this.clear();
     this.#digest = mapping.digest;
     while (this.#endKey < root.recentEnd) {
@@ -48,8 +48,10 @@ export class RecentSegments {
       this.#addRun(mapping, sizes);
     }
     const segments = this.#runs.flatMap((run) => run.segments);
-    for (const number of removedNumbers.slice(this.#removalsCount)) markIn(segments, number);
-    this.#removalsCount = removedNumbers.length;
+    if (recent.removed.size > this.#removalsCount) {
+      for (const number of [...recent.removed].slice(this.#removalsCount)) markIn(segments, number);
+    }
+    this.#removalsCount = recent.removed.size;
     return [...sealed, ...segments];
   }
 
@@ -63,7 +65,7 @@ export class RecentSegments {
     const pages: Page[] = [];
     let share = 0;
     while (share < 1 && firstNewKey + pages.length < view.root.recentEnd) {
-      const page = view.recentPage(firstNewKey + pages.length);
+      const page = view.recent.page(firstNewKey + pages.length);
       pages.push(page);
       share += Math.max(
         page.numbers.length / sizes.blockChangesCount,
@@ -76,7 +78,7 @@ export class RecentSegments {
       this.#dropLast();
     }
     const startKey = this.#endKey;
-    for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recentPage(key));
+    for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recent.page(key));
     // Removed documents stay, so that all threads compute the same scores.
     const built = buildSegments(
       pages.map((page) => ({ page, documents: page.documents() })),
@@ -87,7 +89,7 @@ export class RecentSegments {
       (one) =>
         new MarkedSegment(new Segment(SegmentBytes.inMemory(view.cache, bufferOf(one.bytes)), one)),
     );
-    for (const number of view.removedNumbers) markIn(segments, number);
+    for (const number of view.recent.removed) markIn(segments, number);
     this.#runs.push({
       startKey,
       share,

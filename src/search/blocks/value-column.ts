@@ -4,7 +4,8 @@
  */
 import type { Key } from "../fields/keys.js";
 import { type ByteWriter, type Span, toGaps, toSums } from "./bytes.js";
-import { Codes, type Cost, NumberList } from "./collections.js";
+import { type Cost, NumberList } from "./collections.js";
+import { Codes } from "./codes.js";
 import { Dictionary, type DictionaryHead, writeDictionary } from "./dictionary.js";
 import type { SegmentBytes } from "./segment-bytes.js";
 

@@ -6,7 +6,8 @@
 import { keyOfText } from "../fields/keys.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
 import { ByteReader, type ByteWriter, startAt, toSums } from "./bytes.js";
-import { Codes, type Cost, NumberList } from "./collections.js";
+import { type Cost, NumberList } from "./collections.js";
+import { Codes } from "./codes.js";
 import { type DictionaryEntry, writeDictionary } from "./dictionary.js";
 import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
 

@@ -21,7 +21,7 @@ export function read(
     const documents: (StoredDocument | undefined)[] = [];
     let bytesCount = 0;
     for (const place of placesOf(view, ids)) {
-      const document = place && copyOf(documentAt(view, place));
+      const document = place === undefined ? undefined : copyOf(documentAt(view, place));
       documents.push(document);
       bytesCount += document?.body?.length ?? 0;
       if (bytesCount >= bytesTarget) break;

@@ -13,6 +13,7 @@ import {
   bulkItemsMax,
   itemBytes,
   largeTextLength,
+  lazyItemsCountMin,
 } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
@@ -71,7 +72,12 @@ async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteRespon
     }
   }
   const hasErrors = results.some((result) => "error" in result);
-  return withItems(`{"took":${request.tookMs()},"errors":${hasErrors},"items":[]}`, texts());
+  const text = `{"took":${request.tookMs()},"errors":${hasErrors},"items":[]}`;
+  // A filter such as `errors` never reads the items.
+  const isLazy = "filter_path" in request.query && !("pretty" in request.query);
+  return isLazy && items.length >= lazyItemsCountMin
+    ? { text, items: texts() }
+    : withItems(text, texts());
 }
 
 function itemFields(
@@ -79,8 +85,11 @@ function itemFields(
   result: Written | NotWritten,
   { query }: RouteRequest,
 ): object {
-  if (!("error" in result))
-    return { ...fieldsOf(id, result, { query, isBulk: true }), status: statusOf(result) };
+  if (!("error" in result)) {
+    return Object.assign(fieldsOf(id, result, { query, isBulk: true }), {
+      status: statusOf(result),
+    });
+  }
   const { indexName, error, isUnrouted = false } = result;
   return {
     _index: indexName,
@@ -175,7 +184,7 @@ function itemOf({ verb, options }: Action, source: Buffer | undefined, pathIndex
   if (source === undefined) return { ...item, ...condition };
   try {
     requireShortId(item.id);
-    if (verb !== "update") return { ...item, ...condition, source };
+    if (verb !== "update") return Object.assign(item, condition, { source });
     if (source.length > bodyBytesMax) {
       throw illegalArgument(
         `the update has ${source.length} bytes, and the maximum is ${bodyBytesMax}`,

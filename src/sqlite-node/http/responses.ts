@@ -26,7 +26,10 @@ export function withItems(text: string, items: Iterable<string>): Content {
   const first: string[] = [];
   for (let length = 0; length <= prettyLengthMax;) {
     const next = remaining.next();
-    if (next.done === true) return { text: [...piecesOf({ text, items: first })].join("") };
+    if (next.done === true) {
+      const at = text.lastIndexOf("]");
+      return { text: text.slice(0, at) + first.join() + text.slice(at) };
+    }
     first.push(next.value);
     length += next.value.length;
   }

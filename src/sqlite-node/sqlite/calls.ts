@@ -1,5 +1,6 @@
 /** The messages and the shared memory between the main thread and a worker thread. */
 import type { Failure } from "../database/failures.js";
+import type { Built } from "../format-2/rebuilding.js";
 import type { Operations } from "./operations.js";
 
 export type Name = keyof Operations;
@@ -30,3 +31,10 @@ export type Reply = ({ readonly result: unknown } | { readonly failure: Failure 
  * of that call. So the main thread can take back the calls that have not started.
  */
 export const sharedSlots = { nextCall: 0, threadId: 1 } as const;
+
+/** The result of a search and new segments have their own memory, so they need no copy. */
+export function movableIn(result: unknown): ArrayBuffer[] {
+  const segments = (result as Partial<Built> | undefined)?.rebuilt?.segments ?? [];
+  const lists = result instanceof Uint8Array ? [result] : segments.map(({ bytes }) => bytes);
+  return lists.map(({ buffer }) => buffer as ArrayBuffer);
+}

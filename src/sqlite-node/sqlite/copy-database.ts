@@ -19,6 +19,7 @@ import { errorOf } from "../database/failures.js";
 import { formatOf } from "../database/files.js";
 import type { Goal } from "../format-2/rebuilding.js";
 import { Maintenance } from "./maintenance.js";
+import { packed, withOwnMemory } from "./packed-documents.js";
 import type { ParsedRules } from "./parsed-rules.js";
 import type { Stored } from "./operations.js";
 import type { ThreadPool } from "./thread-pool.js";
@@ -140,7 +141,14 @@ export class CopyDatabase implements WalOwner {
     if (this.maintenance.isBehind) await this.maintenance.untilCaughtUp();
     const reset = this.#wals.beforeWrite(this);
     if (reset !== undefined) await reset;
-    this.#note(await this.inWriter("apply", batch, this.blockSizes));
+    const log = batch.log.map((record) => ({ ...record, bytes: withOwnMemory(record.bytes) }));
+    this.#note(
+      await this.inWriter(
+        "apply",
+        { ...batch, log, documents: packed(batch.documents) },
+        this.blockSizes,
+      ),
+    );
   }
 
   async search(query: Uint8Array, rules: ParsedRules): Promise<Uint8Array> {

@@ -21,6 +21,7 @@ import {
   nodeWalBytesMax,
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
+import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
 import { pathsIn, SqliteStore } from "./store.js";
@@ -102,8 +103,7 @@ async function prepareIn(
   { id, source, mergeInto }: Proposal,
   rules: ParsedRules,
 ): Promise<Prepared> {
-  // The message would otherwise contain the whole request of which the source is a part.
-  const proposal = { id, source: new Uint8Array(source), mergeInto };
+  const proposal = { id, source: withOwnMemory(source), mergeInto };
   const reply = await pool.callOnce({
     name: "prepare",
     path: "a document",

@@ -32,6 +32,7 @@ import { readState } from "../format-2/rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
 import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
+import { type PackedDocuments, unpacked } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
 
@@ -42,11 +43,13 @@ export interface Stored {
   readonly backlog: Backlog | undefined;
 }
 
+export type PackedBatch = Omit<StoreBatch, "documents"> & { readonly documents: PackedDocuments };
+
 export interface Operations {
   /** Uses only the folder of the path. */
   findFormat(path: string): number | undefined;
   open(path: string, sizes: BlockSizes): Stored;
-  apply(path: string, batch: StoreBatch, sizes: BlockSizes): Stored;
+  apply(path: string, batch: PackedBatch, sizes: BlockSizes): Stored;
   /** Empties the write-ahead log. No other connection may be reading. */
   resetWal(path: string): Stored;
   progress(path: string): string;
@@ -163,7 +166,10 @@ export const operations: Operations = {
     if (formatOf(path) === 1) return noted(path, formatAt(path).summaryOf(connection));
     return noted(path, withBacklog(connection, readState(connection), sizes));
   },
-  apply: (path, ...rest) => noted(path, formatAt(path).apply(connectionTo(path), ...rest)),
+  apply(path, { documents, ...others }, sizes) {
+    const batch = { ...others, documents: unpacked(documents) };
+    return noted(path, formatAt(path).apply(connectionTo(path), batch, sizes));
+  },
   resetWal(path) {
     const connection = connectionTo(path);
     connection.row("PRAGMA wal_checkpoint(TRUNCATE)");

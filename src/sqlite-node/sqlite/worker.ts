@@ -1,6 +1,6 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort, workerData } from "node:worker_threads";
-import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "../database/failures.js";
 import { limitGarbage } from "./garbage.js";
 import { noteDamage } from "../database/notes.js";
@@ -26,9 +26,7 @@ function serve(call: SentCall): void {
   if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
   const reply = replyTo(call);
   const surplusPaths = connections.trim(connectionsCountMax);
-  // The result of a search has its own buffer, so it needs no copy.
-  const result = "result" in reply ? reply.result : undefined;
-  const moved = result instanceof Uint8Array ? [result.buffer as ArrayBuffer] : [];
+  const moved = movableIn("result" in reply ? reply.result : undefined);
   parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths }, moved);
 }
 

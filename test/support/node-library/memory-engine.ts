@@ -4,6 +4,7 @@
  * deleting the folder has the same effect as with a real engine.
  */
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 
 import { assert } from "../../../src/base/assert.js";
 import {
@@ -17,6 +18,7 @@ import {
   type IndexIdentity,
   type NewField,
   type StoreContext,
+  type StoredPage,
 } from "../../../src/node-library/engine.js";
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
 import { compareIds } from "../../../src/node-library/replication/shard-log.js";
@@ -30,6 +32,8 @@ export interface MemoryStore {
   isDamaged: boolean;
   /** Default: 1. */
   format?: number;
+  /** Determines the order of `scanStored`. */
+  orderSalt?: number;
 }
 
 /** The additions of an engine with disk format 2. */
@@ -187,6 +191,8 @@ function asShardStore(
           if (isClosed) throw new Error("the copy was closed");
           store.format = 2;
         },
+        scanStored: (cursor, bytesTarget) =>
+          readFromDisk(() => storedPageOf(store, cursor, bytesTarget)),
         newFields: () =>
           readFromDisk(() =>
             [...store.documents.values()].flatMap(({ body }) =>
@@ -199,6 +205,21 @@ function asShardStore(
       return Promise.resolve();
     },
   };
+}
+
+/** Each store has its own order, as with a real engine. */
+function storedPageOf(store: MemoryStore, cursor: string, bytesTarget: number): StoredPage {
+  const salt = (store.orderSalt ??= crc32(store.progress));
+  const placeOf = ({ id }: StoredDocument): string => `${crc32(id, salt)} ${id}`;
+  const later = [...store.documents.values()].filter((document) => placeOf(document) > cursor);
+  later.sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
+  const documents = takeUntilBytes(
+    later,
+    bytesTarget,
+    ({ id, body }) => id.length + (body?.length ?? 0),
+  );
+  const last = documents.length < later.length ? documents.at(-1) : undefined;
+  return { documents, cursor: last && placeOf(last) };
 }
 
 function applyBatch(store: MemoryStore, batch: StoreBatch): void {

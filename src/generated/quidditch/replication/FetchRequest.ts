@@ -10,7 +10,9 @@ export interface FetchRequest {
   'after_position'?: (number | string | Long);
   'after_id'?: (string);
   'diverged_ids'?: (string)[];
+  'stored_cursor'?: (string);
   '_after_id'?: "after_id";
+  '_stored_cursor'?: "stored_cursor";
 }
 
 export interface FetchRequest__Output {
@@ -20,5 +22,7 @@ export interface FetchRequest__Output {
   'after_position': (number);
   'after_id'?: (string);
   'diverged_ids': (string)[];
+  'stored_cursor'?: (string);
   '_after_id'?: "after_id";
+  '_stored_cursor'?: "stored_cursor";
 }

@@ -9,6 +9,8 @@ export interface FetchResponse {
   'entries'?: (Buffer | Uint8Array | string)[];
   'documents'?: (_quidditch_replication_Document)[];
   'repair'?: (_quidditch_replication_Repair | null);
+  'stored_cursor'?: (string);
+  '_stored_cursor'?: "stored_cursor";
 }
 
 export interface FetchResponse__Output {
@@ -16,4 +18,6 @@ export interface FetchResponse__Output {
   'entries': (Buffer)[];
   'documents': (_quidditch_replication_Document__Output)[];
   'repair': (_quidditch_replication_Repair__Output | null);
+  'stored_cursor'?: (string);
+  '_stored_cursor'?: "stored_cursor";
 }
