@@ -3,6 +3,7 @@ import { isBoundToKind, type WithEngineKind } from "../../state/nodes/engine-kin
 import { engineKindFor } from "../../state/nodes/kind-choice.js";
 import type { ClusterState, IndexRecord } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
+import { createdFormats, isFormat2Allowed } from "../../state/nodes/disk-formats.js";
 
 export interface NodeKinds {
   get(nodeId: string): WithEngineKind | undefined;
@@ -21,8 +22,12 @@ export function restoredIndex(
   if (hadStarted || !isEnabled(cluster, "engineKinds") || !isBoundToKind({ shards })) {
     return { ...index, shards };
   }
-  const [holder = { engineKind: engineKindFor(cluster, index) }] = shards
+  const [holder] = shards
     .filter(({ everStarted }) => everStarted)
     .flatMap(({ copies }) => copies.flatMap(({ nodeId }) => nodes.get(nodeId) ?? []));
-  return { ...index, shards, engineKind: holder.engineKind };
+  if (holder !== undefined) return { ...index, shards, engineKind: holder.engineKind };
+  // No record of a copy names the format, so the index gets that of a first assignment.
+  const engineKind = engineKindFor(cluster, index);
+  const isNew = !isBoundToKind(index) && isFormat2Allowed(cluster, engineKind);
+  return { ...index, shards, engineKind, ...(isNew && { formats: createdFormats }) };
 }

@@ -20,7 +20,7 @@ type Subject = Pick<IndexRecord, "engineKind" | "formats">;
 type NodeIdsByKind = ReadonlyMap<string | undefined, readonly string[]>;
 
 export const convertedFormats: IndexFormats = { current: 2, created: 1 };
-const createdFormats: IndexFormats = { current: 2, created: 2 };
+export const createdFormats: IndexFormats = { current: 2, created: 2 };
 
 export function hasFormat2(node: Holder): boolean {
   return node.engineKind !== undefined && hasCapability(node, "disk_format_2");

@@ -67,6 +67,7 @@ describe("the simulator", () => {
     ["a replica is removed just after its primary has stopped", "documents", 385147235],
     ["a node deletes a copy while it registers", "system", 542746675],
     ["the disk of a primary is erased right after an adoption", "documents", 889301995],
+    ["a backup has an index that will get disk format 2 with its first copy", "documents", 3156],
     ["an empty primary is forced on a full disk", "system", 887269311],
     ["a move follows a cancelled copy whose objects were deleted", "disaster", 477658109],
   ] as const)(
