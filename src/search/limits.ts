@@ -23,6 +23,11 @@ export const newFieldsMax = 10_000;
 export const flatPathLengthMax = 128;
 /** Part of the disk format: maximum number of documents and markers in a segment. */
 export const slotsMax: number = 2 ** 16;
+/**
+ * Part of the disk format: after this many words, a field omits its further values in a document.
+ * Only n-grams reach it, in a document that was accepted under other rules.
+ */
+export const fieldWordsMax: number = 2 ** 21;
 /** Per thread: memory that searches reuse for their lists of documents. */
 export const scratchBytes: number = 4 * 2 ** 20;
 

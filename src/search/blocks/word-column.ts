@@ -4,6 +4,7 @@
  * column are the lengths of the documents.
  */
 import { keyOfText } from "../fields/keys.js";
+import { fieldWordsMax } from "../limits.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
 import { ByteReader, type ByteWriter, startAt, toSums } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
@@ -50,6 +51,7 @@ export class WordColumnBuilder {
   readonly #lengths = new NumberList();
   /** For the present document. Words at the same position count once in its length. */
   #slot = -1;
+  #firstWord = 0;
   #length = 0;
   #firstPosition = 0;
   #lastPosition = -1;
@@ -63,6 +65,7 @@ export class WordColumnBuilder {
   add(slot: number, text: string, analyzer: Analyzer): void {
     if (slot !== this.#slot) this.#continueAt(slot);
     const before = this.#words.length;
+    if (before - this.#firstWord >= fieldWordsMax) return;
     const positionsCount = analyzer.analyze(text, this.#onWord);
     this.#firstPosition += positionsCount + analyzer.positionGap;
     this.#cost.bytes += bytesPerWord * (this.#words.length - before);
@@ -98,6 +101,7 @@ export class WordColumnBuilder {
       this.#lengths.push(codeOfLength(this.#length));
     }
     this.#slot = slot;
+    this.#firstWord = this.#words.length;
     this.#length = 0;
     this.#firstPosition = 0;
     this.#lastPosition = -1;

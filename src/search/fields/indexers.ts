@@ -127,9 +127,14 @@ function indexerOf(mapping: Mapping, rule: Rule, shape: Shape): Indexer {
   };
 }
 
-function analyzerOf({ isConverted }: Mapping, { analyzers, json }: Rule): Analyzer | undefined {
+function analyzerOf(
+  { isConverted, legacySignature }: Mapping,
+  { analyzers, json }: Rule,
+): Analyzer | undefined {
   if (analyzers === undefined) return undefined;
   const { index } = analyzers;
+  // Format 1 ignored the options below, and a conversion must not change the hits.
+  if (isConverted && index.signature === legacySignature) return index;
   const gap = Number(textOf(json["position_increment_gap"]) ?? -1);
   const isOnce = json["index_options"] === "docs" && json["type"] === "text" && !isConverted;
   return {
@@ -164,19 +169,19 @@ export function flatStartOf(path: string): Key {
 function flatIndexersOf(rule: Rule, innerPath: string): Indexer[] {
   const convert = (value: unknown): Key[] | undefined => {
     if (innerPath === "" && isScalar(value)) return undefined;
-    const keys: Key[] = [];
+    const keys = new Set<Key>();
     addFlatKeys(keys, innerPath, flatStartOf(innerPath), value);
-    return keys;
+    return [...keys];
   };
   return [
     { column: rule, signature: `flat ${valuesVersion}`, convert, isDeclared: !rule.isGuessed },
   ];
 }
 
-function addFlatKeys(keys: Key[], path: string, start: Key, value: unknown): void {
+function addFlatKeys(keys: Set<Key>, path: string, start: Key, value: unknown): void {
   if (isScalar(value)) {
     const key = keyOfText(String(value));
-    keys.push(`\0${key}`, start + key);
+    keys.add(`\0${key}`).add(start + key);
   } else if (Array.isArray(value)) {
     for (const element of value) addFlatKeys(keys, path, start, element);
   } else if (isJsonObject(value)) {

@@ -4,6 +4,7 @@ import { ExactNumber } from "../../base/exact-number.js";
 import type { NewField } from "../../node-library/engine.js";
 import { documentFieldsMax, fieldNameLengthMax, keywordBytesMax, newFieldsMax } from "../limits.js";
 import { invalidValue, mapperError, preview, RequestError } from "../request-error.js";
+import { GramsBudget } from "./grams-budget.js";
 import { type Field, hasMembers, isStrict, type Mapping, parentsOf } from "./mapping.js";
 import { guessMarkOf, type Rule } from "./rule.js";
 import { isScalar } from "./scalars.js";
@@ -32,6 +33,10 @@ export class Inspection {
   /** The first value of a field in the batch decides its type. */
   readonly #guesses = new Map<string, Guess>();
   readonly #newFields = new Map<string, NewField>();
+  /** For the present document, because an array can repeat a long name a million times. */
+  readonly #introduced = new Map<string, Field>();
+  readonly #introducedByNull = new Map<string, Field>();
+  readonly #grams = new GramsBudget();
   #documentNumber = 0;
   #pathsCount = 0;
   #problem: RequestError | undefined;
@@ -46,12 +51,18 @@ export class Inspection {
     this.#documentNumber++;
     this.#pathsCount = 0;
     this.#visitMembers("", source);
-    const verdict = { problem: this.#problem, newFields: [...this.#newFields.values()] };
-    if (verdict.problem !== undefined) {
+    const verdict = {
+      problem: this.#problem ?? this.#grams.problem,
+      newFields: [...this.#newFields.values()],
+    };
+    if (verdict.problem !== undefined && this.#guesses.size > guessesCount) {
       for (const name of [...this.#guesses.keys()].slice(guessesCount)) this.#guesses.delete(name);
     }
     this.#problem = undefined;
     if (this.#newFields.size > 0) this.#newFields.clear();
+    if (this.#introduced.size > 0) this.#introduced.clear();
+    if (this.#introducedByNull.size > 0) this.#introducedByNull.clear();
+    this.#grams.reset();
     return verdict;
   }
 
@@ -103,9 +114,11 @@ export class Inspection {
 
   /** Returns the mapped or guessed field. */
   #check(name: string, mapped: Field, value: unknown): Field {
-    const field = mapped.is === "unmapped" ? this.#introduce(name, mapped.parent, value) : mapped;
+    const field =
+      mapped.is === "unmapped" ? this.#introduceOnce(name, mapped.parent, value) : mapped;
     if (field.is === "value") {
       const { rule } = field;
+      if (rule.makesGrams) this.#grams.spend(rule, value);
       if (!rule.isGuessed) this.#problem ??= problemOf(rule, name, value);
       else if (isInfinite(value) && rule.kind === "number")
         this.#problem ??= misfitError(rule, value);
@@ -117,6 +130,13 @@ export class Inspection {
           `field [${name}] is mapped as an object, but has a concrete value`,
         );
     }
+    return field;
+  }
+
+  #introduceOnce(name: string, parent: string, value: unknown): Field {
+    const known = value === null ? this.#introducedByNull : this.#introduced;
+    let field = known.get(name);
+    if (field === undefined) known.set(name, (field = this.#introduce(name, parent, value)));
     return field;
   }
 
@@ -144,7 +164,7 @@ export class Inspection {
   #isAllowed(dynamic: string, name: string, value: unknown): boolean {
     const { guesses } = this.#mapping;
     return (
-      dynamic !== "strict" && (value === null || guesses.hasTemplate(name, guesses.detect(value)))
+      dynamic !== "strict" && value !== null && guesses.hasTemplate(name, guesses.detect(value))
     );
   }
 
@@ -201,15 +221,26 @@ function problemOf(rule: Rule, path: string, value: unknown): RequestError | und
     if (kind === "flat" || kind === "other") return undefined;
     return mapperError(`cannot add field [${path}]: [${name}] is not an object`);
   }
-  const fits = kind === "flat" ? !isScalar(value) : keyOf(rule, value) !== undefined;
-  const isIgnored = rule.ignoresMalformed && isScalar(value) && mayBeMalformed.has(kind);
-  if (!fits && !isIgnored) return misfitError(rule, value);
+  if (!fits(rule, value) && !ignores(rule, value)) return misfitError(rule, value);
   if (kind === "other" && !isScalar(value)) return undefined;
   for (const inner of rule.multiFields) {
     const problem = problemOf(inner, inner.name, value);
     if (problem !== undefined) return problem;
   }
   return undefined;
+}
+
+function fits(rule: Rule, value: unknown): boolean {
+  if (value === null && (rule.type === "alias" || rule.type === "constant_keyword")) return false;
+  return rule.kind === "flat" ? !isScalar(value) : keyOf(rule, value) !== undefined;
+}
+
+function ignores(rule: Rule, value: unknown): boolean {
+  if (rule.type === "alias" || (rule.type === "keyword" && isScalar(value))) return false;
+  return (
+    rule.ignoresAllMisfits ||
+    (rule.ignoresMalformed && isScalar(value) && mayBeMalformed.has(rule.kind))
+  );
 }
 
 const mayBeMalformed: ReadonlySet<string> = new Set(["number", "date", "nanos", "ip"]);

@@ -40,10 +40,14 @@ export interface Rule extends ColumnName {
   readonly isGuessed: boolean;
   readonly coerces: boolean;
   readonly ignoresMalformed: boolean;
+  /** Unlike the option of a field, `index.mapping.ignore_malformed` covers all types and objects. */
+  readonly ignoresAllMisfits: boolean;
   readonly lengthMax: number;
   readonly nullValue: Scalar | undefined;
   readonly multiFields: readonly Rule[];
   readonly copyTargets: readonly string[];
+  /** True if the field or one of its multi-fields has n-grams. */
+  readonly makesGrams: boolean;
   /** For the kind `other`: the part of the mapping that searches do not support. */
   readonly problem?: string;
   readonly analyzers?: Readonly<Record<"index" | "search" | "phrase", Analyzer>>;
@@ -78,15 +82,20 @@ export function ruleOf(
     // Format 1 ignored the setting of the index, so its documents can rely on coercion.
     coerces: (context.isConverted ? textOf(json["coerce"]) : option("coerce")) !== "false",
     ignoresMalformed: option("ignore_malformed") === "true",
+    ignoresAllMisfits:
+      context.settings["index.mapping.ignore_malformed"] === "true" &&
+      option("ignore_malformed") === "true",
     lengthMax: Number(textOf(json["ignore_above"]) ?? Infinity),
     nullValue: isScalar(json["null_value"]) ? json["null_value"] : undefined,
     multiFields: membersOf(json["fields"]).map(([key, field]) =>
       ruleOf(`${name}.${key}`, field, isGuessed, context),
     ),
+    makesGrams: false,
     copyTargets: [json["copy_to"] ?? []].flat().map(String),
   };
   const details = detailsOf(rule, context);
-  return { ...rule, ...details, ...("problem" in details && { kind: "other" }) };
+  const makesGrams = [details.analyzers?.index, ...rule.multiFields].some((one) => one?.makesGrams);
+  return { ...rule, ...details, makesGrams, ...("problem" in details && { kind: "other" }) };
 }
 
 export function membersOf(value: unknown): [string, JsonObject][] {

@@ -78,7 +78,9 @@ export function timeOf({ kind }: Rule, { ms, nanos }: Instant): number | bigint 
 }
 
 function typedNumberOf(rule: Rule, given: Scalar): Key | undefined {
-  const value = exactValueOf(given);
+  // OpenSearch ignores spaces around a number, except for a 64-bit integer.
+  const isTrimmed = typeof given === "string" && !rule.isGuessed && !rule.type.endsWith("long");
+  const value = exactValueOf(isTrimmed ? given.trim() : given);
   if (value === undefined) return undefined;
   if (rule.isGuessed) return keyOfNumber(value);
   if (!rule.coerces && typeof given === "string") return undefined;

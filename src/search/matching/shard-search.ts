@@ -40,7 +40,7 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const context = { mapping, nowMs, hasValues };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   const keys = sortKeysOf(request, context);
-  const after = searchAfter === undefined ? undefined : afterKeysOf(searchAfter, keys);
+  const after = searchAfter === undefined ? undefined : afterKeysOf(request, keys);
   const isScored = size > 0 && (keys.length === 0 || keys.some(({ by }) => by === "_score"));
   const plan = planOf(clause, parts, Number(isScored));
   const sort = keys.length === 0 && plan.score === undefined ? ["_score", "_doc"] : "_doc";

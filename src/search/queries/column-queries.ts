@@ -10,7 +10,7 @@ import { clausesMax, queryValuesMax } from "../limits.js";
 import { invalidValue } from "../request-error.js";
 import { bestOf, boolOf, none } from "./clause.js";
 import type { Bounds, FieldQueries, MatchOptions, RangeOptions } from "./clause.js";
-import { MisfitError } from "./key-ranges.js";
+import { mayFit, MisfitError } from "./key-ranges.js";
 import type { Clause, Leaf } from "./leaves.js";
 import { RuleClauses } from "./rule-clauses.js";
 import { dateMathError, isDateMath, tooManyClauses } from "./syntax.js";
@@ -28,6 +28,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   match(name: string, text: Scalar, options: MatchOptions): Clause {
     return this.#onField(name, (clauses) => {
       const clause = clauses.match(text, options);
+      this.#countValues(extraKeysCountOf(clause));
       this.#wordsCount += wordsCountOf(clause);
       if (this.#wordsCount > clausesMax) throw tooManyClauses();
       return clause;
@@ -35,14 +36,14 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   }
 
   terms(name: string, values: readonly Scalar[]): Clause {
-    this.#valuesCount += values.length;
-    if (this.#valuesCount > queryValuesMax) {
-      throw invalidValue(`the query has more than ${queryValuesMax} values`);
-    }
+    this.#countValues(values.length);
     return this.#onField(name, (clauses) => {
       if (!clauses.rule.isGuessed || values.length === 1) return clauses.terms(values);
       return clauses.terms(
-        values.filter((value) => ifFitting(() => clauses.terms([value])) !== undefined),
+        values.filter(
+          (value) =>
+            mayFit(clauses.rule, value) && ifFitting(() => clauses.terms([value])) !== undefined,
+        ),
       );
     });
   }
@@ -58,7 +59,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     const hasMath = bounds.some(([, bound]) => isDateMath(bound));
     if (hasMath && !isDate(rule)) {
       if (![rule, ...fallbacks].some(this.#context.hasValues)) return none;
-      throw dateMathError(name, "map the field as [date], or use a fixed bound");
+      throw dateMathError(name, dateAdviceOf(this.#context));
     }
     const own = (): Clause => this.#clausesOf(target).range(bounds, options);
     if (!rule.isGuessed || hasMath) return own();
@@ -72,7 +73,10 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     const clause = rule.kind === "text" ? byJsonType(rule) : ifFitting(own);
     const others = bestOf(fallbacks.flatMap((one) => byJsonType(one) ?? []));
     if (clause === undefined) return others;
-    return bestOf([clause, rule.kind === "text" ? others : withoutValueOf(rule, others)]);
+    // Format 1 compared a string such as "10" as text, and a conversion must not lose hits.
+    const comparesBoth =
+      ["text", "keyword"].includes(rule.kind) || this.#context.mapping.isConverted;
+    return bestOf([clause, comparesBoth ? others : withoutValueOf(rule, others)]);
   }
 
   exists(given: string): Clause {
@@ -94,6 +98,13 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     if (target?.rule.isGuessed === false) return { is: "present", column: target.rule };
     const names = [name, ...implied.flatMap((alias) => realNameOf(alias.name, mapping) ?? [])];
     return bestOf(names.map((one): Clause => ({ is: "exists", name: one })));
+  }
+
+  #countValues(count: number): void {
+    this.#valuesCount += count;
+    if (this.#valuesCount > queryValuesMax) {
+      throw invalidValue(`the query has more than ${queryValuesMax} values`);
+    }
   }
 
   #clausesOf({ rule, keyStart }: Target): RuleClauses {
@@ -124,6 +135,14 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   }
 }
 
+function dateAdviceOf({ mapping }: QueryContext): string {
+  const step =
+    mapping.rules.format === 1
+      ? "run `quidditch-admin upgrade finish` and wait for the conversion"
+      : "map the field as [date]";
+  return `${step}, or use a fixed bound`;
+}
+
 /** True for the kinds whose values are strings, but must not be compared as text. */
 function hasOwnOrder(rule: Rule): boolean {
   return isDate(rule) || rule.kind === "ip";
@@ -142,6 +161,16 @@ function ifFitting(build: () => Clause): Clause | undefined {
     if (error instanceof MisfitError) return undefined;
     throw error;
   }
+}
+
+/** Counts the n-grams that share their position with an earlier one. */
+function extraKeysCountOf(clause: Clause): number {
+  if (clause.is === "bool")
+    return [...clause.must, ...clause.should].reduce((sum, one) => sum + extraKeysCountOf(one), 0);
+  if ("clause" in clause) return extraKeysCountOf(clause.clause);
+  return clause.is === "words"
+    ? clause.words.reduce((sum, { keys }) => sum + keys.length - 1, 0)
+    : 0;
 }
 
 function wordsCountOf(clause: Clause): number {

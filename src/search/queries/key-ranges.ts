@@ -31,6 +31,14 @@ export interface TimeOptions extends RangeOptions {
 /** A guessed field can still have such a value under its JSON type. */
 export class MisfitError extends RequestError {}
 
+/** False for most terms that do not fit a guessed field. It is much faster than catching an error. */
+export function mayFit(rule: Rule, term: Scalar): boolean {
+  if (rule.kind === "number" || rule.kind === "boolean") return keyOf(rule, term) !== undefined;
+  const text = String(term);
+  if (rule.kind === "ip") return keysOfNetwork(text) !== undefined;
+  return !isDate(rule) || /^now|\|\|/.test(text) || rule.dates?.parse(text) !== undefined;
+}
+
 /** A date stands for a period, and an address can be a network. */
 export function keysOfTerm(rule: Rule, term: Scalar, options: TimeOptions): KeyRange {
   if (isDate(rule))
@@ -77,7 +85,9 @@ function numberKeyOf(rule: Rule, given: Scalar, isTerm: boolean): Key {
   const { type, isGuessed } = rule;
   const value = exactValueOf(given) ?? misfit(rule, given);
   if (isGuessed) return keyOfNumber(value);
-  const rounded = roundedFor(rule, value) ?? misfit(rule, given);
+  // OpenSearch accepts each 32-bit integer in a query on a smaller type.
+  const widened = type === "byte" || type === "short" ? { ...rule, type: "integer" } : rule;
+  const rounded = roundedFor(widened, value) ?? misfit(rule, given);
   const isCoarse = type === "half_float" || type === "scaled_float";
   return keyOfNumber(integerRanges.has(type) || (isCoarse && !isTerm) ? value : rounded);
 }

@@ -12,6 +12,8 @@ export interface ShardRequest {
   readonly query?: unknown;
   readonly sort?: unknown;
   readonly searchAfter?: unknown;
+  /** For a shard without a sorted field: true where `searchAfter` stands for a missing value. */
+  readonly areAfterMissing?: readonly boolean[];
   /** The sum of the client's `from` and `size`. With 0, the shard only counts. */
   readonly size: number;
   readonly includesSources: boolean;

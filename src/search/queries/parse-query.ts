@@ -137,10 +137,13 @@ function parseMultiMatch<Leaf>(body: unknown, { leaves, count }: Context<Leaf>):
   if (String(text).length * fields.length > matchedLengthMax) {
     throw syntaxError("the text of [multi_match] is too long for so many [fields]");
   }
-  const clauses = fields.map((field) => {
-    const [name = "", boost] = field.split("^");
-    return boosted(match(name, leaves, text, how), { boost });
-  });
+  // A repeated field counts once, with its last boost.
+  const boosts = new Map(
+    fields.map((field) => field.split("^")).map(([name = "", boost]) => [name, boost]),
+  );
+  const clauses = [...boosts].map(([name, boost]) =>
+    boosted(match(name, leaves, text, how), { boost }),
+  );
   return boosted(type === "most_fields" ? atLeast(1, clauses) : bestOf(clauses), options);
 }
 

@@ -82,9 +82,16 @@ function unmappedTypeOf({ unmappedType: given }: SortOptions): string | undefine
 function sortedRuleOf(name: string, context: QueryContext): Rule | undefined {
   const target = targetOf(name, context);
   if (target === undefined) return undefined;
-  const rule = [target.rule, ...target.fallbacks].find(
-    ({ kind }) => kind !== "text" && kind !== "flat",
-  );
+  const rules = [target.rule, ...target.fallbacks];
+  const { mapping } = context;
+  // Format 1 preferred numbers to booleans, and gave each missing number the value for a long.
+  const keepsOrder =
+    mapping.isConverted &&
+    target.rule.isGuessed &&
+    ["number", "boolean"].includes(target.rule.kind);
+  if (keepsOrder && rules.some(({ kind }) => kind === "number"))
+    return mapping.guessedRule(target.rule.name, { type: "long" });
+  const rule = rules.find(({ kind }) => kind !== "text" && kind !== "flat");
   if (rule !== undefined) return rule;
   throw invalidValue(
     `cannot sort by the ${target.rule.type} field [${name}]; use a keyword field instead`,
@@ -121,12 +128,20 @@ export function sortValueOf(sortKey: SortKey, given: Key | null): SortValue {
 const missingValues =
   /^(null|-?Infinity|2147483647|-2147483648|-?92233720368547\d{5}|184467440737095\d{5})$/;
 
+/** A shard without the field assumes that this value of `search_after` stands for a missing one. */
+export function seemsMissing(value: unknown): boolean {
+  return missingValues.test(String(value));
+}
+
 /** @throws RequestError */
-export function afterKeysOf(given: unknown, keys: readonly SortKey[]): (Key | null)[] {
+export function afterKeysOf(
+  { searchAfter: given, areAfterMissing }: ShardRequest,
+  keys: readonly SortKey[],
+): (Key | null)[] {
   const values = afterValuesOf(given, keys.length);
   return keys.map(({ by, rule }, at) => {
     // The value can be from another index, which has the field in any type.
-    if (by === "unknown") return missingValues.test(String(values[at])) ? null : "";
+    if (by === "unknown") return (areAfterMissing?.[at] ?? seemsMissing(values[at])) ? null : "";
     const key = afterKeyOf(rule, values[at]);
     if (key !== undefined) return key;
     throw invalidAfterValue(values[at], isDate(rule));

@@ -118,9 +118,11 @@ export function fieldError(reason: string): RequestError {
   return new RequestError("query_shard_exception", reason);
 }
 
+const probableMath = /^now$|^\s*(now|Now|NOW)\s*(\/|[-+]\s*(\d|[a-zA-Z]?$))|\d[Zz]?\|\|[-+/]/;
+
 /** True for date math, and for a text that is probably misspelt date math. */
 export function isDateMath(bound: Scalar): boolean {
-  return typeof bound === "string" && (/^now($|[-+]\d|\/)/.test(bound) || hasDateMath(bound));
+  return typeof bound === "string" && (probableMath.test(bound) || hasDateMath(bound));
 }
 
 /** Comparing `now-30d` as text would find all times. */

@@ -23,6 +23,8 @@ export interface Analyzer {
   analyze(text: string, onWord: OnWord): number;
   /** Number of unused positions between the values of an array. */
   readonly positionGap: number;
+  /** True if the words can be much larger than the text. */
+  readonly makesGrams?: boolean;
 }
 
 export interface Normalizer {
@@ -82,7 +84,8 @@ export class Analyzers {
         const positionGap = isCustom
           ? definition.integer("position_increment_gap", positionGapDefault, 0)
           : positionGapDefault;
-        return { signature: signatureOf(chain), analyze: splitOf(chain), positionGap };
+        const makesGrams = chain.some((part) => part.makesGrams);
+        return { signature: signatureOf(chain), analyze: splitOf(chain), positionGap, makesGrams };
       }),
     );
   }

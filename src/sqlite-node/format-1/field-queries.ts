@@ -13,7 +13,8 @@ export function fieldQueriesOf(mapping: Mapping, numberOf: FieldNumberOf): Field
   const onField = (name: string, build: (target: Target) => Clause): Clause =>
     bestOf(targetsOf(name, mapping).map(build));
   return {
-    match: (name, text, options) => onField(name, (target) => matchClause(target, text, options)),
+    match: (name, text, options) =>
+      onField(name, (target) => withFewRepetitions(matchClause(target, text, options))),
     terms: (name, values) => onField(name, (target) => termsClause(target, values)),
     prefix: (name, start) => onField(name, (target) => prefixClause(target, start)),
     range(name, bounds, { format, zone }) {
@@ -39,4 +40,18 @@ export function fieldQueriesOf(mapping: Mapping, numberOf: FieldNumberOf): Field
       return { is: "exists", name };
     },
   };
+}
+
+const repetitionsMax = 4;
+
+/** FTS5 needs quadratic time to score a repeated word, and cannot be interrupted. The hits stay. */
+function withFewRepetitions(clause: Clause): Clause {
+  if (clause.is !== "words" || clause.mode === "phrase") return clause;
+  const counts = new Map<string, number>();
+  const words = clause.words.filter((word) => {
+    const count = (counts.get(word.toLowerCase()) ?? 0) + 1;
+    counts.set(word.toLowerCase(), count);
+    return count <= repetitionsMax;
+  });
+  return { ...clause, words };
 }

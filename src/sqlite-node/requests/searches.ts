@@ -112,11 +112,19 @@ export async function search(
     best.hits = [];
     throw error;
   });
+  const areAfterMissing = sortFields.correctionOf(request);
+  if (areAfterMissing !== undefined)
+    return search(deps, indices, { ...request, areAfterMissing }, hold);
   const failed = failures.filter((one) => one !== undefined);
   // A shard that has failed may have the field.
   const error = failed.length === 0 ? sortFields.error : undefined;
   if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
-  return { shardsCount: shards.length, failures: failed, total, hits: best.hits };
+  return {
+    shardsCount: shards.length,
+    failures: failed,
+    total,
+    hits: best.inOrder(sortFields.order),
+  };
 }
 
 /**
@@ -183,6 +191,11 @@ class BestHits {
   constructor(countMax: number, hold: Hold) {
     this.#hold = hold;
     this.#countMax = countMax;
+  }
+
+  /** A shard that has a sorted field decides the missing value, even if it has no hits. */
+  inOrder(order: readonly SortOrder[]): readonly FoundHit[] {
+    return inOrder(this.hits, this.#order, order);
   }
 
   add(
