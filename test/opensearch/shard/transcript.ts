@@ -40,7 +40,7 @@ export async function transcriptOf(shard: Shard): Promise<Exchange[]> {
 }
 
 /** The order by score is allowed to differ, so hits without sort values are ordered by ID. */
-function pageText(page: Found | string): string {
+export function pageText(page: Found | string): string {
   if (typeof page === "string") return page;
   const { total, hits } = page;
   if (hits[0]?.sort.length === 0)

@@ -1,6 +1,12 @@
 import { readFileSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { mapping } from "../../opensearch/shard/cases.js";
+import { mappedCaseOf } from "../../opensearch/shard/mapped-cases.js";
+import {
+  differencesFrom,
+  recordedSeeds,
+  recordingUrlOf,
+} from "../../opensearch/shard/mapped-transcript.js";
 import { recordingUrl, transcriptOf } from "../../opensearch/shard/transcript.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 
@@ -38,5 +44,13 @@ it.each([1, 2])(
       .filter(({ response, recorded }) => response !== recorded);
     expect(differences).toEqual([]);
     await shard.store.check();
+  },
+);
+
+it.each(recordedSeeds)(
+  "a random mapping gives the fields, hits and scores of OpenSearch (seed %i)",
+  async (seed) => {
+    const recorded = readFileSync(recordingUrlOf(seed), "utf8").split("\n");
+    expect(await differencesFrom(mappedCaseOf(seed), recorded)).toEqual([]);
   },
 );

@@ -4,9 +4,9 @@ import { testEngine, TestShard } from "../../support/node/test-shard.js";
 const engine = testEngine();
 afterAll(() => engine.stop());
 
-describe("a search", () => {
+describe.each([1, 2])("a search in format %i", (format) => {
   it("ranks its hits by BM25 score and query boosts", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     const others = Object.fromEntries(["x", "y", "z"].map((id) => [id, { text: "other" }]));
     await shard.put({ long: { text: "a fox in a long text" }, short: { text: "fox" }, ...others });
     const query = { match: { text: "FOX" } };
@@ -21,19 +21,8 @@ describe("a search", () => {
     expect(await shard.find({ bool: { should } })).toEqual(["long", "short"]);
   });
 
-  it("gives the same score after the documents are rewritten with the same content", async () => {
-    const shard = await TestShard.open(engine);
-    const scores = new Set<unknown>();
-    for (let round = 0; round < 3; round++) {
-      await shard.put({ a: { text: "fox" }, b: { text: "red hen" }, c: { text: "owl" } });
-      const result = await shard.search({ query: { match: { text: "fox" } } });
-      scores.add(result.kind === "hits" && result.hits[0]?.score);
-    }
-    expect([...scores]).toEqual([expect.any(Number)]);
-  });
-
   it("finds numbers, strings and booleans in an unmapped field", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     await shard.put({
       number: { a: 5 },
       text: { a: "5" },
@@ -46,11 +35,13 @@ describe("a search", () => {
     expect(await shard.find({ exists: { field: "a" } })).toHaveLength(4);
     shard.mapping = { properties: { a: { type: "long" } } };
     await shard.put({ later: { a: "5" } });
-    expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(["later", "number"]);
+    expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(
+      format === 1 ? ["later", "number"] : ["later", "number", "text"],
+    );
   });
 
   it("treats SQL and SQLite full-text syntax in field names and values as plain text", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     const texts = [
       ...[
         "'; DROP TABLE documents; --",
@@ -85,7 +76,7 @@ describe("a search", () => {
   });
 
   it("is not tricked by special characters into matching another field", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     const points = Array.from({ length: 0x10000 }, (_, point) => point).concat(0x1f600, 0xe0001);
     await shard.put({ a: { first: "x" } });
     await shard.put({
@@ -106,7 +97,7 @@ describe("a search", () => {
   };
 
   it("accepts queries with the maximum nesting depth or number of clauses", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     shard.mapping = { properties };
     await shard.put({ a: { tag: "a" } });
     const values = Array.from({ length: 29_000 }, (_, at) => String(at)).concat("a");
@@ -121,21 +112,25 @@ describe("a search", () => {
   });
 
   it("rejects each unsupported query with a specific reason", async () => {
-    const shard = await TestShard.open(engine);
+    const shard = await TestShard.open(engine, undefined, format);
     shard.mapping = { properties };
     const cases: [unknown, string][] = [
       [{ wildcard: { tag: "a*" } }, "query [wildcard] is not supported"],
       [{ match: { tag: { query: "a", fuzziness: 1 } } }, "does not support [fuzziness]"],
       [{ multi_match: { query: "a" } }, "needs a list of [fields]"],
       [{ term: { place: "a" } }, "the type [geo_point]"],
-      [{ match: { french: "a" } }, "a custom [analyzer]"],
-      [{ match: { all: "a" } }, "[copy_to]"],
-      [{ range: { day: { gt: "now-1d" } } }, "date math is not supported"],
+      [{ match: { french: "a" } }, format === 1 ? "a custom [analyzer]" : "the analyzer [french]"],
       [nested(21), "more than 20 levels"],
-      [{ bool: { should: wide(501) } }, "too_many_clauses"],
+      [{ bool: { should: wide(format === 1 ? 501 : 1024) } }, "too_many_clauses"],
       [{ match: { other: "a ".repeat(1025) } }, "too_many_clauses"],
       [{ ids: { values: Array.from({ length: 200_000 }, () => "a") } }, "more than 30000 values"],
     ];
+    if (format === 1)
+      cases.push(
+        [{ match: { all: "a" } }, "[copy_to]"],
+        [{ range: { day: { gt: "now-1d" } } }, "date math is not supported"],
+      );
+    else await shard.put({ a: { other: "a" } });
     for (const [query, reason] of cases) expect(await shard.find(query)).toContain(reason);
     expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
   });
@@ -143,13 +138,28 @@ describe("a search", () => {
   it("does not delay a concurrent write, even if the search is slow enough to time out", async () => {
     const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
     onTestFinished(() => limited.stop());
-    const shard = await TestShard.open(limited);
+    const shard = await TestShard.open(limited, undefined, format);
     await shard.put(Object.fromEntries(Array.from({ length: 10_000 }, (_, at) => [at, {}])));
+    if (format === 2) await shard.put({ long: { text: "a ".repeat(300_000) } });
     await shard.search({ size: 0 });
     const should = Array.from({ length: 400 }, () => ({ bool: { must: { match_all: {} } } }));
-    const slow = shard.find({ bool: { should } });
+    const slow = shard.find(
+      format === 1 ? { bool: { should } } : { match_phrase: { text: "a ".repeat(1000) } },
+    );
     expect(await Promise.race([slow, shard.put({ a: {} })])).toBeUndefined();
     expect(await slow).toContain("timeout_exception");
     expect(await shard.find({ ids: { values: ["a"] } })).toEqual(["a"]);
   });
+});
+
+// Format 2 counts replaced documents until it rewrites their segment, like OpenSearch.
+it("format 1 gives the same score after the documents are rewritten with the same content", async () => {
+  const shard = await TestShard.open(engine, undefined, 1);
+  const scores = new Set<unknown>();
+  for (let round = 0; round < 3; round++) {
+    await shard.put({ a: { text: "fox" }, b: { text: "red hen" }, c: { text: "owl" } });
+    const result = await shard.search({ query: { match: { text: "fox" } } });
+    scores.add(result.kind === "hits" && result.hits[0]?.score);
+  }
+  expect([...scores]).toEqual([expect.any(Number)]);
 });

@@ -1,0 +1,88 @@
+/**
+ * Prints where a real OpenSearch responds differently to mapped-cases.ts. It creates one index, and
+ * deletes it. Without seeds, it also updates the recordings.
+ *
+ *     node --import ./test/support/ts-imports.mjs test/opensearch/shard/compare.ts URL [SEED...]
+ */
+import { writeFileSync } from "node:fs";
+import type { JsonObject } from "../../../src/base/canonical-json.js";
+import { parseJson } from "../../../src/base/exact-number.js";
+import { mappedCaseOf } from "./mapped-cases.js";
+import {
+  differencesFrom,
+  mappedTranscriptOf,
+  type Page,
+  recordedSeeds,
+  recordingUrlOf,
+} from "./mapped-transcript.js";
+
+interface Hits {
+  readonly total: { value: number };
+  readonly hits: { _id: string; _score: unknown; sort?: unknown[]; _ignored?: string[] }[];
+}
+
+interface Response {
+  readonly items: { index: { error?: { type: string } } }[];
+  readonly responses: { hits?: Hits }[];
+  readonly "recorded-shard": { mappings: JsonObject };
+}
+
+const [url, ...seeds] = process.argv.slice(2);
+if (url === undefined) throw new Error("usage: compare.ts URL [SEED...]");
+const indexUrl = `${url}/recorded-shard`;
+
+async function call(method: string, path: string, lines?: readonly object[]): Promise<Response> {
+  const body = lines?.map((line) => `${JSON.stringify(line)}\n`).join("") ?? null;
+  const response = await fetch(indexUrl + path, {
+    method,
+    headers: { "content-type": "application/json" },
+    body,
+  });
+  if (!response.ok) throw new Error(await response.text());
+  return parseJson(await response.text()) as Response;
+}
+
+function pageOf({ total, hits }: Hits): Page {
+  return {
+    total: total.value,
+    hits: hits.map(({ _id: id, _score: score, sort = [], _ignored: ignored = [] }) => ({
+      id,
+      score: Number(String(score)),
+      sort,
+      ignored,
+    })),
+  };
+}
+
+for (const seed of seeds.length > 0 ? seeds.map(Number) : recordedSeeds) {
+  const given = mappedCaseOf(seed);
+  await call("PUT", "", [
+    { settings: { ...given.settings, number_of_replicas: 0 }, mappings: given.mapping },
+  ]);
+  const exchanges = await mappedTranscriptOf(given, {
+    async load() {
+      const { items } = await call(
+        "POST",
+        "/_bulk?refresh",
+        given.sources.flatMap((source, at) => [{ index: { _id: String(at) } }, source]),
+      );
+      const { mappings: mapping } = (await call("GET", "/_mapping"))["recorded-shard"];
+      return { results: items.map(({ index }) => index.error?.type ?? "written"), mapping };
+    },
+    async search(bodies) {
+      const { responses } = await call(
+        "POST",
+        "/_msearch",
+        bodies.flatMap((body) => [{}, { ...body, _source: false, track_total_hits: true }]),
+      );
+      return responses.map(({ hits }) => hits && pageOf(hits));
+    },
+  }).finally(() => call("DELETE", ""));
+  const lines = exchanges.map(({ response }) => response);
+  if (seeds.length === 0) writeFileSync(recordingUrlOf(seed), `${lines.join("\n")}\n`);
+  for (const difference of await differencesFrom(given, lines)) {
+    process.stdout.write(`${JSON.stringify({ seed, ...difference })}\n`);
+    process.exitCode = 1;
+  }
+  process.stderr.write(`seed ${seed}: compared ${lines.length} responses\n`);
+}

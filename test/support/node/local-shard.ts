@@ -1,0 +1,168 @@
+/** One shard copy in the calling thread. The caller decides when its blocks and its mapping change. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { JsonObject } from "../../../src/base/canonical-json.js";
+import { runToEnd } from "../../../src/base/steps.js";
+import type { NewField, StoreBatch, StoredDocument } from "../../../src/node-library/engine.js";
+import { emptyRules, type IndexRules } from "../../../src/search/fields/index-rules.js";
+import type { BlockSizes } from "../../../src/search/limits.js";
+import {
+  decodeRequest,
+  decodeResult,
+  encodeRequest,
+  encodeResult,
+} from "../../../src/search/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
+import { RequestError } from "../../../src/search/request-error.js";
+import { Connection } from "../../../src/sqlite-node/database/connection.js";
+import { monotonicMs } from "../../../src/sqlite-node/database/deadline.js";
+import { createIfMissing, databaseNameOf } from "../../../src/sqlite-node/database/files.js";
+import { indexAll } from "../../../src/sqlite-node/format-1/writing.js";
+import { newFields } from "../../../src/sqlite-node/format-2/reading.js";
+import { build, type Goal } from "../../../src/sqlite-node/format-2/rebuilding.js";
+import { forgetView } from "../../../src/sqlite-node/format-2/views.js";
+import { applyRebuilt } from "../../../src/sqlite-node/format-2/writing.js";
+import { formatAt } from "../../../src/sqlite-node/sqlite/formats.js";
+import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
+import { GrowingMapping } from "../../../src/state/mappings/growing-mapping.js";
+import { propertiesOf, toMappingTree } from "../../../src/state/mappings/mapping.js";
+import { parseMapping } from "../../../src/state/mappings/requested-mapping.js";
+import type { IndexMetadata } from "../../../src/state/model/model.js";
+import { tinyBlocks } from "./tiny-blocks.js";
+
+/** Returns a mapping as the masters store it. */
+export function storedMapping(given: unknown): JsonObject {
+  return toMappingTree(runToEnd(parseMapping(given)));
+}
+
+export class LocalShard {
+  sizes: BlockSizes = tinyBlocks;
+  /** If false, writes do not change the mapping. */
+  hasMasters = true;
+  readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-shard-"));
+  readonly #path: string;
+  readonly #storeFormat: number;
+  readonly #connections = new Map<string, Connection>();
+  #parsed: ParsedRules;
+  #nextSequence = 0;
+
+  constructor(rules: Partial<IndexRules> = {}, storeFormat = 2) {
+    this.#parsed = new ParsedRules({ ...emptyRules, ...rules });
+    this.#storeFormat = storeFormat;
+    this.#path = join(this.#folder, databaseNameOf(storeFormat));
+    createIfMissing(this.#path, formatAt(this.#path).schema);
+  }
+
+  get rules(): IndexRules {
+    return this.#parsed.rules;
+  }
+
+  change(rules: Partial<IndexRules>): void {
+    this.#parsed = new ParsedRules({ ...this.rules, ...rules });
+  }
+
+  /** Returns `written`, or `type: reason`. */
+  write(id: string, fields: object): string {
+    const source = Buffer.from(JSON.stringify(fields));
+    const prepared = preparerFor(this.#parsed)({ id, source, mergeInto: undefined });
+    if (prepared.kind === "invalid") return `${prepared.type}: ${prepared.reason}`;
+    if (prepared.kind !== "body") return prepared.kind;
+    const { body, newFields: added } = prepared;
+    this.apply({ documents: [{ id, body, sequence: this.#nextSequence++, term: 1, version: 1 }] });
+    if (this.hasMasters && added !== undefined) this.#grow(added);
+    return "written";
+  }
+
+  apply(changes: Partial<StoreBatch>): void {
+    const batch = { log: [], removedIds: [], documents: [], progress: "", ...changes };
+    formatAt(this.#path).apply(this.#connection("writer"), batch, this.sizes);
+    if (this.#storeFormat === 1) indexAll(this.#connection("writer"));
+  }
+
+  /** Adds the fields of the stored documents to the mapping. */
+  proposeFields(): void {
+    this.#grow(newFields(this.#connection("searcher"), this.#parsed.mapping, this.sizes));
+  }
+
+  /** Returns a function that commits the result. */
+  build(goal: Goal): () => void {
+    const built = build(this.#connection("builder"), goal, this.#parsed.mapping, this.sizes);
+    return () => {
+      if (built !== undefined) applyRebuilt(this.#connection("writer"), built.rebuilt);
+    };
+  }
+
+  seal(): void {
+    this.build({ is: "sealing" })();
+  }
+
+  read(ids: readonly string[]): (StoredDocument | undefined)[] {
+    return formatAt(this.#path).read(this.#connection("writer"), ids, Infinity);
+  }
+
+  scan(afterId: string): StoredDocument[] {
+    return formatAt(this.#path).scan(this.#connection("writer"), afterId, Infinity);
+  }
+
+  /** Each searcher has its own connection, like a thread. */
+  search(given: Partial<ShardRequest>, searcher = "searcher"): ShardResult {
+    const request = decodeRequest(encodeRequest({ size: 1000, includesSources: false, ...given }));
+    const untilMs = monotonicMs() + (request.timeoutMs ?? Infinity);
+    const options = { untilMs, sizes: this.sizes, includesUnindexed: false };
+    try {
+      const connection = this.#connection(searcher);
+      return decodeResult(
+        encodeResult(formatAt(this.#path).search(connection, request, this.#parsed, options)),
+      );
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      return { kind: "rejected", type: error.type, reason: error.message };
+    }
+  }
+
+  /** Returns the IDs of the hits with spaces between them, or `type: reason`. */
+  find(query: unknown, sort: unknown = "_doc"): string {
+    const result = this.search({ query, sort });
+    return result.kind === "hits"
+      ? result.hits.map(({ id }) => id).join(" ")
+      : `${result.type}: ${result.reason}`;
+  }
+
+  restart(): void {
+    for (const connection of this.#connections.values()) {
+      forgetView(connection);
+      connection.database.close();
+    }
+    this.#connections.clear();
+  }
+
+  remove(): void {
+    this.restart();
+    rmSync(this.#folder, { recursive: true });
+  }
+
+  #connection(role: string): Connection {
+    let connection = this.#connections.get(role);
+    if (connection === undefined) {
+      connection = new Connection(this.#path);
+      connection.database.exec("PRAGMA synchronous = OFF");
+      this.#connections.set(role, connection);
+    }
+    return connection;
+  }
+
+  #grow(fields: readonly NewField[]): void {
+    const { mapping, settings } = this.rules;
+    const index = { mappings: JSON.stringify(mapping), settings: { custom: settings } };
+    const growing = runToEnd(GrowingMapping.of(index as IndexMetadata));
+    for (const { name, mappingJson, isMixed } of fields) {
+      const { field } = propertiesOf(
+        storedMapping({ properties: { field: JSON.parse(mappingJson) as unknown } }),
+      );
+      growing.add({ name, mapping: JSON.stringify(field), isMixed });
+    }
+    this.change({ mapping: runToEnd(growing.tree()) });
+  }
+}
