@@ -4,7 +4,7 @@
  */
 import { compareWithBaseline } from "./baseline.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
-import { benchDocuments } from "./documents/documents.js";
+import { benchReplicated } from "./documents/replicated.js";
 import { benchFailover } from "./failover.js";
 import { benchHandOver } from "./hand-over.js";
 import { Lifetime } from "./lifetime.js";
@@ -45,7 +45,7 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     return [
       ...clusters,
       { title: "hand-over", run: benchHandOver, roundsFactor: 4 },
-      { title: "documents", run: benchDocuments, roundsFactor: 1 },
+      { title: "documents", run: benchReplicated, roundsFactor: 1 },
       { title: "memory of a data node", run: benchNodeMemory, roundsFactor: 1 },
       run.isQuick ? scale : planner,
       { title: "simulator", run: benchSimulator, roundsFactor: 1 },

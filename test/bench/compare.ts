@@ -24,8 +24,10 @@ export interface Run {
   readonly isQuick: boolean;
   /** True if the measured values become the new budgets. */
   readonly isUpdate: boolean;
-  /** `stalls` sends only the inputs, and `documents` starts only the systems, with this text. */
+  /** `stalls` sends only the inputs, and `documents` runs only the parts, with this text. */
   readonly only?: string | undefined;
+  /** Size of the large shards of `documents`. */
+  readonly documentsCount?: number | undefined;
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */
   readonly build?: string | undefined;

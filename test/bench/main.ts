@@ -66,6 +66,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
 ]);
 const usageExitCode = 64;
 const roundsMax = 1000;
+const documentsMax = 100_000_000;
 
 const lifetime = new Lifetime();
 process.on("exit", () => {
@@ -84,18 +85,18 @@ async function main(args: readonly string[]): Promise<number> {
   if (chosen === undefined) {
     const names = [...benchmarks.keys()].join("|");
     console.error(
-      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT]`,
+      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT] [--documents N]`,
     );
     return usageExitCode;
   }
-  const { name, benchmark, rounds, isQuick, isUpdate, only } = chosen;
+  const { name, benchmark, rounds, ...options } = chosen;
   const startMs = performance.now();
   const say = (text: string): void => {
     console.error(`bench ${name}: ${text}`);
   };
   try {
     const facts = machineFacts();
-    const run: Run = { rounds, isQuick, isUpdate, only, lifetime, say };
+    const run: Run = { ...options, rounds, lifetime, say };
     const { lines, verdicts } = await measure(benchmark, run);
     const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
     const counted = rounds === 1 ? "one round" : `${String(rounds)} rounds`;
@@ -127,6 +128,11 @@ interface Choice {
   readonly isQuick: boolean;
   readonly isUpdate: boolean;
   readonly only: string | undefined;
+  readonly documentsCount: number | undefined;
+}
+
+function isCount(value: number, max: number): boolean {
+  return Number.isInteger(value) && value >= 1 && value <= max;
 }
 
 function choose(args: readonly string[]): Choice | undefined {
@@ -139,6 +145,7 @@ function choose(args: readonly string[]): Choice | undefined {
         quick: { type: "boolean", default: false },
         update: { type: "boolean", default: false },
         only: { type: "string" },
+        documents: { type: "string" },
       },
     });
     const [name = "", ...rest] = positionals;
@@ -147,8 +154,10 @@ function choose(args: readonly string[]): Choice | undefined {
     const { quick: isQuick, update: isUpdate, only } = values;
     const usualRounds = baselineFolder === undefined ? benchmark.defaultRounds : baselineTurnsCount;
     const rounds = Number(values.rounds ?? (isQuick ? 1 : usualRounds));
-    const valid = Number.isInteger(rounds) && rounds >= 1 && rounds <= roundsMax;
-    return valid ? { name, benchmark, rounds, isQuick, isUpdate, only } : undefined;
+    const documentsCount = Number(values.documents) || undefined;
+    const valid =
+      isCount(rounds, roundsMax) && isCount(Number(values.documents ?? 1), documentsMax);
+    return valid ? { name, benchmark, rounds, isQuick, isUpdate, only, documentsCount } : undefined;
   } catch (thrown) {
     console.error(String(thrown));
     return undefined;

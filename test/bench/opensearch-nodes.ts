@@ -1,4 +1,4 @@
-/** Starts three nodes of OpenSearch with the program in `OPENSEARCH_PROGRAM`. */
+/** Starts up to three nodes of OpenSearch with the program in `OPENSEARCH_PROGRAM`. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,9 +16,8 @@ export interface HttpNode {
 /** Does not wait for the nodes. `roles` has the value of `node.roles` for each of them. */
 export async function startOpenSearchNodes(
   program: string,
-  roles: readonly [string, string, string],
+  roles: readonly string[],
   lifetime: Lifetime,
-  javaOptions?: string,
 ): Promise<HttpNode[]> {
   const directory = mkdtempSync(join(tmpdir(), "opensearch-"));
   lifetime.add({
@@ -43,11 +42,7 @@ export async function startOpenSearchNodes(
       "cluster.routing.allocation.disk.threshold_enabled": "false",
     };
     const args = Object.entries(settings).map(([key, value]) => `-E${key}=${value}`);
-    // `bin/opensearch` reads the first variable, and `java` the second one.
-    const variables = ["OPENSEARCH_JAVA_OPTS", "JAVA_TOOL_OPTIONS"].flatMap((key) =>
-      javaOptions === undefined ? [] : `${key}=${javaOptions}`,
-    );
-    const command = { program: "env", args: [...variables, program, ...args] };
+    const command = { program, args };
     const process = new ManagedProcess(name, command, join(directory, `${name}.log`));
     return { process, url: `http://127.0.0.1:${ports[at]}`, dataDir };
   });

@@ -1,112 +1,38 @@
 /** Writes, reads and searches through quidditch-node, in turns with OpenSearch. */
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
-
 import type { Run } from "../compare.js";
-import { residentOf } from "../memory.js";
-import { opensearchProgram } from "../programs.js";
-import { callHttp } from "../ready/http-calls.js";
-import { formatMs, type Part } from "../report.js";
-import { outageMs } from "./outage.js";
-import { type LoadName, reportOf, type Results } from "./results.js";
-import { createIndex, startOpenSearch, startQuidditch, type System } from "./systems.js";
-import { untilIdle, urlOf, whileFrozen } from "./systems.js";
-import { indexName, type LoadFigures, Workload } from "./workload.js";
+import { Lifetime } from "../lifetime.js";
+import type { Part } from "../report.js";
+import { logLines, packageTexts } from "./large-corpora.js";
+import { benchLargeShard } from "./large-shard.js";
+import { benchPauses } from "./pauses.js";
+import { benchReplicated } from "./replicated.js";
 
-interface Load {
-  readonly name: LoadName;
-  /** Numbers of requests. The warm-up gives both runtimes time to compile their code. */
-  readonly warmUpCount: number;
-  readonly roundCount: number;
-  readonly run: (workload: Workload, count: number) => Promise<LoadFigures>;
-}
+const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
+  replicated: benchReplicated,
+  logs: (run) => benchLargeShard(run, logLines),
+  text: (run) => benchLargeShard(run, packageTexts()),
+  pauses: benchPauses,
+};
 
-const loads: readonly Load[] = [
-  { name: "bulk", warmUpCount: 40, roundCount: 10, run: (one, count) => one.bulk(count) },
-  { name: "write", warmUpCount: 3000, roundCount: 200, run: (one, count) => one.write(count) },
-  { name: "read", warmUpCount: 6000, roundCount: 400, run: (one, count) => one.read(count) },
-  { name: "rare", warmUpCount: 3000, roundCount: 200, run: (one, n) => one.search("rare", n) },
-  { name: "medium", warmUpCount: 100, roundCount: 30, run: (one, n) => one.search("medium", n) },
-  { name: "frequent", warmUpCount: 30, roundCount: 12, run: (one, n) => one.search("frequent", n) },
-];
-const quickWarmUpShare = 0.2;
-/** Each further one needs a restart of a node, which takes long in OpenSearch. */
-const outagesCountMax = 3;
-
+/** `--only` has names of parts, and `quidditch` for a run without OpenSearch, separated by commas. */
 export async function benchDocuments(run: Run): Promise<Part> {
-  const { rounds, say } = run;
-  const sides = (await startSystems(run)).map((system) => ({
-    system,
-    workload: new Workload(system),
-    rounds: { bulk: [], write: [], read: [], rare: [], medium: [], frequent: [] } as Record<
-      LoadName,
-      LoadFigures[]
-    >,
-  }));
-  const peers = sides.slice(1).map(({ system }) => system);
-  const inTurn = <Result>(system: System, work: () => Promise<Result>): Promise<Result> =>
-    whileFrozen(peers.includes(system) ? [] : peers, work);
-  say("warming up");
-  await Promise.all(sides.map(({ workload }) => warmUp(workload, run)));
-  for (const { system } of sides) await untilIdle(system);
-  for (let round = 1; round <= rounds; round += 1) {
-    say(`round ${round} of ${rounds}`);
-    for (const load of loads) {
-      for (const side of round % 2 === 0 ? sides.toReversed() : sides) {
-        const figures = await inTurn(side.system, () => load.run(side.workload, load.roundCount));
-        side.rounds[load.name].push(figures);
-        say(`${load.name}, ${side.system.name}: ${formatMs(figures.p50Ms)} ms`);
-      }
-    }
+  const words = run.only?.split(",") ?? [];
+  const names = words.filter((word) => word !== "quidditch");
+  if (!names.every((name) => name in parts)) {
+    const known = ["quidditch", ...Object.keys(parts)].join(", ");
+    throw new Error(`--only ${words.join()} is not valid for this benchmark; use ${known}`);
   }
-  const results: Results[] = [];
-  for (const side of sides) {
-    const sizes = await sizesOf(side.system);
-    results.push({ name: side.system.name, rounds: side.rounds, ...sizes, outagesMs: [] });
+  const only = words.find((word) => word === "quidditch");
+  const results: Part[] = [];
+  for (const [name, part] of Object.entries(parts)) {
+    if (names.length > 0 && !names.includes(name)) continue;
+    const lifetime = new Lifetime();
+    run.lifetime.add(lifetime);
+    results.push(await part({ ...run, only, lifetime }));
+    await lifetime.close();
   }
-  for (let round = 1; round <= Math.min(rounds, outagesCountMax); round += 1) {
-    say(`kill -9, round ${round}`);
-    for (const [at, { system }] of sides.entries()) {
-      const tookMs = await inTurn(system, () => outageMs(system));
-      results[at]?.outagesMs.push(tookMs);
-      say(`${system.name}: ${formatMs(tookMs)} ms`);
-      await untilIdle(system);
-    }
-  }
-  return reportOf(results, sides[0]?.workload.documentsCount ?? 0);
-}
-
-async function warmUp(workload: Workload, { isQuick }: Run): Promise<void> {
-  await createIndex(workload.system, indexName);
-  for (const { run, warmUpCount } of loads) {
-    await run(workload, warmUpCount * (isQuick ? quickWarmUpShare : 1));
-  }
-  workload.isWarmingUp = false;
-}
-
-async function startSystems({ lifetime, only, say }: Run): Promise<System[]> {
-  if (only !== undefined && only !== "quidditch") {
-    throw new Error(`--only ${only} is not valid for this benchmark; use --only quidditch`);
-  }
-  say("starting the clusters");
-  const own = await startQuidditch(lifetime);
-  if (only !== undefined || opensearchProgram === undefined) return [own];
-  return [own, await startOpenSearch(opensearchProgram, lifetime)];
-}
-
-async function sizesOf(
-  system: System,
-): Promise<Pick<Results, "nodeMib" | "masterMib" | "diskMib">> {
-  // OpenSearch removes its log of operations after a flush.
-  await callHttp("POST", `${urlOf(system)}/${indexName}/_flush`);
-  await untilIdle(system);
-  const files = system.nodes.flatMap(({ dataDir }) =>
-    readdirSync(dataDir, { recursive: true, encoding: "utf8" }).map((name) => join(dataDir, name)),
-  );
-  const sizes = files.map((file) => statSync(file, { throwIfNoEntry: false })?.size ?? 0);
   return {
-    nodeMib: Math.max(...system.nodes.map(({ process }) => residentOf(process.pid).peakMib)),
-    masterMib: Math.max(0, ...system.masters.map(({ pid }) => residentOf(pid).peakMib)),
-    diskMib: sizes.reduce((sum, size) => sum + size, 0) / 2 ** 20,
+    lines: results.flatMap(({ lines }) => ["", ...lines]),
+    verdicts: results.flatMap(({ verdicts }) => verdicts),
   };
 }

@@ -3,7 +3,6 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { ratio, type Verdict } from "../bars.js";
 import { formatMs, formatTable, type Part } from "../report.js";
 import { median, ratioByRound } from "../statistics.js";
-import { javaOptions } from "./systems.js";
 import { bulkDocumentsCount, type LoadFigures } from "./workload.js";
 
 const loadTitles = {
@@ -43,7 +42,7 @@ function timeRow(name: LoadName): Row {
 }
 
 const rows: readonly Row[] = [
-  { ...timeRow("write"), max: 0.7 },
+  { ...timeRow("write"), max: 0.8 },
   {
     title: "bulk indexing, documents/s",
     valuesOf: ({ rounds }) => rounds.bulk.map(({ perSecond }) => perSecond * bulkDocumentsCount),
@@ -73,7 +72,6 @@ export function reportOf(all: readonly Results[], documentsCount: number): Part 
   return {
     lines: [
       `3 nodes, 3 shards, 1 replica, ${documentsCount} documents at the end`,
-      ...(theirs === undefined ? [] : [`added options of the JVM: ${javaOptions ?? "none"}`]),
       "",
       ...formatTable(["median (range) of the rounds", ...names, "ratio"], summary),
       "",

@@ -1,13 +1,14 @@
 /** The clusters that the benchmark of documents compares. Both have the same REST API. */
 import { rmSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { NodeCluster } from "../../support/node/node-cluster.js";
 import { eventually, type ManagedProcess } from "../../support/processes.js";
+import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";
 import { type HttpNode, startOpenSearchNodes } from "../opensearch-nodes.js";
 import { lifetimeMs } from "../processor-time.js";
+import { opensearchProgram } from "../programs.js";
 import { callHttp } from "../ready/http-calls.js";
 import { mappings } from "./corpus.js";
 
@@ -18,21 +19,29 @@ export interface System {
   readonly masters: readonly ManagedProcess[];
 }
 
-/**
- * On few cores, the optimizing compilers of three JVMs do not finish within this benchmark. With
- * only the first compiler, OpenSearch is up to four times as fast there.
- */
-export const javaOptions: string | undefined =
-  availableParallelism() <= 4 ? "-XX:TieredStopAtLevel=1" : undefined;
-
 export const patienceMs = 180_000;
 /** A system is idle if it uses less than this share of one processor. */
 const idleShare = 0.25;
 const idleCheckMs = 100;
-const idleWaitMsMax = 1000;
 
-export async function startQuidditch(lifetime: Lifetime): Promise<System> {
-  const cluster = await NodeCluster.start(3, 3);
+/** Starts quidditch-node, and OpenSearch with the options of its program, if the run has one. */
+export async function startSystems(
+  { lifetime, only, say }: Run,
+  nodesCount: 2 | 3,
+): Promise<System[]> {
+  say("starting the clusters");
+  const cluster = await NodeCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
+  closeAtEnd(lifetime, cluster);
+  const own = { name: "quidditch", nodes: cluster.nodes, masters: cluster.masters.masters };
+  if (only !== undefined || opensearchProgram === undefined) return [own];
+  const roles = cluster.nodes.map(() => "cluster_manager,data");
+  const nodes = await startOpenSearchNodes(opensearchProgram, roles, lifetime);
+  const peer = { name: "OpenSearch", nodes, masters: [] };
+  await untilGreen(peer);
+  return [own, peer];
+}
+
+export function closeAtEnd(lifetime: Lifetime, cluster: NodeCluster): void {
   const { nodes, masters } = cluster;
   lifetime.add({
     close: () => cluster.close(),
@@ -42,15 +51,6 @@ export async function startQuidditch(lifetime: Lifetime): Promise<System> {
       rmSync(masters.directory, { recursive: true, force: true });
     },
   });
-  return { name: "quidditch", nodes, masters: masters.masters };
-}
-
-export async function startOpenSearch(program: string, lifetime: Lifetime): Promise<System> {
-  const role = "cluster_manager,data";
-  const nodes = await startOpenSearchNodes(program, [role, role, role], lifetime, javaOptions);
-  const system = { name: "OpenSearch", nodes, masters: [] };
-  await untilGreen(system);
-  return system;
 }
 
 /** Successive numbers select the nodes in turn, as the usual clients do. */
@@ -66,7 +66,7 @@ export async function createIndex(system: System, name: string): Promise<void> {
 }
 
 export async function untilGreen({ nodes }: System): Promise<void> {
-  const query = "wait_for_status=green&wait_for_nodes=3&wait_for_no_relocating_shards=true";
+  const query = `wait_for_status=green&wait_for_nodes=${nodes.length}&wait_for_no_relocating_shards=true`;
   for (const { url } of nodes) {
     const health = (): Promise<string> => callHttp("GET", `${url}/_cluster/health?${query}`);
     await eventually("the cluster is green", health, patienceMs);
@@ -93,8 +93,8 @@ export async function whileFrozen<Result>(
 }
 
 /** Waits for background work, such as merges, so that it does not slow down the next load. */
-export async function untilIdle(system: System): Promise<void> {
-  for (let waitedMs = 0; waitedMs < idleWaitMsMax; waitedMs += idleCheckMs) {
+export async function untilIdle(system: System, waitMsMax = 1000): Promise<void> {
+  for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += idleCheckMs) {
     const beforeMs = processorMsOf(system);
     await sleep(idleCheckMs);
     if (processorMsOf(system) - beforeMs < idleShare * idleCheckMs) return;

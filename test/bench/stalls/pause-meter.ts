@@ -20,16 +20,16 @@ interface Report {
 }
 
 export class PauseMeter {
-  /** A program that starts a master with the probe. */
+  /** A program that starts the given one with the probe. */
   readonly program: string;
   readonly #sockets: Socket[] = [];
 
-  constructor(lifetime: Lifetime) {
+  constructor(lifetime: Lifetime, program: string = masterProgram) {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-bench-stalls-"));
     const path = join(directory, "pauses");
     this.program = join(directory, "master");
     const variables = `PAUSE_SOCKET='${path}' NODE_OPTIONS='--import=${probeFile}'`;
-    const script = `#!/bin/sh\nexport ${variables}\nexec '${masterProgram}' "$@"\n`;
+    const script = `#!/bin/sh\nexport ${variables}\nexec '${program}' "$@"\n`;
     writeFileSync(this.program, script, { mode: 0o755 });
     const server = createServer((socket) => this.#sockets.push(socket)).listen(path);
     const close = (): void => {
