@@ -71,8 +71,9 @@ function ruleAt(
 ): Rule | undefined {
   if (field.is === "value")
     return field.rule.name === name || field.rule.kind === "other" ? field.rule : undefined;
-  if (!isUnmapped(field)) return undefined;
   const parent = name.slice(0, Math.max(0, name.lastIndexOf(".")));
+  // A string in place of a guessed object has its `.keyword`, even if the object is not dynamic.
+  if (!isUnmapped(field) && !isUnmapped(mapping.fieldAt(parent))) return undefined;
   const around =
     parent === "" ? [] : [...guessesFor(parent, mapping), mapping.guessedRule(parent, defaultText)];
   const inner = around.flatMap(({ multiFields }) => multiFields).filter((one) => one.name === name);

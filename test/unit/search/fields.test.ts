@@ -177,3 +177,9 @@ it.each([
 ])("%j with %j matches %j, as in OpenSearch", (field, value, query) => {
   expect(withValues(openShard(declaring(field)), [value]).find(query)).toBe("0");
 });
+
+it("a string in place of a guessed object keeps its keyword after dynamic=false", () => {
+  const shard = withValues(openShard(), [{ b: 1 }, "Web 1"]);
+  shard.change({ mapping: { ...shard.rules.mapping, dynamic: "false" } });
+  expect(shard.find({ term: { "a.keyword": "Web 1" } })).toBe("1");
+});

@@ -15,7 +15,7 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
     "compareKeys(last, after, key) <= 0",
   ],
   ["skips-missing-values", "matching/ranking", "keys.push(missing)", "keys.push()"],
-  ["skips-the-highest-key", "blocks/dictionary", "if (key > max)", "if (key >= max)"],
+  ["skips-long-keys", "blocks/dictionary", " + afterAllKeys", ""],
   ["skips-good-scores", "matching/top-hits", "(1 - 1e-6)", "3"],
   ["forgets-stored-marks", "blocks/shard-view", "marks && reader.read(marks)", "undefined"],
   ["does-not-mark-a-first-slot", "blocks/marked-segment", "<= number", "< number"],
