@@ -1,7 +1,8 @@
 /** Parses JSON from a client, and rejects what {@link findJsonFault} rejects. */
-import { ExactNumber, parseJson } from "./exact-number.js";
-import { findJsonFault, type JsonFault } from "./json-fault.js";
+import { ExactNumber, parseJson, parseJsonSteps } from "./exact-number.js";
+import { findJsonFault, type JsonFault, jsonFaultSteps } from "./json-fault.js";
 import { smallJsonLength } from "./large-json.js";
+import type { Steps } from "./steps.js";
 
 export interface StrictJson {
   readonly value?: unknown;
@@ -20,6 +21,17 @@ export function parseStrictJson(text: string, levelsMax: number): StrictJson {
   }
   const fault = findJsonFault(text, levelsMax);
   return fault === undefined ? { value: parseJson(text) } : { fault };
+}
+
+/** Like {@link parseStrictJson}, for a text that may be long. */
+export function* strictJsonSteps(text: string, levelsMax: number): Steps<StrictJson> {
+  if (text.length <= smallJsonLength) return parseStrictJson(text, levelsMax);
+  const fault = yield* jsonFaultSteps(text, {
+    levelsMax,
+    numberLengthMax: Infinity,
+    allowsComments: false,
+  });
+  return fault === undefined ? { value: yield* parseJsonSteps(text) } : { fault };
 }
 
 /** Returns NaN if the value is nested too deeply. */

@@ -12,6 +12,7 @@ import type { History as _quidditch_replication_History, History__Output as _qui
 import type { JoinRequest as _quidditch_replication_JoinRequest, JoinRequest__Output as _quidditch_replication_JoinRequest__Output } from './quidditch/replication/JoinRequest.js';
 import type { JoinResponse as _quidditch_replication_JoinResponse, JoinResponse__Output as _quidditch_replication_JoinResponse__Output } from './quidditch/replication/JoinResponse.js';
 import type { LogEntry as _quidditch_replication_LogEntry, LogEntry__Output as _quidditch_replication_LogEntry__Output } from './quidditch/replication/LogEntry.js';
+import type { LogEntryHead as _quidditch_replication_LogEntryHead, LogEntryHead__Output as _quidditch_replication_LogEntryHead__Output } from './quidditch/replication/LogEntryHead.js';
 import type { LogPoint as _quidditch_replication_LogPoint, LogPoint__Output as _quidditch_replication_LogPoint__Output } from './quidditch/replication/LogPoint.js';
 import type { Operation as _quidditch_replication_Operation, Operation__Output as _quidditch_replication_Operation__Output } from './quidditch/replication/Operation.js';
 import type { Outcome as _quidditch_replication_Outcome, Outcome__Output as _quidditch_replication_Outcome__Output } from './quidditch/replication/Outcome.js';
@@ -45,6 +46,7 @@ export interface ProtoGrpcType {
       JoinRequest: MessageTypeDefinition<_quidditch_replication_JoinRequest, _quidditch_replication_JoinRequest__Output>
       JoinResponse: MessageTypeDefinition<_quidditch_replication_JoinResponse, _quidditch_replication_JoinResponse__Output>
       LogEntry: MessageTypeDefinition<_quidditch_replication_LogEntry, _quidditch_replication_LogEntry__Output>
+      LogEntryHead: MessageTypeDefinition<_quidditch_replication_LogEntryHead, _quidditch_replication_LogEntryHead__Output>
       LogPoint: MessageTypeDefinition<_quidditch_replication_LogPoint, _quidditch_replication_LogPoint__Output>
       Operation: MessageTypeDefinition<_quidditch_replication_Operation, _quidditch_replication_Operation__Output>
       Outcome: MessageTypeDefinition<_quidditch_replication_Outcome, _quidditch_replication_Outcome__Output>

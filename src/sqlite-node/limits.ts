@@ -93,6 +93,7 @@ export const forwardedCountMax = 512;
 export const sourcePatternsMax = 1000;
 /** Time after which a request lets other work run. */
 export const sliceMs = 10;
+export const itemsPerSliceCount = 2000;
 /** Maximum size of a line of a bulk request that is not a document. */
 export const actionBytesMax = 16_384;
 /** Longer than each valid name. Each item of a response can repeat the name several times. */

@@ -30,6 +30,8 @@ export const sourceBytesMax: number = 4 * mebibyte;
 /** An engine can add to the source, and an update can enlarge it. */
 export const bodyBytesMax: number = 5 * mebibyte;
 export const idBytesMax = 512;
+/** Encoding or routing more operations at once would block the event loop for too long. */
+export const partOperationsCountMax = 4000;
 export const readIdsCountMax = 1000;
 /** Estimate for the numbers of a document or an operation. */
 export const overheadBytes = 64;

@@ -62,6 +62,11 @@ export function decodeEntry(encoded: Uint8Array): EncodedEntry {
   return { entry: { ...entry, start: required(entry.start, "start of an entry") }, bytes };
 }
 
+export function decodeHead(encoded: Uint8Array): Pick<LogEntry, "start" | "time_ms"> {
+  const { start, time_ms } = replication.LogEntryHead.deserialize(bufferOf(encoded));
+  return { start: required(start, "start of an entry"), time_ms };
+}
+
 export function endOf({ start, documents, outcomes }: LogEntry): LogPoint {
   return {
     position: start.position + 1,

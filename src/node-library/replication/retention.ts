@@ -3,9 +3,8 @@
  * of the group lacks it, a running recovery needs it, or its request can still be repeated.
  */
 import { assertDefined } from "../../base/assert.js";
-import type { LogPoint } from "./history.js";
 import { logAgeMsMin } from "./limits.js";
-import { decodeEntry, endOf, type LogEntry } from "./messages.js";
+import { decodeEntry, decodeHead, endOf, type LogEntry } from "./messages.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import type { ReplicaGroup } from "./replica-group.js";
 
@@ -28,20 +27,19 @@ export class Retention {
     if (position >= limit) return false;
     if (this.#oldest?.start.position !== position) {
       const [first] = await log.entriesAfter(position, 1);
-      const { start, time_ms } = decodeEntry(assertDefined(first, "a log has a first entry")).entry;
-      this.#oldest = { start, time_ms };
+      this.#oldest = decodeHead(assertDefined(first, "a log has a first entry"));
     }
     if (!this.#isExpired(this.#oldest)) return false;
     // Trimming needs space, and a failed write would close a copy that can still serve reads.
     if (await deps.isDiskFull()) return false;
-    let floor: LogPoint | undefined;
+    let last: Uint8Array | undefined;
     for (const bytes of await log.entriesAfter(position, deps.tuning.batchBytesTarget)) {
-      const { entry } = decodeEntry(bytes);
+      const entry = decodeHead(bytes);
       if (entry.start.position >= limit || !this.#isExpired(entry)) break;
-      floor = endOf(entry);
+      last = bytes;
     }
-    if (floor !== undefined) await log.change({ floor });
-    return floor !== undefined;
+    if (last !== undefined) await log.change({ floor: endOf(decodeEntry(last).entry) });
+    return last !== undefined;
   }
 
   #isExpired({ start, time_ms: timeMs }: Pick<LogEntry, "start" | "time_ms">): boolean {

@@ -14,6 +14,7 @@ import type {
 } from "../documents.js";
 import {
   attemptPauseMsMin,
+  partOperationsCountMax,
   readIdsCountMax,
   requestMsMax,
   unknownIndexWaitMs,
@@ -149,9 +150,11 @@ export class Router implements Documents {
   ): Promise<(Result | Failure)[]> {
     const route = await this.#routeOf(indexName);
     if ("reason" in route) return items.map(() => route);
-    const results = items.map(task.resultOf);
+    const results = new Array<Result | undefined>(items.length);
     const groups = new Map<number, { readonly at: number; readonly item: Item }[]>();
     for (const [at, item] of items.entries()) {
+      if (at > 0 && at % partOperationsCountMax === 0) await pause(this.#deps.clock, 0);
+      results[at] = task.resultOf(item);
       if (results[at] !== undefined) continue;
       const shard = shardOf(item.id, route.shardsCount);
       const group = groups.get(shard) ?? [];
@@ -189,6 +192,8 @@ export class Router implements Documents {
 function wireOperation({ action, id, source, expected, hasNewId }: Operation): WireOperation {
   const operation = { action, id, source: source === undefined ? noBytes : bufferOf(source) };
   if (expected === undefined)
-    return hasNewId === true ? { ...operation, has_new_id: true } : operation;
+    return hasNewId === true
+      ? { action, id, source: operation.source, has_new_id: true }
+      : operation;
   return { ...operation, if_sequence: expected.sequence, if_term: expected.term };
 }

@@ -9,6 +9,7 @@ import { isLargeWrite } from "../replication/large-write-turns.js";
 import {
   busyMsMax,
   largeWritePauseMs,
+  partOperationsCountMax,
   positionAgeMsMax,
   unblockWaitMs,
 } from "../replication/limits.js";
@@ -50,7 +51,8 @@ export class ShardWriter {
 
   #partOf(operations: readonly WireOperation[], from: number): WireOperation[] {
     let to = from;
-    for (let bytes = 0; to < operations.length && bytes < this.#bytesTarget; to += 1) {
+    const end = Math.min(operations.length, from + partOperationsCountMax);
+    for (let bytes = 0; to < end && bytes < this.#bytesTarget; to += 1) {
       bytes += requestBytes(operations.slice(to, to + 1));
     }
     return operations.slice(from, to);

@@ -1,7 +1,7 @@
 /** The plans that combine others. */
 import type { Filter, Matcher, Part, Plan } from "./plan.js";
 import { scratch, withScratch } from "./scratch.js";
-import { type Slots, Tally, without } from "./slots.js";
+import { type Slots, Tally, union, without } from "./slots.js";
 
 export interface BoolParts<Child> {
   /** A filter is a required child with the score 0. */
@@ -10,6 +10,9 @@ export interface BoolParts<Child> {
   readonly excluded: readonly Child[];
   readonly optionalCountMin: number;
 }
+
+/** For more lists, counting all slots is faster than merging. */
+const mergedListsCountMax = 4;
 
 export function boolPlan(plans: BoolParts<Plan>): Plan {
   const { optionalCountMin } = plans;
@@ -114,6 +117,12 @@ function unionOf(part: Part, filters: readonly Filter[], countMin: number): Filt
   return {
     estimate: sumOf(filters.map(({ estimate }) => estimate)),
     match(within) {
+      if (countMin === 1 && filters.length <= mergedListsCountMax) {
+        const lists = filters.map((filter) => matchOf(part, filter, within));
+        return lists
+          .sort((one, other) => one.length - other.length)
+          .reduce(union, within.subarray(0, 0));
+      }
       const tally = new Tally(part.slotsCount);
       for (const filter of filters) {
         withScratch(() => {

@@ -1,5 +1,5 @@
 /** Finds the documents that have certain keys in a column. */
-import type { Column } from "../blocks/value-column.js";
+import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
 import type { KeyRange } from "../fields/keys.js";
 import { everything, type Filter, type Part } from "./plan.js";
@@ -35,13 +35,21 @@ export function valuesFilter(
   return {
     estimate: (length * countOf(all)) / keys.count,
     match(within) {
-      const [slots, ordinals] = [column.slots(), column.ordinals()];
-      const wanted = scratch(Uint8Array, keys.count).fill(0);
-      for (const range of all) wanted.fill(1, ...range);
-      if (slots === undefined) return matchDense(ordinals, wanted, within);
-      return intersection(matchSparse(ordinals, wanted, slots), within);
+      const isOneKey = all.length === 1 && end - start === 1;
+      if (!isOneKey || within.length < part.slotsCount) return matchOrdinals(column, all, within);
+      // Searches often repeat a filter such as one for the level `error`.
+      const load = (): Slots => matchOrdinals(column, all, within).slice();
+      return column.bytes.get(`${column.head.values[0]} ${start}`, load, byteLengthOf);
     },
   };
+}
+
+function matchOrdinals(column: Column, all: readonly Ordinals[], within: Slots): Slots {
+  const [slots, ordinals] = [column.slots(), column.ordinals()];
+  const wanted = scratch(Uint8Array, column.head.keys.count).fill(0);
+  for (const range of all) wanted.fill(1, ...range);
+  if (slots === undefined) return matchDense(ordinals, wanted, within);
+  return intersection(matchSparse(ordinals, wanted, slots), within);
 }
 
 export function wordsFilter(

@@ -6,6 +6,7 @@ import { scratch } from "./scratch.js";
 /** Rising and without repetitions. A list can be shared, so only its creator may change it. */
 export type Slots = Uint16Array;
 
+const scannedCount = 24;
 let everySlot: Slots | undefined;
 
 export function allSlots(count: number): Slots {
@@ -16,8 +17,13 @@ export function allSlots(count: number): Slots {
 /** Returns the first position from `start` on whose slot is not lower. Near ones are found fast. */
 export function seek(slots: Slots, slot: number, start: number): number {
   let low = start;
+  // A short scan has fewer jumps that the processor predicts wrongly.
+  if (start + scannedCount < slots.length && (slots[start + scannedCount] ?? 0) >= slot) {
+    while ((slots[low] ?? 0) < slot) low++;
+    return low;
+  }
   let high = start;
-  for (let step = 1; high < slots.length && (slots[high] ?? 0) < slot; step *= 2) {
+  for (let step = scannedCount; high < slots.length && (slots[high] ?? 0) < slot; step *= 2) {
     low = high + 1;
     high += step;
   }
@@ -42,6 +48,22 @@ export function intersection(one: Slots, other: Slots): Slots {
     if (other[position] === slot) result[count++] = slot;
   }
   return result.subarray(0, count);
+}
+
+export function union(one: Slots, other: Slots): Slots {
+  if (one.length === 0 || other.length === 0) return one.length === 0 ? other : one;
+  const result = scratch(Uint16Array, one.length + other.length);
+  let count = 0;
+  let position = 0;
+  for (let at = 0; at < one.length; at++) {
+    const slot = one[at] ?? 0;
+    for (; position < other.length && (other[position] ?? 0) <= slot; position++) {
+      if (other[position] !== slot) result[count++] = other[position] ?? 0;
+    }
+    result[count++] = slot;
+  }
+  result.set(other.subarray(position), count);
+  return result.subarray(0, count + other.length - position);
 }
 
 /** `removed` must be a subset of `slots`. */

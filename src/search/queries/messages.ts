@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { parseJson, type ExactNumber } from "../../base/exact-number.js";
 import { textOf } from "../blocks/body.js";
+import { bufferOf } from "../blocks/bytes.js";
 import type { Kind } from "../fields/rule.js";
 import { hitsMax, resultBytesMax } from "../limits.js";
 import { invalidValue, type RequestError } from "../request-error.js";
@@ -17,6 +18,8 @@ export interface ShardRequest {
   /** The sum of the client's `from` and `size`. With 0, the shard only counts. */
   readonly size: number;
   readonly includesSources: boolean;
+  /** If true, the sources may follow the JSON of the result, which saves escaping them. */
+  readonly acceptsRawSources?: boolean;
   /** If given, the hits end before their sources exceed this size. */
   readonly hitsBytesMax?: number;
   /** If given, the shard can stop counting at this total. */
@@ -94,16 +97,42 @@ export function decodeRequest(bytes: Uint8Array): ShardRequest {
   return parseJson(textOf(bytes)) as ShardRequest;
 }
 
-export function encodeResult(result: ShardResult): Uint8Array {
-  const text = JSON.stringify(result);
+/** Separates the pieces of a result. JSON never contains it. */
+const separator = "\0";
+
+export function encodeResult(result: ShardResult, request?: ShardRequest): Uint8Array {
+  const isRaw = result.kind === "hits" && request?.acceptsRawSources === true;
+  const text = isRaw ? piecesOf(result).join(separator) : JSON.stringify(result);
   // Its own memory lets a thread send the result without a copy.
   const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
   bytes.write(text);
   return bytes;
 }
 
+/** The order is a separate piece, because its large numbers need the slow parser. */
+function piecesOf({ kind, total, hits, order }: Extract<ShardResult, { kind: "hits" }>): string[] {
+  const plain = hits.map(({ id, sequence, term, version, score, sort, ignored }) => {
+    return { id, sequence, term, version, score, sort, ignored };
+  });
+  const sources = hits.map(({ source }) => source).filter((source) => source !== undefined);
+  return [JSON.stringify({ kind, total, hits: plain }), JSON.stringify({ order }), ...sources];
+}
+
 export function decodeResult(bytes: Uint8Array): ShardResult {
-  return parseJson(textOf(bytes)) as ShardResult;
+  const buffer = bufferOf(bytes);
+  let start = 0;
+  // Each source gets its own string, so that a kept hit does not keep the others in memory.
+  const next = (): string => {
+    const [from, end] = [start, buffer.indexOf(0, start)];
+    start = (end < 0 ? buffer.length : end) + 1;
+    return buffer.toString("utf8", from, start - 1);
+  };
+  const result = parseJson(next()) as ShardResult;
+  if (start < buffer.length) Object.assign(result, parseJson(next()));
+  if (result.kind === "hits" && start < buffer.length) {
+    for (const hit of result.hits) (hit as { source?: string }).source = next();
+  }
+  return result;
 }
 
 export function tooLarge(): RequestError {

@@ -118,7 +118,7 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
     }
     // The item has a copy of its names, and an update has one of its source.
     request.hold(itemBytes + bytes.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
-    if (items.push(itemOf(action, source, index)) > bulkItemsMax) {
+    if (items.push(yield* itemOf(action, source, index)) > bulkItemsMax) {
       const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
       throw new RestError(413, "parse_exception", text);
     }
@@ -166,7 +166,11 @@ function actionOf(line: Buffer, number: number): Action | undefined {
   throw malformed("[_index] and [_id] must be strings");
 }
 
-function itemOf({ verb, options }: Action, source: Buffer | undefined, pathIndex: string): Item {
+function* itemOf(
+  { verb, options }: Action,
+  source: Buffer | undefined,
+  pathIndex: string,
+): Steps<Item> {
   const index = scalarTextOf(options["_index"]) ?? pathIndex;
   const givenId = scalarTextOf(options["_id"]);
   if (index === "") throw invalidRequest("index is missing");
@@ -190,7 +194,7 @@ function itemOf({ verb, options }: Action, source: Buffer | undefined, pathIndex
         `the update has ${source.length} bytes, and the maximum is ${bodyBytesMax}`,
       );
     }
-    const update = updateOf(source);
+    const update = yield* updateOf(source);
     return { ...item, ...update, ...conditionOf(update.action, options, countInBodyOf) };
   } catch (error) {
     return { ...item, error: itemError(error) };

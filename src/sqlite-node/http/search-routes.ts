@@ -19,16 +19,11 @@ import {
   switchOf,
 } from "../requests/options.js";
 import { withItems } from "./responses.js";
-import {
-  type Route,
-  type RouteDeps,
-  type RouteRequest,
-  type RouteResponse,
-  withRawMember,
-} from "./route.js";
+import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
 import { wholeSource } from "./source-filter.js";
 
+const hitsPerStepCount = 64;
 const reading = { methods: ["GET", "POST"], permission: "read_documents" } as const;
 
 export const searchRoutes: readonly Route[] = [
@@ -178,24 +173,21 @@ function totalOf(total: number, { trackedCount, isTotalNumber }: SearchOptions):
 
 function* hitTexts(hits: readonly FoundHit[], options: SearchOptions): Steps<string[]> {
   const texts: string[] = [];
-  for (const hit of hits) texts.push(yield* hitText(hit, options));
+  const { filter } = options;
+  for (const hit of hits) {
+    const { source = "{}" } = hit;
+    const selected = filter === wholeSource ? source : filter && (yield* filter(source));
+    if (texts.push(hitText(hit, selected, options)) % hitsPerStepCount === 0) yield;
+  }
   return texts;
 }
 
-function* hitText(hit: FoundHit, options: SearchOptions): Steps<string> {
-  const { filter, hasVersions, hasSequences, isSortedByScore } = options;
-  const fields = {
-    _index: hit.indexName,
-    _id: hit.id,
-    ...(hasVersions && { _version: hit.version }),
-    ...(hasSequences && { _seq_no: hit.sequence, _primary_term: hit.term }),
-    _score: hit.score,
-    _ignored: hit.ignored,
-    ...(!isSortedByScore && { sort: hit.sort }),
-  };
-  return withRawMember(
-    fields,
-    "_source",
-    filter === false ? undefined : yield* filter(hit.source ?? "{}"),
-  );
+function hitText(hit: FoundHit, source: string | false, options: SearchOptions): string {
+  let text = `{"_index":${JSON.stringify(hit.indexName)},"_id":${JSON.stringify(hit.id)}`;
+  if (options.hasVersions) text += `,"_version":${hit.version}`;
+  if (options.hasSequences) text += `,"_seq_no":${hit.sequence},"_primary_term":${hit.term}`;
+  text += `,"_score":${String(hit.score)}`;
+  if (hit.ignored !== undefined) text += `,"_ignored":${JSON.stringify(hit.ignored)}`;
+  if (!options.isSortedByScore) text += `,"sort":${JSON.stringify(hit.sort)}`;
+  return source === false ? `${text}}` : `${text},"_source":${source}}`;
 }

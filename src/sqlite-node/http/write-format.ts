@@ -2,11 +2,12 @@
 import { invalidRequest, RestError } from "../../rest/errors.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import type { Steps } from "../../base/steps.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";
 import { withoutDefaults } from "../../search/queries/syntax.js";
 import type { WriteOptions, Written } from "../requests/writes.js";
-import { type countOf, objectOf, requireKeys, wordOf } from "../requests/options.js";
+import { type countOf, objectSteps, requireKeys, wordOf } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";
 
 export const writeParameters: readonly string[] = [
@@ -62,10 +63,10 @@ export function requireShortId(id: string): void {
 const updateDefaults = { detect_noop: true, scripted_upsert: false, _source: false };
 
 /** Parses the body of an update. @throws RestError */
-export function updateOf(body: Buffer): Pick<Operation, "action" | "source"> {
+export function* updateOf(body: Buffer): Steps<Pick<Operation, "action" | "source">> {
   const errorOf = (reason: string): RestError =>
     new RestError(400, "x_content_parse_exception", reason);
-  const fields = withoutDefaults(objectOf(body, errorOf), updateDefaults);
+  const fields = withoutDefaults(yield* objectSteps(body, errorOf), updateDefaults);
   requireKeys(fields, ["doc", "doc_as_upsert"], errorOf);
   const { doc, doc_as_upsert: upsert = false } = fields;
   if (doc === undefined) throw invalidRequest("script or doc is missing");
@@ -74,6 +75,7 @@ export function updateOf(body: Buffer): Pick<Operation, "action" | "source"> {
   if (!isUpsert && upsert !== false && upsert !== "false") {
     throw errorOf("[doc_as_upsert] must be true or false");
   }
+  yield;
   return { action: isUpsert ? "upsert" : "update", source: Buffer.from(JSON.stringify(doc)) };
 }
 

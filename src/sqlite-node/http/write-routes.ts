@@ -2,6 +2,8 @@
 import { invalidRequest } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Operation } from "../../node-library/documents.js";
+import { largeTextLength } from "../limits.js";
+import { runSliced } from "../requests/sliced.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import { countOf, requiredBody, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
@@ -51,10 +53,11 @@ export const writeRoutes: readonly Route[] = [
     methods: ["POST"],
     paths: ["/:index/_update/:id"],
     parameters: [...parameters, "retry_on_conflict", "_source"],
-    respond: (request, deps) => {
+    respond: async (request, deps) => {
       wordOf("_source", request.query["_source"], ["false"]);
       request.hold(request.body.length);
-      return write(request, deps, updateOf(request.body));
+      const isLarge = request.body.length > largeTextLength;
+      return write(request, deps, await runSliced(updateOf(request.body), deps.clock, isLarge));
     },
   },
   {

@@ -10,7 +10,8 @@ import {
   jsonFaultSteps,
   tokensPerStepCount,
 } from "../../base/json-fault.js";
-import { parseStrictJson } from "../../base/strict-json.js";
+import type { Steps } from "../../base/steps.js";
+import { parseStrictJson, type StrictJson, strictJsonSteps } from "../../base/strict-json.js";
 import {
   bodyTokensMax,
   pathIndexLengthMax,
@@ -35,10 +36,27 @@ export function requiredBody({ body }: { readonly body: Buffer }): Buffer {
  * @param errorOf Creates the error for a body that is no object, or has invalid JSON in a member.
  */
 export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError): JsonObject {
+  return objectIn(parseStrictJson(textOf(body), sourceLevelsMax + 1), errorOf);
+}
+
+/** Like {@link objectOf}, for a body with a document. */
+export function* objectSteps(
+  body: Buffer,
+  errorOf: (reason: string) => RestError,
+): Steps<JsonObject> {
+  return objectIn(yield* strictJsonSteps(textOf(body), sourceLevelsMax + 1), errorOf);
+}
+
+function textOf(body: Buffer): string {
   if (!isUtf8(body)) throw new RestError(400, "json_parse_exception", "the body is not UTF-8");
   const text = body.toString();
-  if (text.trim() === "") return {};
-  const { value, fault } = parseStrictJson(text, sourceLevelsMax + 1);
+  return text.trim() === "" ? "{}" : text;
+}
+
+function objectIn(
+  { value, fault }: StrictJson,
+  errorOf?: (reason: string) => RestError,
+): JsonObject {
   if (fault !== undefined) {
     if (fault.isNested && errorOf !== undefined) throw errorOf(faultText(fault));
     const type = isEarlyEnd(fault) ? "json_e_o_f_exception" : "json_parse_exception";

@@ -72,7 +72,7 @@ export async function search(
   const shards = indices.flatMap(({ index, filters }) =>
     Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
   );
-  const common = encodeRequest({ ...request, nowMs: Date.now() });
+  const common = encodeRequest({ ...request, nowMs: Date.now(), acceptsRawSources: true });
   const startMs = deps.clock.monotonicMs();
   const endMs = startMs + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
   const best = new BestHits(request.size, hold);

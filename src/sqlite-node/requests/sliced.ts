@@ -4,7 +4,7 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 import type { Clock } from "../../base/clock.js";
 import type { Steps } from "../../base/steps.js";
 import { Mutex } from "../../node-library/async.js";
-import { sliceMs } from "../limits.js";
+import { itemsPerSliceCount, sliceMs } from "../limits.js";
 
 const largeWork = new Mutex();
 
@@ -37,5 +37,16 @@ async function runSlices<Result>(
       if (step.done === true) return step.value;
     } while (clock.monotonicMs() < endMs);
     await nextIteration();
+  }
+}
+
+/** For work that takes microseconds for each item. */
+export async function forEachSliced<Item>(
+  items: readonly Item[],
+  use: (item: Item, position: number) => void,
+): Promise<void> {
+  for (const [at, item] of items.entries()) {
+    if (at > 0 && at % itemsPerSliceCount === 0) await nextIteration();
+    use(item, at);
   }
 }

@@ -12,6 +12,7 @@ import { shardOf } from "../../node-library/routing/routing.js";
 import { createdIndicesCountMax } from "../limits.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
+import { forEachSliced } from "./sliced.js";
 
 export interface Write extends Operation {
   /** An index or an alias. */
@@ -56,7 +57,7 @@ export async function applyWrites(
   const targets = await targetsOf(deps.names, writes, create && ((name) => create(name, waitMs)));
   const results = new Array<Written | NotWritten>(writes.length);
   const groups = new Map<string, { index: IndexView; positions: number[]; writes: Write[] }>();
-  for (const [position, write] of writes.entries()) {
+  await forEachSliced(writes, (write, position) => {
     const index = write.error ?? assertDefined(targets.get(write.index), "each name has a target");
     if (index instanceof RestError) {
       const blocked = blockedIndexOf(index);
@@ -64,23 +65,26 @@ export async function applyWrites(
         blocked !== undefined
           ? { indexName: blocked, error: index }
           : { indexName: write.index, error: index, isUnrouted: write.error === undefined };
-      continue;
+      return;
     }
     const group = groups.get(index.name) ?? { index, positions: [], writes: [] };
     groups.set(index.name, group);
     group.positions.push(position);
     group.writes.push(write);
-  }
+  });
   const scope = new RequestScope();
   const runs = [...groups.values()].map(async (group) => {
     const outcomes = await deps.router.write(group.index.name, group.writes, waitMs, scope);
-    for (const [at, write] of group.writes.entries()) {
+    await forEachSliced(group.writes, (write, at) => {
       const outcome = assertDefined(outcomes[at], "each write has an outcome");
       results[group.positions[at] ?? 0] = resultOf(deps, group.index, write, outcome);
-    }
+    });
   });
   // A node that does not know a new index yet would omit it from a search for a pattern or alias.
-  const version = [...groups.values()].reduce((max, { index }) => Math.max(max, index.version), 0);
+  const version = [...groups.values()].reduce(
+    (max, { index }) => Math.max(max, index.declaredVersion),
+    0,
+  );
   await Promise.all([...runs, version > 0 && deps.barrier.announce(version)]);
   return results;
 }

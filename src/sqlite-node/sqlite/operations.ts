@@ -146,7 +146,10 @@ function search(
     const connection = connectionTo(path);
     const untilMs = Math.min(options.untilMs, monotonicMs() + (request.timeoutMs ?? Infinity));
     const rules = ParsedRules.ofText(rulesText);
-    return encodeResult(formatAt(path).search(connection, request, rules, { ...options, untilMs }));
+    return encodeResult(
+      formatAt(path).search(connection, request, rules, { ...options, untilMs }),
+      request,
+    );
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return encodeResult({ kind: "rejected", type: error.type, reason: error.message });
