@@ -28,6 +28,7 @@ export const slotsMax: number = 2 ** 16;
  * Only n-grams reach it, in a document that was accepted under other rules.
  */
 export const fieldWordsMax: number = 2 ** 21;
+export const cachedPageBytesMax: number = 2 ** 18;
 /** Per thread: memory that searches reuse for their lists of documents. */
 export const scratchBytes: number = 4 * 2 ** 20;
 

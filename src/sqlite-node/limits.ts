@@ -141,6 +141,8 @@ export const stopMsMax = 25_000;
 /** Per thread: decoded parts of segments, and the recent documents of all copies. */
 export const cachedPartsBytesMax: number = 40 * 2 ** 20;
 export const viewsBytesMax: number = 16 * 2 ** 20;
+/** Above this resident memory of the node, the threads keep few decoded parts. */
+export const cachingResidentBytesMax: number = 640 * 2 ** 20;
 /** The writes of a copy wait while this many blocks are not sealed. */
 export const recentBlocksCountMax = 14;
 /** A copy without writes also seals this part of a block. */

@@ -2,6 +2,7 @@
 import type { Buffer } from "node:buffer";
 import type { StoredDocument } from "../../node-library/engine.js";
 import { keyOfText, textOfKey } from "../fields/keys.js";
+import { cachedPageBytesMax } from "../limits.js";
 import { ByteReader, ByteWriter, startAt, toSums } from "./bytes.js";
 import { compressed, decompressed } from "./compression.js";
 
@@ -58,7 +59,9 @@ export class Page {
     this.#bodies = reader.buffer.subarray(bodiesStart);
   }
 
-  get memoryBytes(): number {
+  /** For a cache. A page with a large document would displace more useful parts. */
+  get cachedBytes(): number {
+    if (this.bytes > cachedPageBytesMax) return Infinity;
     return this.bytes + this.encoded.buffer.byteLength + 64 * this.numbers.length;
   }
 

@@ -26,7 +26,7 @@ export class PartCache {
 
   add(entry: Entry): void {
     if (this.#bytes + entry.bytes > this.#bytesMax)
-      this.#shrinkTo(0.95 * this.#bytesMax - entry.bytes);
+      this.shrinkTo(0.95 * this.#bytesMax - entry.bytes);
     this.#entries.add(entry);
     this.#bytes += entry.bytes;
     entry.owner.set(entry.key, entry);
@@ -38,7 +38,7 @@ export class PartCache {
     entry.owner.delete(entry.key);
   }
 
-  #shrinkTo(bytes: number): void {
+  shrinkTo(bytes: number): void {
     for (const entry of this.#entries) {
       if (this.#bytes <= bytes) return;
       if (entry.isUsed) {
@@ -59,6 +59,7 @@ export class CachedParts {
     this.cache = cache;
   }
 
+  /** A part with an infinite size is not kept. */
   get<Part>(key: PartKey, load: () => Part, bytesOf: (part: Part) => number): Part {
     const known = this.#entries.get(key);
     if (known !== undefined) {
@@ -67,7 +68,8 @@ export class CachedParts {
     }
     const value = load();
     const bytes = entryBytes + bytesOf(value);
-    this.cache.add({ owner: this.#entries, key, value, bytes, isUsed: false });
+    if (bytes !== Infinity)
+      this.cache.add({ owner: this.#entries, key, value, bytes, isUsed: false });
     return value;
   }
 

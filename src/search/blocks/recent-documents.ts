@@ -68,7 +68,7 @@ export class RecentDocuments {
     const page = this.#pages.get(
       key,
       () => this.page(key),
-      ({ memoryBytes }) => memoryBytes,
+      ({ cachedBytes }) => cachedBytes,
     );
     return page.documentAt(number - (page.numbers[0] ?? 0));
   }

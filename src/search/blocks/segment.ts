@@ -65,7 +65,7 @@ export class Segment {
     const page = this.bytes.decoded(
       spanOf(table, at),
       ({ buffer }) => new Page(buffer),
-      ({ memoryBytes }) => memoryBytes,
+      ({ cachedBytes }) => cachedBytes,
     );
     return page.documentAt(slot - startAt(table.slotEnds, at));
   }

@@ -41,15 +41,15 @@ export class Connection {
   /** True after a large parameter, for which FTS5 can have enlarged its hash table. */
   #hasGrown = false;
 
-  /** @param probe A statement that fails if the configuration of a virtual table is damaged. */
-  constructor(path: string, probe?: string) {
+  /** @param setup A statement that the format of the file needs first. */
+  constructor(path: string, setup?: string) {
     if (!existsSync(path)) throw new DamagedStoreError("the database file is missing");
     // A connection waits for a lock only while another one opens or closes the file.
     this.database = new DatabaseSync(path, { timeout: 60_000 });
     try {
       this.database.exec(settings);
       this.#verify();
-      if (probe !== undefined) this.row(probe);
+      if (setup !== undefined) this.row(setup);
     } catch (error) {
       this.database.close();
       // These statements are valid, so a general error means that the definitions have changed.

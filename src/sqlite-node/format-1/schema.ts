@@ -4,8 +4,8 @@
  */
 import { stateChecksum } from "./rows.js";
 
-/** Makes FTS5 read its configuration. */
-export const probe = "SELECT rowid FROM words WHERE words MATCH '0' AND rowid = 0";
+/** Makes FTS5 read its configuration, which fails if that is damaged. */
+export const setup = "SELECT rowid FROM words WHERE words MATCH '0' AND rowid = 0";
 
 const emptyState = { progress: "", documentsCount: 0, batchesCount: 0, unindexedCount: 0 };
 

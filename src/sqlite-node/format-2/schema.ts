@@ -8,6 +8,9 @@ import { emptyRoot, type Root } from "../../search/blocks/layout.js";
 /** Part of the disk format. Two overflow pages and a quarter of a leaf page hold such a row. */
 export const chunkBytes = 9170;
 
+/** Threads keep decoded parts, so SQLite needs a cache of only 512 KiB for its inner pages. */
+export const setup = "PRAGMA cache_size = -512";
+
 export type Table = "state" | "recent" | "chunks";
 
 export interface State {

@@ -52,6 +52,11 @@ export function forgetView(connection: Connection): void {
   known?.view.close();
 }
 
+/** Frees most of the cached parts. */
+export function shrinkCache(): void {
+  cache.shrinkTo(cachedPartsBytesMax / 8);
+}
+
 function take(connection: Connection): Kept | undefined {
   const known = views.get(connection);
   views.delete(connection);

@@ -89,7 +89,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
       const inBackground = (proposal: Proposal): Promise<Prepared> | undefined =>
         proposal.source.length + (proposal.mergeInto?.length ?? 0) < backgroundSourceBytesMin
           ? undefined
-          : prepareIn(threads.checker, proposal, rules);
+          : prepareIn(threads.writer, proposal, rules);
       return Object.assign(preparerFor(rules), { inBackground });
     },
     async stop() {

@@ -20,7 +20,7 @@ import { findRequests, readLog } from "../format-2/log.js";
 import { read, scan, search } from "../format-2/reading.js";
 import { type Backlog, backlogOf } from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
-import { schema, type State } from "../format-2/schema.js";
+import { schema, setup, type State } from "../format-2/schema.js";
 import { viewOf } from "../format-2/views.js";
 import { applyBatch } from "../format-2/writing.js";
 import type { ParsedRules } from "./parsed-rules.js";
@@ -45,7 +45,8 @@ export interface SearchOptions {
 
 export interface Format {
   readonly schema: string;
-  readonly probe?: string;
+  /** A statement that each connection runs first. */
+  readonly setup: string;
   summaryOf(connection: Connection): Summary;
   apply(connection: Connection, batch: StoreBatch, sizes: BlockSizes): Summary;
   read(
@@ -88,6 +89,7 @@ const format1: Format = {
 
 const format2: Format = {
   schema,
+  setup,
   read,
   scan,
   readLog,

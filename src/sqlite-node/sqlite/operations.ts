@@ -85,7 +85,7 @@ function connectionTo(path: string): Connection {
 
 function connect(path: string): Connection {
   const format = formatAt(path);
-  const connection = new Connection(path, format.probe);
+  const connection = new Connection(path, format.setup);
   try {
     // In this order, a concurrent batch cannot make the database look too old.
     const lostCount = notedBatchesCount(path) - format.summaryOf(connection).batchesCount;

@@ -2,6 +2,8 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "../database/failures.js";
+import { shrinkCache } from "../format-2/views.js";
+import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
 import { limitGarbage } from "./garbage.js";
 import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
@@ -30,7 +32,17 @@ function serve(call: SentCall): void {
   parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths }, moved);
 }
 
+let checkedAtMs = 0;
+
+/** Large requests need the memory more than the caches do. */
+function limitCache(): void {
+  if (performance.now() - checkedAtMs < garbageCheckMs) return;
+  checkedAtMs = performance.now();
+  if (process.memoryUsage.rss() > cachingResidentBytesMax) shrinkCache();
+}
+
 parentPort?.on("message", (call: SentCall) => {
   serve(call);
+  limitCache();
   limitGarbage();
 });
