@@ -41,7 +41,7 @@ export class Mappings {
     });
   }
 
-  /** Returns the mapping that is current in this node's cluster state, or a newer one. */
+  /** Returns a mapping with at least the declared fields in this node's cluster state. */
   async of({ name, uuid }: IndexIdentity): Promise<IndexRules> {
     const { view, barrier } = this.#node;
     if (view.indices.get(name)?.uuid !== uuid) await barrier.onThisNode();
@@ -50,9 +50,7 @@ export class Mappings {
     const entry = this.#entryOf(index);
     const { usable } = entry;
     if (usable?.version === index.version) return usable.rules;
-    if (usable === undefined || usable.version < index.declaredVersion) return entry.mapping;
-    // An older mapping lacks only guessed fields, for which a shard has its own guess.
-    return (await entry.briefly) ?? usable.rules;
+    return (await entry.briefly) ?? (await this.#older(entry, index)) ?? entry.mapping;
   }
 
   /** Runs until the node stops. */
@@ -68,6 +66,18 @@ export class Mappings {
       }
       await pause(nodeClock, mappingsIntervalMs, stopping);
     }
+  }
+
+  /** Returns a mapping that lacks only guessed fields, for which a shard has its own guess. */
+  async #older(entry: Entry, index: IndexView): Promise<IndexRules | undefined> {
+    const { usable } = entry;
+    if (usable !== undefined && usable.version >= index.declaredVersion) return usable.rules;
+    const stored = await this.#node.copies.storedIndex(index.uuid, index.declaredVersion);
+    if (!stored?.mapping_json) return undefined;
+    const rules = this.#share(stored.mapping_json, index);
+    // The current mapping can have arrived meanwhile.
+    if (entry.usable === usable) entry.usable = { version: stored.version, rules };
+    return rules;
   }
 
   #entryOf(index: IndexView): Entry {
