@@ -151,6 +151,8 @@ export const quietBlocksCountMin: number = 1 / 32;
 export const rebuildTurnMsMax = 5000;
 /** A document of this size is checked in another thread. */
 export const backgroundSourceBytesMin: number = 2 ** 16;
+/** Disk space that a rebuild of segments leaves free. */
+export const rebuildReserveBytes: number = 2 ** 20;
 /** Bounds of the disk space that a conversion leaves free. */
 export const conversionReserveBytesMin: number = 4 * 2 ** 20;
 export const conversionReserveBytesMax: number = 256 * 2 ** 20;

@@ -178,6 +178,33 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       }
     });
 
+    it("returns each unchanged document and marker from scanStored, if it has that method", async () => {
+      const { store, documentOf } = await setUp();
+      if (store.scanStored === undefined) return;
+      const random = createRandom(1);
+      const model = new Model();
+      const apply = (batch: StoreBatch): Promise<void> => {
+        model.apply(batch);
+        return store.apply(batch);
+      };
+      const steady = ids.map((id, at) => (at % 3 ? documentOf : markerOf)(`${id}!`, 100 + at));
+      for (const document of steady) {
+        await apply(batchOf({ documents: [document] }));
+        await apply(randomBatch(random, model, documentOf));
+      }
+      const pages: (readonly StoredDocument[])[] = [];
+      for (let cursor: string | undefined = ""; cursor !== undefined;) {
+        const page = await store.scanStored(cursor, 30);
+        const current = page.documents.map(({ id }) => model.documents.get(id));
+        expect(plain(page.documents)).toEqual(plain(current));
+        if (pages.push(page.documents) === 2) await store.convert?.();
+        await apply(randomBatch(random, model, documentOf));
+        cursor = page.cursor;
+      }
+      expect(pages.length).toBeGreaterThan(2);
+      expect(plain(pages.flat())).toEqual(expect.arrayContaining(plain(steady)));
+    });
+
     it("stops read, scan and readLog once the result reaches the byte limit", async () => {
       const { store, documentOf } = await setUp();
       const positions = [0, 1, 2, 3, 4];

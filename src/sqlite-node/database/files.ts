@@ -53,14 +53,19 @@ export function createIfMissing(path: string, schema: string): void {
     if (name.startsWith(draftName)) rmSync(join(folder, name));
   const draft = join(folder, draftName);
   writeEmptyDatabase(draft, schema);
+  prepareMove(draft);
   moveDurably(draft, path);
 }
 
 /** The database must be closed. */
+export function prepareMove(path: string): void {
+  if (sizesOf(path).walBytes > 0) throw new Error(`${path} still has a write-ahead log`);
+  sync(path);
+}
+
+/** Must follow {@link prepareMove}. It can be repeated after a failure. */
 export function moveDurably(from: string, to: string): void {
-  if (sizesOf(from).walBytes > 0) throw new Error(`${from} still has a write-ahead log`);
-  sync(from);
-  renameSync(from, to);
+  if (!existsSync(to)) renameSync(from, to);
   sync(dirname(to));
 }
 

@@ -22,6 +22,7 @@ import {
   formatOf,
   freeBytesAt,
   moveDurably,
+  prepareMove,
   sizesOf,
 } from "../database/files.js";
 import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "../database/notes.js";
@@ -30,6 +31,7 @@ import { newFields } from "../format-2/reading.js";
 import { type Backlog, build, type Built, type Goal } from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
+import { rebuildReserveBytes } from "../limits.js";
 import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
 import { type PackedDocuments, unpacked } from "./packed-documents.js";
@@ -68,6 +70,7 @@ export interface Operations {
   // Only for format 1.
   indexAll(path: string): void;
   freeBytes(path: string): number;
+  prepareMove(path: string, from: string): void;
   move(path: string, from: string, to: string): void;
 
   // Only for format 2.
@@ -134,6 +137,14 @@ function scanStored(path: string, cursor: string, bytesTarget: number): StoredPa
   return { documents, cursor: undefined };
 }
 
+/** A rebuild that filled the disk would fail the writes of all copies. */
+function requireSpaceFor(path: string, { segments }: Rebuilt): void {
+  // Both the write-ahead log and the database get the new bytes.
+  const neededBytes = 2 * segments.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  if (freeBytesAt(path) >= neededBytes + rebuildReserveBytes) return;
+  throw new Error("the disk lacks space for new segments; free some space");
+}
+
 function search(
   path: string,
   query: Uint8Array,
@@ -194,6 +205,9 @@ export const operations: Operations = {
     indexAll(connectionTo(path));
   },
   freeBytes: freeBytesAt,
+  prepareMove(_, from) {
+    prepareMove(from);
+  },
   move(_, from, to) {
     moveDurably(from, to);
   },
@@ -202,6 +216,7 @@ export const operations: Operations = {
   build: (path, goal, text, sizes) =>
     build(connectionTo(path), goal, ParsedRules.ofText(text).mapping, sizes),
   applyRebuilt(path, rebuilt, sizes) {
+    requireSpaceFor(path, rebuilt);
     const connection = connectionTo(path);
     return noted(path, withBacklog(connection, applyRebuilt(connection, rebuilt), sizes));
   },

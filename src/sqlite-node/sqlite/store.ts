@@ -3,7 +3,6 @@
  * folder has a database of format 2, that one has all batches, and the old one gets no further batch.
  */
 import { join } from "node:path";
-import { errorText } from "../../base/errors.js";
 import { ended, Mutex } from "../../node-library/async.js";
 import { DamagedStoreError } from "../../node-library/engine.js";
 import type {
@@ -21,6 +20,8 @@ import { CopyDatabase, type DatabaseDeps } from "./copy-database.js";
 
 /** The new files usually have a quarter of the size of the old ones. */
 const convertedShare = 1 / 2;
+const draftName = join(conversionName, databaseNameOf(2));
+const idCursorStart = "after ";
 
 export class SqliteStore implements ShardStore {
   conversion: Conversion | undefined;
@@ -29,8 +30,9 @@ export class SqliteStore implements ShardStore {
   readonly #turns = new Mutex();
   #database: CopyDatabase;
   #converting: Promise<void> | undefined;
-  /** Set if it is unknown which database the next start will find. */
-  #failure: Error | undefined;
+  /** True while the next start could find either database. Neither may get a batch meanwhile. */
+  #isReplacing = false;
+  #oldFilesRemoved: Promise<void> | undefined;
 
   /** @param format For a new store. */
   static async open(folder: string, format: number, deps: DatabaseDeps): Promise<SqliteStore> {
@@ -58,7 +60,7 @@ export class SqliteStore implements ShardStore {
 
   apply(batch: StoreBatch): Promise<void> {
     return this.#turns.run(async () => {
-      if (this.#failure !== undefined) throw this.#failure;
+      if (this.#isReplacing) await this.#finishReplacing();
       await this.#database.apply(batch).catch((error: unknown) => {
         this.conversion?.cancel(error);
         throw error;
@@ -78,8 +80,12 @@ export class SqliteStore implements ShardStore {
     return this.#database.inWriter("scan", afterId, bytesTarget);
   }
 
-  scanStored(cursor: string, bytesTarget: number): Promise<StoredPage> {
-    return this.#database.inWriter("scanStored", cursor, bytesTarget);
+  async scanStored(cursor: string, bytesTarget: number): Promise<StoredPage> {
+    if (this.format > 1) return this.#database.inWriter("scanStored", cursor, bytesTarget);
+    // In format 1, only a scan by ID detects the rows that a damaged page hides.
+    const documents = await this.scan(cursor.slice(idCursorStart.length), bytesTarget);
+    const last = documents.at(-1);
+    return { documents, cursor: last && idCursorStart + last.id };
   }
 
   readLog(afterPosition: number, bytesTarget: number): Promise<readonly LogRecord[]> {
@@ -115,16 +121,18 @@ export class SqliteStore implements ShardStore {
   }
 
   async convert(): Promise<void> {
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#isReplacing) await this.#turns.run(() => this.#finishReplacing());
     if (this.format === 1)
       this.#converting ??= this.#convert().finally(() => (this.#converting = undefined));
     await this.#converting;
+    await this.#oldFilesRemoved;
   }
 
   async close(): Promise<void> {
     // The next step of a conversion then fails.
     await this.#turns.run(() => this.#database.close());
     if (this.#converting !== undefined) await ended(this.#converting);
+    await this.#oldFilesRemoved;
   }
 
   async #convert(): Promise<void> {
@@ -133,7 +141,7 @@ export class SqliteStore implements ShardStore {
     await old.inWriter("findFormat");
     try {
       await requireSpace(old, convertedShare);
-      const path = join(this.#folder, conversionName, databaseNameOf(2));
+      const path = join(this.#folder, draftName);
       const opened = (draft = await CopyDatabase.open(path, {
         ...this.#deps,
         onDamage: undefined,
@@ -146,24 +154,32 @@ export class SqliteStore implements ShardStore {
     } finally {
       this.conversion = undefined;
       await draft?.close();
-      if (old !== this.#database) await old.close();
-      // If this fails, the next start removes the unused files.
-      if (this.#failure === undefined) await ended(findFormat(this.#folder, this.#deps));
+      if (old === this.#database && !this.#isReplacing) await this.#removeUnusedFiles();
     }
   }
 
   async #replaceWith(draft: CopyDatabase): Promise<void> {
-    const path = join(this.#folder, databaseNameOf(2));
     this.conversion = undefined;
     await draft.inWriter("resetWal");
     await draft.close();
-    try {
-      await this.#database.inWriter("move", draft.path, path);
-      this.#database = await CopyDatabase.open(path, this.#deps);
-    } catch (error) {
-      this.#failure = new Error(`the last step of a conversion has failed: ${errorText(error)}`);
-      throw this.#failure;
-    }
+    await this.#database.inWriter("prepareMove", draft.path);
+    this.#isReplacing = true;
+    await this.#finishReplacing();
+  }
+
+  /** Must run in a turn. It can be repeated after a failure, such as a full disk. */
+  async #finishReplacing(): Promise<void> {
+    if (!this.#isReplacing) return;
+    const [old, path] = [this.#database, join(this.#folder, databaseNameOf(2))];
+    await old.inWriter("move", join(this.#folder, draftName), path);
+    this.#database = await CopyDatabase.open(path, this.#deps);
+    this.#isReplacing = false;
+    this.#oldFilesRemoved = old.close().then(() => this.#removeUnusedFiles());
+  }
+
+  /** If this fails, the next start removes them. */
+  #removeUnusedFiles(): Promise<void> {
+    return ended(findFormat(this.#folder, this.#deps));
   }
 }
 
@@ -171,7 +187,7 @@ export class SqliteStore implements ShardStore {
 export function pathsIn(folder: string): string[] {
   return [1, 2]
     .map(databaseNameOf)
-    .concat(join(conversionName, databaseNameOf(2)))
+    .concat(draftName)
     .map((name) => join(folder, name));
 }
 

@@ -15,10 +15,15 @@ export function recordingUrl(part: Part): URL {
   return new URL(`./responses-${part}.txt`, import.meta.url);
 }
 
-export async function transcriptOf(urls: readonly string[], part: Part): Promise<Exchange[]> {
+export async function transcriptOf(
+  urls: readonly string[],
+  part: Part,
+  afterCreation?: () => Promise<void>,
+): Promise<Exchange[]> {
   const client = new SequenceClient(urls);
   try {
     await createIndices(client);
+    await afterCreation?.();
     await (part === "listed" ? runListed(client) : runSequence(client, part, stepsCount));
     await deleteIndices(client);
     return client.exchanges;

@@ -1,6 +1,9 @@
 /** Helpers that find shard copies, write documents and read metrics in a {@link NodeCluster}. */
 import { readFileSync } from "node:fs";
 
+import { runAdmin } from "../admin-program.js";
+import { MasterClient } from "../master-client.js";
+import type { ProcessCluster } from "../process-cluster.js";
 import { eventually } from "../processes.js";
 import { jsonLines, type NodeCluster, send, type StartedNode } from "./node-cluster.js";
 
@@ -37,6 +40,31 @@ export async function untilGreen(
     throw new Error(JSON.stringify(rows));
   };
   await eventually(`all copies of ${index} are started`, checkStarted, timeoutMs);
+}
+
+export async function finishUpgrade(masters: ProcessCluster): Promise<void> {
+  const { code, stderr } = await runAdmin(
+    "--endpoint",
+    masters.grpcAddress(0),
+    "upgrade",
+    "finish",
+  );
+  if (code !== 0) throw new Error(`the upgrade was not finished: ${stderr}`);
+}
+
+export async function untilFormat2(masters: ProcessCluster): Promise<void> {
+  const client = new MasterClient(masters.grpcAddress(0));
+  const check = async (): Promise<true> => {
+    const { indices } = await client.state("CONSISTENCY_LINEARIZABLE", 3000);
+    const names = indices.filter((one) => one.disk_format !== 2).map((one) => one.index_name);
+    if (names.length === 0) return true;
+    throw new Error(`these indices have format 1: ${names.join()}`);
+  };
+  try {
+    await eventually("all indices have format 2", check, 90_000);
+  } finally {
+    client.close();
+  }
 }
 
 /** Sends one bulk request. An undefined source deletes the document. Throws if an item fails. */

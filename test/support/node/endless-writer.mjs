@@ -1,14 +1,22 @@
 /**
- * A program that writes to a SQLite store until a test kills it. Its argument is the folder of the
- * store. Each round replaces all 50 documents, and then prints the number of the round.
+ * A program that writes to a SQLite store until a test kills it. Its arguments are the folder and
+ * the format. Each round replaces all 50 documents, and then prints the number of the round. In
+ * format 2, rebuilds run all the time.
  * The store saves that number as its `progress`, so a restarted program continues from there.
  */
 import { emptyRules } from "../../../src/search/fields/index-rules.js";
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
+import { tinyBlocks } from "./tiny-blocks.js";
 
-const engine = createSqliteEngine({ rulesOf: () => Promise.resolve(emptyRules) });
-const prepare = await engine.preparerOf({ name: "books", uuid: "books" });
-const store = await engine.open(process.argv[2]);
+const format = Number(process.argv[3]);
+const rules = { ...emptyRules, format, createdFormat: format };
+const index = () => ({ name: "books", uuid: "books" });
+const engine = createSqliteEngine({
+  rulesOf: () => Promise.resolve(rules),
+  blockSizes: tinyBlocks,
+});
+const prepare = await engine.preparerOf(index());
+const store = await engine.open(process.argv[2], undefined, { format, index });
 for (let round = Number(await store.progress()) + 1; ; round++) {
   const source = Buffer.from(JSON.stringify({ text: `round${round} ${"word ".repeat(100)}` }));
   // `prepare` converts JSON into the stored format. All documents share this body.

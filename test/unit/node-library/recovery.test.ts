@@ -49,6 +49,47 @@ it("a throttled full copy of a shard resumes after power failures", async () => 
   expect(await shard.contentOn(replica)).toHaveLength(1000);
 });
 
+it.each(["nothing", "a restart", "a new primary", "a restart of all nodes", "old documents"])(
+  "a copy of an engine with a stored order gets all changes during its snapshot, despite %s",
+  async (event) => {
+    const tuning = { logBytesMax: 0, batchBytesTarget: 1000, recoveryBytesPerSecMax: 2000 };
+    const format2 = {
+      fieldOf: () => ["x", "long"],
+      conversionMs: 1,
+      onUnmarked: expect.unreachable,
+    };
+    const shard = await ScriptedShard.open(3, tuning, { format2 });
+    const { replica, primary, cluster } = shard;
+    const remove = (start: number): Promise<unknown> =>
+      shard.write(
+        Array.from({ length: 20 }, (_, at) => ({ action: "delete", id: `d${start + at}` })),
+      );
+    if (event === "old documents") await shard.fill(0, 20);
+    replica.crash("power");
+    await shard.fill(0, 300);
+    await remove(0);
+    await cluster.clock.advance(trimmedAfterMs);
+    shard.start(replica);
+    await shard.until(() => shard.fetched.documentsCount > 100);
+    expect(replica.copies[0]?.log.progress.storedCursor === undefined).toBe(
+      event === "old documents",
+    );
+    await remove(20);
+    await shard.fill(280, 320);
+    const crashed =
+      { "a restart": [replica], "a new primary": [primary], "a restart of all nodes": shard.nodes }[
+        event
+      ] ?? [];
+    for (const node of crashed) node.crash("power");
+    if (event === "a new primary") await shard.fill(100, 110);
+    for (const node of crashed) shard.start(node);
+    await remove(40);
+    await shard.untilAllStarted();
+    expect(replica.copies[0]?.log.sizes.documentsCount).toBe(260);
+    expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
+  },
+);
+
 it("a half-recovered replica accepts writes after a forced promotion to primary", async () => {
   const { shard, replica } = await startSnapshot();
   const { primary, cluster } = shard;
