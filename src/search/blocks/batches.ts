@@ -3,7 +3,7 @@ import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";
 import { keyAfter, keyOfNumber } from "../fields/keys.js";
 import type { BlockSizes } from "../limits.js";
 import type { BlockWriter, Root } from "./layout.js";
-import { placesOf } from "./lookups.js";
+import { type Place, placesOf } from "./lookups.js";
 import { bytesOf, type NumberedDocument } from "./page.js";
 import { encodeRecentRow } from "./recent-row.js";
 import type { ShardView } from "./shard-view.js";
@@ -23,9 +23,7 @@ export function writeDocuments(
   );
   for (const place of placesOf(view, [...removedIds, ...newest.keys()])) {
     if (place === undefined) continue;
-    const isSealed = typeof place !== "number";
-    const number = isSealed ? place.part.segment.numberAt(place.slot) : place;
-    const isMarker = isSealed ? place.part.isMarker(place.slot) : view.recent.markers.has(place);
+    const { number, isMarker } = factsAt(view, place);
     if (!isMarker && !removed.has(number)) documentsCount--;
     removed.add(number);
   }
@@ -45,6 +43,12 @@ export function writeDocuments(
     documentsCount,
     nextNumber: view.root.nextNumber + newest.size,
   };
+}
+
+function factsAt(view: ShardView, place: Place): { number: number; isMarker: boolean } {
+  if (typeof place === "number") return { number: place, isMarker: view.recent.markers.has(place) };
+  const { part, slot } = place;
+  return { number: part.segment.numberAt(slot), isMarker: part.isMarker(slot) };
 }
 
 /** Fills the pages evenly, so that a segment can take all of them without compressing them again. */

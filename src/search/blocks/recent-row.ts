@@ -1,6 +1,6 @@
 /**
- * A part of a batch that is not sealed yet: a summary and a page. Each thread reads the summaries of
- * all rows, so they are not compressed.
+ * A part of a batch that is not sealed yet: a summary and a page. Each thread reads the summaries
+ * of all rows, so they are not compressed.
  */
 import type { Buffer } from "node:buffer";
 import { type Key, keyOfText } from "../fields/keys.js";

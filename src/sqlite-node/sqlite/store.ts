@@ -1,6 +1,6 @@
 /**
  * One shard copy. It has one database, which a conversion replaces. Invariant: as soon as the
- * folder has a database of format 2, that one has all batches, and the old one gets no further batch.
+ * folder has a database of format 2, that one has all batches, and the old one gets no more.
  */
 import { join } from "node:path";
 import { ended, Mutex } from "../../node-library/async.js";
