@@ -64,7 +64,11 @@ export function withoutReplacedGuesses(existing: JsonObject, added: JsonObject):
       isGroup(old) &&
       typeOf(old) === typeOf(field) &&
       fixedObjectKeys.every((key) => old[key] === field[key]);
-    return yield* keepsChildren ? withoutReplacedGuesses(old, field) : declaredPart(old);
+    if (!keepsChildren) return yield* declaredPart(old);
+    return withMark(
+      yield* withoutReplacedGuesses(old, field),
+      becomesStrict(old, field) ? undefined : markOf(old),
+    );
   });
 }
 
@@ -86,11 +90,17 @@ function withKeptMarks(existing: JsonObject, added: JsonObject): Steps<JsonObjec
     const old = ownValue(propertiesOf(existing), name);
     if (old === undefined || typeOf(old) !== typeOf(field)) return field;
     const mark = markOf(old) === "true" ? (markOf(field) ?? "true") : markOf(old);
-    const marked = withMark(yield* withKeptMarks(old, field), mark);
+    const kept = yield* withKeptMarks(old, field);
+    const marked = withMark(kept, becomesStrict(old, field) ? undefined : mark);
     if (mark === undefined || old["fields"] === undefined) return marked;
     const fields = { ...propertiesOf(multiFieldsOf(old)), ...propertiesOf(multiFieldsOf(field)) };
     return { ...marked, fields };
   });
+}
+
+/** Such a request declares the object, because a guessed one would reject no field. */
+function becomesStrict(old: JsonObject, { dynamic }: JsonObject): boolean {
+  return typeof dynamic === "string" && dynamic.startsWith("strict") && dynamic !== old["dynamic"];
 }
 
 /** Replaces each direct child of a group, and drops those for which `change` returns undefined. */

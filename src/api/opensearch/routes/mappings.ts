@@ -129,7 +129,9 @@ function* requireMergeable({ mappings, settings }: IndexRecord, given: MappingTr
   requireSameSource(existing, added);
   const result = yield* mergeSteps(existing, added);
   if ("problem" in result) throw new MasterError("invalid_argument", result.problem);
-  const problem = yield* aliasProblem(added, result.merged);
+  // A replaced guess can be the target of an older alias.
+  const checksAll = hasGuesses && (yield* aliasProblem(stored, stored)) === undefined;
+  const problem = yield* aliasProblem(checksAll ? result.merged : added, result.merged);
   if (problem !== undefined) throw mapperParsingError(problem);
   yield* withRestErrors(requireDefined(added, settings.custom));
   const declared = hasGuesses ? yield* withoutGuesses(result.merged) : result.merged;

@@ -262,6 +262,29 @@ describe("a client", () => {
     expect(stored()).toMatchObject({ a: { properties: { b: guessed, c: long } } });
   });
 
+  it("declares a guessed object by making it strict", async () => {
+    const strict = { type: "object", dynamic: "strict" };
+    await guess({ "a.b": long, "m!": { type: "object" }, template: strict });
+    expect(await put({ a: strict, m: strict, template: strict })).toBe(200);
+    expect(stored()).toEqual({
+      a: { ...strict, properties: { b: { ...long, ...guessed } } },
+      m: strict,
+      template: { ...strict, ...guessed },
+    });
+  });
+
+  it.each([
+    ["a.b", { a: keyword }],
+    ["a.b", { "a.b.c": long }],
+    ["a.b", { a: { enabled: false } }],
+    ["t.keyword", { t: keyword }],
+  ])("cannot remove the target %s of an alias with %j", async (path, change) => {
+    await guess({ "a.b": long, t: text, other: long });
+    expect(await put({ link: { type: "alias", path } })).toBe(200);
+    expect(await put(change)).toBe(400);
+    expect(await put({ ...change, link: { type: "alias", path: "other" } })).toBe(200);
+  });
+
   it("can declare fields up to the limit, even if guesses have reached it", async () => {
     await http.sendJson("PUT /logs/_settings", { "index.mapping.total_fields.limit": 2 });
     await guess({ a: text });
