@@ -22,6 +22,8 @@ export class FieldQueue {
   readonly #flush = new Mutex().shared(() => this.#sendQueued());
   /** By name. */
   readonly #queued = new Map<string, NewField>();
+  /** By name. A scan may read only samples of the values, and then misses that a field is mixed. */
+  readonly #postponed = new Map<string, NewField>();
   #running: { readonly keys: ReadonlySet<string>; readonly end: Promise<void> } | undefined;
   /** The fields below describe this version of the index. */
   #version = 0;
@@ -61,8 +63,21 @@ export class FieldQueue {
     const running = this.#running;
     const unsent = fields.filter((field) => running?.keys.has(keyOf(field)) !== true);
     if (running !== undefined && unsent.length === 0) return running.end;
-    for (const field of unsent) if (!collectField(this.#queued, field)) this.generation += 1;
+    for (const field of unsent) if (!collectField(this.#queued, field)) this.postpone([field]);
     return this.#flush();
+  }
+
+  /** Leaves these fields to the next scan. */
+  postpone(fields: readonly NewField[]): void {
+    this.generation += 1;
+    for (const field of fields) if (field.isMixed) collectField(this.#postponed, field);
+  }
+
+  /** Like {@link send}, and includes the postponed fields. */
+  sendScanned(found: readonly NewField[]): Promise<void> {
+    const fields = [...found, ...this.#postponed.values()];
+    this.#postponed.clear();
+    return this.send(fields.filter((field) => this.isUseful(field)));
   }
 
   async #sendQueued(): Promise<void> {
@@ -80,7 +95,7 @@ export class FieldQueue {
       const before = this.#version;
       const result = await this.#call(fields);
       if (typeof result === "string" || result.is_deferred) {
-        this.generation += 1;
+        this.postpone(all);
         if (result !== "failed") this.#uselessCallsCount += 1;
         return;
       }

@@ -67,7 +67,7 @@ export class GuessedFields {
     const fields = found.filter((field) => queue?.isUseful(field));
     if (queue === undefined || fields.length === 0) return;
     if (queue.isQuiet || clock.monotonicMs() < this.#awayUntilMs) {
-      queue.generation += 1;
+      queue.postpone(fields);
       return;
     }
     const sent = queue.send(fields).then(() => true);
@@ -113,7 +113,7 @@ export class GuessedFields {
       const startMs = clock.monotonicMs();
       const found = (await log.attempt((store) => store.newFields?.())) ?? [];
       const endMs = clock.monotonicMs();
-      await queue.send(found.filter((field) => queue.isUseful(field)));
+      await queue.sendScanned(found);
       return { queue, generation, endMs, durationMs: endMs - startMs };
     } catch (error) {
       logger.debug(

@@ -140,6 +140,20 @@ describe("guessed fields", () => {
     await shard.until(() => namesIn(shard).length === 3);
   });
 
+  it("become mixed after an outage of the masters, even if a scan misses the value", async () => {
+    const shard = await open(1);
+    await write(shard, "a:long", "b:long");
+    shard.cluster.pauseLeader(20_000);
+    for (const name of ["a", "b"]) {
+      const id = `${name}:keyword`;
+      await write(shard, id);
+      await shard.write([{ action: "index", id, source: Buffer.from(`${name}:long`) }]);
+    }
+    await shard.cluster.clock.advance(60_000);
+    const mixed = { type: "long", meta: { guessed: "mixed" } };
+    expect(mappedFields(indexOf(shard))).toEqual({ a: mixed, b: mixed });
+  });
+
   it("are added by a promoted replica", async () => {
     const shard = await open(2);
     shard.cluster.cut(shard.primary.nodeId, "master");
