@@ -79,18 +79,18 @@ export class FieldsBuilder {
     }
     this.#cost.bytes += bytesPerPath + indexers.length * (bytesPerIndexer + 4 * path.length);
     const receivers = indexers.map((indexer) => this.#columnReceiverOf(indexer));
-    return (value) => {
-      for (const receive of receivers) receive(value);
+    return (value, source) => {
+      for (const receive of receivers) receive(value, source);
     };
   }
 
   #columnReceiverOf(indexer: Indexer): Receiver {
-    const { column, convert, isDeclared } = indexer;
+    const { column, convert, listsMisfits } = indexer;
     let add: ((key: string) => void) | undefined;
-    return (value) => {
-      const result = convert(value);
+    return (value, source) => {
+      const result = convert(value, source);
       if (result === undefined) {
-        if (isDeclared)
+        if (listsMisfits)
           this.#valuesOf(columnIdOf(ignoredColumn)).add(this.#slot, keyOfText(column.name));
       } else if (result !== null) {
         add ??= this.#adderOf(indexer);

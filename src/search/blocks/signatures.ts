@@ -8,10 +8,10 @@ export class Signatures {
 
   /** Must be called once for each path and shape. */
   add(path: string, shape: Shape, indexers: readonly Indexer[]): void {
-    for (const { column, signature, isDeclared } of indexers) {
+    for (const { column, signature, listsMisfits } of indexers) {
       const part = JSON.stringify([path, shape, columnIdOf(column), signature]);
       this.#addTo(column, part);
-      if (isDeclared) this.#addTo(ignoredColumn, part);
+      if (listsMisfits) this.#addTo(ignoredColumn, part);
     }
   }
 

@@ -2,9 +2,10 @@
  * Decides which columns get a value of a source. The decision depends only on the mapping, the path
  * and the shape of the value. So the paths and shapes of a segment show if its columns are current.
  */
-import { isJsonObject } from "../../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { fieldNameLengthMax, flatPathLengthMax } from "../limits.js";
 import type { Analyzer } from "../words/analyzers.js";
+import { fitsGramsShare } from "./grams-budget.js";
 import { defaultText, type Detected } from "./guesses.js";
 import { digestOf } from "./index-rules.js";
 import { type Key, keyOfText } from "./keys.js";
@@ -24,10 +25,10 @@ export interface Indexer {
   /** Equal signatures mean equal results. */
   readonly signature: string;
   /** Like {@link keyOf}, but can return several keys. */
-  readonly convert: (value: unknown) => Key | readonly Key[] | null | undefined;
+  readonly convert: (value: unknown, source: JsonObject) => Key | readonly Key[] | null | undefined;
   readonly analyzer?: Analyzer | undefined;
   /** True if a value that does not fit lists the field in `_ignored`. */
-  readonly isDeclared: boolean;
+  readonly listsMisfits: boolean;
 }
 
 export const ignoredColumn: ColumnName = { name: "_ignored", kind: "keyword" };
@@ -117,13 +118,20 @@ function indexerOf(mapping: Mapping, rule: Rule, shape: Shape): Indexer {
     (analyzer ?? rule.normalizer)?.signature,
     analyzer?.positionGap,
   ];
-  const convert = (value: unknown): Key | null | undefined => keyOf(rule, value);
+  const grams =
+    isGuessed && rule.analyzers?.index.makesGrams === true ? rule.analyzers.index : undefined;
+  if (grams !== undefined) parts.push("limited n-grams");
+  const convert: Indexer["convert"] = (value, source) => {
+    const key = keyOf(rule, value);
+    if (grams === undefined || typeof key !== "string") return key;
+    return fitsGramsShare(grams, key, source) ? key : undefined;
+  };
   return {
     column: rule,
     signature: JSON.stringify(parts),
     convert,
     analyzer,
-    isDeclared: !isGuessed,
+    listsMisfits: !isGuessed || grams !== undefined,
   };
 }
 
@@ -154,7 +162,7 @@ function analyzerOf(
 /** For a value where the mapping has an object, and the other way round. */
 function misfitOf({ name }: ColumnName): Indexer {
   const column = { name, kind: "other" } as const;
-  return { column, signature: "misfit", convert: () => undefined, isDeclared: true };
+  return { column, signature: "misfit", convert: () => undefined, listsMisfits: true };
 }
 
 /**
@@ -174,7 +182,7 @@ function flatIndexersOf(rule: Rule, innerPath: string): Indexer[] {
     return [...keys];
   };
   return [
-    { column: rule, signature: `flat ${valuesVersion}`, convert, isDeclared: !rule.isGuessed },
+    { column: rule, signature: `flat ${valuesVersion}`, convert, listsMisfits: !rule.isGuessed },
   ];
 }
 

@@ -37,6 +37,8 @@ export class Inspection {
   readonly #introduced = new Map<string, Field>();
   readonly #introducedByNull = new Map<string, Field>();
   readonly #grams = new GramsBudget();
+  /** The values of the present document in guessed fields with n-grams. */
+  readonly #guessedGrams: (readonly [Rule, unknown])[] = [];
   #documentNumber = 0;
   #pathsCount = 0;
   #problem: RequestError | undefined;
@@ -51,10 +53,9 @@ export class Inspection {
     this.#documentNumber++;
     this.#pathsCount = 0;
     this.#visitMembers("", source);
-    const verdict = {
-      problem: this.#problem ?? this.#grams.problem,
-      newFields: [...this.#newFields.values()],
-    };
+    const problem = this.#problem ?? this.#grams.problem;
+    if (this.#guessedGrams.length > 0) this.#checkGuessedGrams();
+    const verdict = { problem, newFields: [...this.#newFields.values()] };
     if (verdict.problem !== undefined && this.#guesses.size > guessesCount) {
       for (const name of [...this.#guesses.keys()].slice(guessesCount)) this.#guesses.delete(name);
     }
@@ -64,6 +65,18 @@ export class Inspection {
     if (this.#introducedByNull.size > 0) this.#introducedByNull.clear();
     this.#grams.reset();
     return verdict;
+  }
+
+  #noteGrams(rule: Rule, value: unknown): void {
+    if (rule.isGuessed) this.#guessedGrams.push([rule, value]);
+    else this.#grams.spend(rule, value);
+  }
+
+  #checkGuessedGrams(): void {
+    const values = this.#guessedGrams.splice(0);
+    for (const [rule, value] of values) this.#grams.spend(rule, value);
+    if (this.#grams.problem === undefined) return;
+    for (const [{ name, json }] of values) this.#noteMixed(name, json);
   }
 
   #visitMembers(prefix: string, object: JsonObject): void {
@@ -108,7 +121,10 @@ export class Inspection {
       for (const target of field.rule.copyTargets) {
         this.#check(target, this.#mapping.fieldAt(target), value);
       }
-      if (field.rule.isGuessed) this.#problem = problem;
+      if (field.rule.isGuessed && this.#problem !== problem) {
+        this.#problem = problem;
+        this.#noteMixed(name, field.rule.json);
+      }
     }
   }
 
@@ -118,7 +134,7 @@ export class Inspection {
       mapped.is === "unmapped" ? this.#introduceOnce(name, mapped.parent, value) : mapped;
     if (field.is === "value") {
       const { rule } = field;
-      if (rule.makesGrams) this.#grams.spend(rule, value);
+      if (rule.makesGrams) this.#noteGrams(rule, value);
       if (!rule.isGuessed) this.#problem ??= problemOf(rule, name, value);
       else if (isInfinite(value) && rule.kind === "number")
         this.#problem ??= misfitError(rule, value);
@@ -152,7 +168,7 @@ export class Inspection {
       if (isStrict(around) && !this.#isAllowed(around.dynamic, next, nextValue)) {
         if (this.#isDeclaredStrict(parent)) {
           this.#problem ??= strictError(around.dynamic, aroundName, next);
-        }
+        } else this.#noteMixed(aroundName, around.json);
         return { is: "stored" };
       }
       if (nextValue === null) return { is: "stored" };
@@ -207,7 +223,8 @@ function isInfinite(value: unknown): boolean {
 /** False if a declared field with the same mapping would reject the value, or drop its fraction. */
 function fitsGuess(rule: Rule, value: unknown): boolean {
   if (rule.kind === "flat") return !isScalar(value);
-  const key = keyOf(rule, value);
+  for (const inner of rule.multiFields) if (!fitsGuess(inner, value)) return false;
+  const key = keyOf(rule.withOwnFormat ?? rule, value);
   if (key === undefined || rule.kind !== "number" || !isScalar(value)) return key !== undefined;
   const number = exactValueOf(value) ?? 0;
   const rounded = roundedFor(rule, number);

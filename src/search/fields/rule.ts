@@ -54,6 +54,8 @@ export interface Rule extends ColumnName {
   readonly normalizer?: Normalizer;
   readonly format?: string;
   readonly dates?: DateFormat;
+  /** For a guessed date: the rule without the other formats that the mapping detects. */
+  readonly withOwnFormat?: Rule;
 }
 
 export interface RuleContext {
@@ -130,7 +132,7 @@ function detailsOf(rule: Rule, context: RuleContext): Partial<Rule> {
   return "problem" in normalizer ? normalizer : { normalizer };
 }
 
-function datesOf({ json, isGuessed }: Rule, context: RuleContext): Partial<Rule> {
+function datesOf({ name, json, isGuessed }: Rule, context: RuleContext): Partial<Rule> {
   const own = textOf(json["format"]) ?? defaultDateFormat;
   const locale = textOf(json["locale"]) ?? "";
   const hasNames = alternativesOf(own).some((one) => /MMM|LLL|E|\ba\b/.test(one));
@@ -140,7 +142,8 @@ function datesOf({ json, isGuessed }: Rule, context: RuleContext): Partial<Rule>
   const formats = isGuessed ? [own, ...context.detectedFormats] : [own];
   const format = [...new Set(formats.flatMap(alternativesOf))].join("||");
   const dates = dateFormatOf(format);
-  return dates === undefined ? { problem: `the date format [${own}]` } : { format, dates };
+  if (dates === undefined) return { problem: `the date format [${own}]` };
+  return { format, dates, ...(isGuessed && { withOwnFormat: ruleOf(name, json, false, context) }) };
 }
 
 function analyzersOf(json: JsonObject, context: RuleContext): Partial<Rule> {

@@ -5,7 +5,7 @@ import { hasMembers, type Mapping } from "./mapping.js";
 import type { Scalar } from "./scalars.js";
 import { fieldNameLengthMax } from "../limits.js";
 
-export type Receiver = (value: unknown) => void;
+export type Receiver = (value: unknown, source: JsonObject) => void;
 
 /** Called for the first value of a path and shape, and again if a source spells the path in another way. */
 export type ReceiverOf = (path: string, shape: Shape, value: unknown) => Receiver;
@@ -23,6 +23,7 @@ export class SourceWalker {
   readonly #receiverOf: ReceiverOf;
   readonly #includes: (path: string) => boolean;
   readonly #root: Place = { path: "", hasMembers: true, receivers: new Map(), members: undefined };
+  #source: JsonObject = {};
 
   /** @param includes Must also be true for the objects around an included path. */
   constructor(
@@ -36,6 +37,7 @@ export class SourceWalker {
   }
 
   walk(source: JsonObject): void {
+    this.#source = source;
     this.#visitMembers(this.#root, source);
   }
 
@@ -76,25 +78,29 @@ export class SourceWalker {
       receiver = this.#receiverOf(path, shape, value);
       receivers.set(shape, receiver);
     }
-    receiver(value);
+    receiver(value, this.#source);
   }
 }
 
-/** Returns a function that lists the declared fields whose values in a source do not fit. */
+/** Returns a function that lists the fields that ignore a value of a source. */
 export function ignoredFieldsFinder(mapping: Mapping): (source: JsonObject) => string[] {
   const names = new Set<string>();
   const receiverOf: ReceiverOf = (path, shape) => {
-    const declared = indexersOf(mapping, path, shape).filter(({ isDeclared }) => isDeclared);
-    return (value) => {
-      for (const { column, convert } of declared) {
-        if (convert(value) === undefined) names.add(column.name);
+    const listing = indexersOf(mapping, path, shape).filter(({ listsMisfits }) => listsMisfits);
+    return (value, source) => {
+      for (const { column, convert } of listing) {
+        if (convert(value, source) === undefined) names.add(column.name);
       }
     };
   };
+  // Outside the mapping, only n-grams cause ignored values, and they need a custom analyzer.
+  const hasAnalyzers = Object.keys(mapping.rules.settings).some((key) =>
+    key.startsWith("index.analysis."),
+  );
   const walker = new SourceWalker(
     mapping,
     receiverOf,
-    (path) => mapping.fieldAt(path).is !== "unmapped",
+    (path) => hasAnalyzers || mapping.fieldAt(path).is !== "unmapped",
   );
   return (source) => {
     names.clear();

@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
 import { bodyOf } from "../../../src/search/blocks/body.js";
+import { Mapping } from "../../../src/search/fields/mapping.js";
+import { ignoredFieldsFinder } from "../../../src/search/fields/source-walker.js";
 import { defaultBlockSizes, slotsMax } from "../../../src/search/limits.js";
 import { declaring, openShard, withValues } from "./opened-shard.js";
 
@@ -81,7 +83,12 @@ it.each([1, null])("a long array of %s under a name with many parts takes little
 
 it("a document with too many n-grams is rejected", () => {
   const shard = openShard({
-    ...declaring({ type: "keyword", ignore_above: 9, fields: { b: { type: "text" } } }),
+    mapping: {
+      properties: {
+        a: { type: "keyword", ignore_above: 9, fields: { b: { type: "text" } } },
+        other: { type: "text" },
+      },
+    },
     settings,
   });
   const half = "abcdefghi ".repeat(25_000);
@@ -91,8 +98,34 @@ it("a document with too many n-grams is rejected", () => {
   expect(shard.write("0", { a: half })).toBe("written");
 });
 
+it.each([true, false])(
+  "guessed fields ignore values with too many n-grams (masters: %s)",
+  (hasMasters) => {
+    const shard = openShard({ settings });
+    shard.hasMasters = hasMasters;
+    const half = "abcdefghi ".repeat(25_000);
+    const sources = [
+      { a: half + half },
+      { a: [half, half, "z"] },
+      { a: half, b: half, c: "z" },
+      { a: half, c: "z" },
+    ];
+    for (const [at, source] of sources.entries())
+      expect(shard.write(String(at), source)).toBe("written");
+    const terms = [{ _ignored: "a" }, { _ignored: "b" }, { a: "abc" }, { a: "z" }, { c: "z" }];
+    expect(terms.map((term) => shard.find({ term }))).toEqual(["0 1 2", "2", "3", "1", "2 3"]);
+    const ignoredIn = ignoredFieldsFinder(
+      new Mapping({ mapping: {}, settings, format: 2, createdFormat: 2 }),
+    );
+    expect(sources.map(ignoredIn)).toEqual([["a"], ["a"], ["a", "b"], []]);
+  },
+);
+
 it("a later analyzer derives a limited number of n-grams from a stored document", () => {
-  const shard = withValues(openShard(), [[...repeated(4, "abcdefghi ".repeat(25_000)), "z"], "z"]);
+  const shard = withValues(openShard(declaring({ type: "text" })), [
+    [...repeated(4, "abcdefghi ".repeat(25_000)), "z"],
+    "z",
+  ]);
   shard.change({ settings });
   expect(shard.find({ term: { a: "z" } })).toBe("1");
 });
