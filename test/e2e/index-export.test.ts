@@ -75,3 +75,16 @@ it("copy-index.py writes no export file if a search fails", async () => {
   await expect(failing).rejects.toThrow("Result window is too large");
   expect(existsSync(join(directory, "narrow.ndjson"))).toBe(false);
 });
+
+it("copy-index.py imports values that the present mapping would reject", async () => {
+  const node = cluster.node();
+  const settings = { number_of_replicas: 0, "mapping.total_fields.limit": 3 };
+  await cluster.createIndex("errors", { settings });
+  await send(node, "PUT /errors/_doc/1", { client: { ip: "unknown" }, outside: 1 });
+  const properties = { "client.ip": { type: "ip" }, extra: { type: "long" } };
+  const changed = await send(node, "PUT /errors/_mapping", { dynamic: "strict", properties });
+  expect(changed.status).toBe(200);
+  const { stdout } = await copy({ "/books books": "/errors books", "/books-copy": "/restored" });
+  expect(stdout).toContain("imported 1 documents");
+  expect((await send(node, "PUT /restored/_doc/2", { other: 1 })).status).toBe(400);
+});

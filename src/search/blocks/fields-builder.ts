@@ -25,8 +25,8 @@ export interface FieldsHead {
   readonly columns: DictionaryHead;
 }
 
-/** The first value of a path with this shape, from which its type can be guessed. */
-export type Sample = readonly [shape: Shape, value: unknown];
+/** The first value of a path with this shape, and some later ones that may not fit its type. */
+export type Sample = [shape: Shape, ...values: unknown[]];
 
 export interface StoredColumn {
   readonly signature: string;
@@ -35,6 +35,7 @@ export interface StoredColumn {
 }
 
 const sampleLengthMax = 64;
+const samplesCountMax = 8;
 const bytesPerPath = 1000;
 const bytesPerIndexer = 2500;
 
@@ -52,7 +53,11 @@ export class FieldsBuilder {
   constructor(mapping: Mapping, cost: Cost, includes?: (path: string) => boolean) {
     this.#mapping = mapping;
     this.#cost = cost;
-    this.#walker = new SourceWalker(mapping, (...first) => this.#receiverOf(...first), includes);
+    this.#walker = new SourceWalker(
+      mapping,
+      (path, shape) => this.#receiverOf(path, shape),
+      includes,
+    );
   }
 
   /** Slots must rise. */
@@ -70,16 +75,22 @@ export class FieldsBuilder {
     return { paths: writeAsJson(writer, this.#samples), columns: writeAsJson(writer, columns) };
   }
 
-  #receiverOf(path: string, shape: Shape, first: unknown): Receiver {
+  #receiverOf(path: string, shape: Shape): Receiver {
     const indexers = indexersOf(this.#mapping, path, shape);
     const samples = this.#samples.get(path) ?? [];
-    if (!samples.some(([known]) => known === shape)) {
-      this.#samples.set(path, [...samples, [shape, sampleOf(first)]]);
+    const sample = samples.find(([known]) => known === shape) ?? [shape];
+    if (sample.length === 1) {
+      this.#samples.set(path, [...samples, sample]);
       this.#signatures.add(path, shape, indexers);
     }
     this.#cost.bytes += bytesPerPath + indexers.length * (bytesPerIndexer + 4 * path.length);
     const receivers = indexers.map((indexer) => this.#columnReceiverOf(indexer));
+    let seenTraits = 0;
     return (value, source) => {
+      const trait = traitOf(value, shape);
+      if ((seenTraits & trait) === 0 && sample.length <= samplesCountMax)
+        sample.push(sampleOf(value));
+      seenTraits |= trait;
       for (const receive of receivers) receive(value, source);
     };
   }
@@ -120,6 +131,15 @@ export class FieldsBuilder {
     this.#values.set(id, values);
     return values;
   }
+}
+
+/** Returns one bit. Values with different bits often fit different types. */
+function traitOf(value: unknown, shape: Shape): number {
+  if (shape === "number" || shape === "digits") return Number.isSafeInteger(Number(value)) ? 1 : 2;
+  if (typeof value !== "string") return 1;
+  // The separators of a date, and of the time after it.
+  if (value.charAt(4) === "-") return value.charAt(10) === " " ? 2 : 4;
+  return value.charAt(4) === "/" ? 8 : 1;
 }
 
 function sampleOf(value: unknown): unknown {

@@ -8,7 +8,7 @@ import { fieldNameLengthMax } from "../limits.js";
 export type Receiver = (value: unknown, source: JsonObject) => void;
 
 /** Called for the first value of a path and shape, and again if a source spells the path in another way. */
-export type ReceiverOf = (path: string, shape: Shape, value: unknown) => Receiver;
+export type ReceiverOf = (path: string, shape: Shape) => Receiver;
 
 interface Place {
   readonly path: string;
@@ -75,7 +75,7 @@ export class SourceWalker {
   #send({ path, receivers }: Place, shape: Shape, value: unknown): void {
     let receiver = receivers.get(shape);
     if (receiver === undefined) {
-      receiver = this.#receiverOf(path, shape, value);
+      receiver = this.#receiverOf(path, shape);
       receivers.set(shape, receiver);
     }
     receiver(value, this.#source);

@@ -1,5 +1,6 @@
 /** A copy of a mapping keeps only the marks of mixed fields, and must accept the same documents. */
 import { expect, it } from "vitest";
+import { openShard, withValues } from "./opened-shard.js";
 import { Inspection, type Verdict } from "../../../src/search/fields/inspection.js";
 import { Mapping } from "../../../src/search/fields/mapping.js";
 
@@ -28,4 +29,18 @@ it.each<[object, unknown, unknown]>([
     problem: undefined,
     newFields: [{ name: "a", isMixed: true }],
   });
+});
+
+it.each([
+  [1, 1.5],
+  [1, 1e30],
+  ["2024-01-01", "soon"],
+  ["2024-01-01", "2024/01/02"],
+  ["2024-01-01T10:00:00", "2024-01-01 10:00:00"],
+])("a scan of stored documents marks a field with %j and %j as mixed", (first, later) => {
+  const shard = openShard();
+  shard.hasMasters = false;
+  withValues(shard, [first, first, later]).seal();
+  shard.proposeFields();
+  expect(shard.rules.mapping).toMatchObject({ properties: { a: { meta: { guessed: "mixed" } } } });
 });
