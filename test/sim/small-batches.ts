@@ -116,6 +116,7 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "finding: index_changes_lost",
       "loss: copy discarded",
       "old disk",
+      "recovery: later stored page",
     ],
   },
 };

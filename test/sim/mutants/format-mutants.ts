@@ -1,4 +1,4 @@
-/** Bugs in conversions and guessed fields, which the mode `documents` must find. */
+/** Bugs in conversions, guessed fields and stored pages, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
 const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
@@ -65,6 +65,22 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     find: "...(formats && { formats }),",
     replace: "",
     foundBy: "format healing",
+  },
+  {
+    name: "stored-snapshot-skips-entries",
+    needs: "newCluster",
+    file: "node-library/replication/shard-log.ts",
+    find: "if (storedCursor !== undefined) return false;",
+    replace: "",
+    foundBy: "copies",
+  },
+  {
+    name: "stored-snapshot-keeps-old-documents",
+    needs: "newCluster",
+    file: "node-library/replication/recovery.ts",
+    find: ' && (await store.scan("", 1)).length === 0',
+    replace: "",
+    foundBy: "copies",
   },
 ];
 

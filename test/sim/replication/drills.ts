@@ -10,7 +10,12 @@ import type { Random } from "../../../src/base/random.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { Operation } from "../../../src/node-library/documents.js";
-import { callGraceMs, termAgeMsMax } from "../../../src/node-library/replication/limits.js";
+import {
+  callGraceMs,
+  logAgeMsMin,
+  termAgeMsMax,
+  trimIntervalMs,
+} from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import type { RouterDeps } from "../../../src/node-library/routing/shard-calls.js";
@@ -39,6 +44,54 @@ export const drills: Readonly<Record<string, Drill>> = {
   resetConnection,
   fullPrimary,
 };
+
+/** They run in this order in each new cluster with format 2. Its copies must be equal after each. */
+export const snapshotDrills: Readonly<Record<string, Drill>> = { outdatedCopy, emptyCopy };
+
+/** A replica returns when no log has the deletion of its documents anymore. */
+async function outdatedCopy(scene: Scene): Promise<void> {
+  const allow = (value: string | null): Promise<boolean> =>
+    scene.propose({
+      kind: "cluster.settings",
+      changes: { "cluster.routing.allocation.enable": value },
+    });
+  const router = routerOf(scene, "outdated");
+  await router.write(indexName, manyWrites("gone"));
+  await allow("primaries");
+  const node = nodeOf(scene, "replica");
+  node.crash("process");
+  await router.write(
+    indexName,
+    manyWrites("gone").map((one) => ({ action: "delete", id: one.id })),
+  );
+  await router.write(indexName, manyWrites("kept"));
+  await scene.wait(logAgeMsMin + 2 * trimIntervalMs);
+  scene.start(node);
+  await scene.wait(5000);
+  await allow(null);
+}
+
+/** Documents change after the first page of a snapshot. */
+async function emptyCopy(scene: Scene): Promise<void> {
+  const setReplicas = (numberOfReplicas: number): Promise<boolean> =>
+    scene.propose({ kind: "index.settings", name: indexName, patch: { numberOfReplicas } });
+  const replicasCount = scene.index.settings.numberOfReplicas;
+  await setReplicas(0);
+  await scene.wait(10_000);
+  const begun = new Promise<void>((resolve) => scene.traps.set("recovery: snapshot", resolve));
+  await setReplicas(replicasCount);
+  await Promise.race([begun, scene.wait(10_000)]);
+  await routerOf(scene, "empty").write(indexName, manyWrites("kept"));
+}
+
+function manyWrites(name: string): Operation[] {
+  const source = Buffer.alloc(200, "x");
+  return Array.from({ length: 24 }, (_, at) => ({
+    action: "index",
+    id: `${id} ${name} ${at}`,
+    source,
+  }));
+}
 
 /** The primary moves, with or without a write that finds the hang. */
 async function hangingDisk(scene: Scene, random: Random): Promise<void> {

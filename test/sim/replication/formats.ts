@@ -25,6 +25,7 @@ export const requiredOfFormats: readonly string[] = [
   "field mixed",
   "guess replaced",
   "older node",
+  "recovery: later stored page",
   "log: conversion-failed",
 ];
 

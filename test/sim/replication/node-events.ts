@@ -23,6 +23,9 @@ export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" |
       const event = eventOf(method, request, response);
       if (event === undefined) return;
       scene.coverage.count(event);
+      if (event === "recovery: snapshot" && (request as Request<"Fetch">).stored_cursor) {
+        scene.coverage.count("recovery: later stored page");
+      }
       if (!event.startsWith("recovery: ")) scene.note(`  ${nodeId}: ${event}`);
       const trap = scene.traps.get(event);
       scene.traps.delete(event);

@@ -25,7 +25,7 @@ import {
   requiredOfDisasters,
   runDisaster,
 } from "./disasters/disaster.js";
-import { drills } from "./drills.js";
+import { drills, snapshotDrills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
@@ -110,8 +110,10 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     await formats.checkHealing();
     await finish(scene, clients, history);
   }
-  if (config.drill !== undefined && !findings.isFailed()) {
-    await runDrill(scene, config.drill, streamOf(seed, "steps of the drill"));
+  const hasSnapshots = config.formatStory === "newCluster" && !config.isCalm;
+  for (const drill of [config.drill, ...(hasSnapshots ? Object.keys(snapshotDrills) : [])]) {
+    if (drill === undefined || findings.isFailed()) break;
+    await runDrill(scene, drill, streamOf(seed, "steps of the drill"));
     await finish(scene, clients, history);
   }
   checkHistory(findings, history);
@@ -124,7 +126,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
 }
 
 async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {
-  const drill = assertDefined(drills[name], "the drill exists");
+  const drill = assertDefined(drills[name] ?? snapshotDrills[name], "the drill exists");
   scene.note(`drill: ${name}`);
   scene.coverage.count(`drill: ${name}`);
   scene.traps.clear();
