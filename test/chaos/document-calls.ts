@@ -4,7 +4,7 @@
  */
 import type { DocumentAnswer, DocumentCall } from "../sim/replication/document-model.js";
 import type { JsonResponse } from "../support/node/node-cluster.js";
-import { documentWaitMs } from "./limits.js";
+import { documentWaitMs, valueLength } from "./limits.js";
 
 export interface DocumentBody {
   readonly result?: string;
@@ -22,7 +22,7 @@ export function requestOf(call: DocumentCall): [line: string, body?: object] {
   const [term, sequence] = expected?.split("/") ?? [];
   const condition = term === undefined ? "" : `&if_primary_term=${term}&if_seq_no=${sequence}`;
   const query = `?timeout=${String(documentWaitMs)}ms${condition}`;
-  const doc = { [text]: "word" };
+  const doc = { [text]: "word".padEnd(valueLength) };
   switch (action) {
     case "read":
       return [`GET ${path("_doc")}`];

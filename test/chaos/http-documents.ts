@@ -2,10 +2,14 @@
  * Clients that write, replace, delete and read a few documents through any quidditch-node. At the
  * end, their history must be linearizable, and all copies of a shard must be equal.
  */
+import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { createRandom, type Random } from "../../src/base/random.js";
+import { Connection } from "../../src/sqlite-node/database/connection.js";
+import { databaseNameOf } from "../../src/sqlite-node/database/files.js";
+import { readState } from "../../src/sqlite-node/format-2/rows.js";
 import { checkLinearizable } from "../linearizability/checker.js";
 import { explain } from "../linearizability/explain.js";
 import { neverReturned, type Operation } from "../linearizability/model.js";
@@ -46,6 +50,7 @@ export class HttpDocuments {
   readonly #stamps = new Map<string, string>();
   readonly #findings = new Set<string>();
   #callsCount = 0;
+  #sealedCopiesCount = 0;
   #verdict = "";
 
   constructor(deps: HttpDocumentsDeps) {
@@ -102,7 +107,8 @@ export class HttpDocuments {
   summary(): string {
     const results = ["created", "updated", "deleted", "conflict", "found", "missing", undefined];
     const counts = results.map((one) => `${String(this.#countOf(one))} ${one ?? "unknown"}`);
-    return `documents: ${counts.join(", ")}; ${this.#verdict}`;
+    const sealed = `${String(this.#sealedCopiesCount)} copies have sealed segments`;
+    return `documents: ${counts.join(", ")}; ${this.#verdict}; ${sealed}`;
   }
 
   close(): void {
@@ -123,6 +129,8 @@ export class HttpDocuments {
     const dataDirs = await this.#deps.nodes.killAndCopy();
     const stored = await storedContents([...dataDirs.values()], (index) => index in indices);
     const problems: string[] = [];
+    this.#sealedCopiesCount = stored.filter(({ folder }) => hasSealed(folder)).length;
+    if (this.#sealedCopiesCount === 0) problems.push("no copy has sealed a segment");
     let storedCount = 0;
     for (const shard of shards) {
       const copies = shard.started.map((nodeId) =>
@@ -181,5 +189,15 @@ export class HttpDocuments {
 
   #anyOf<Item>(items: readonly Item[]): Item {
     return assertDefined(items[this.#random.below(items.length)], "the list is not empty");
+  }
+}
+
+/** Throws unless the copy has format 2. */
+function hasSealed(folder: string): boolean {
+  const connection = new Connection(join(folder, "store", databaseNameOf(2)));
+  try {
+    return readState(connection).root.layout !== undefined;
+  } finally {
+    connection.database.close();
   }
 }

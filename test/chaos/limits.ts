@@ -51,6 +51,8 @@ export const documentsPerMinuteMin = 60;
 export const httpClientsCount = 6;
 export const activeIdsCount = 8;
 export const callsPerIdMax = 30;
+/** With values of this length, a copy seals a segment after at most 64 documents. */
+export const valueLength: number = 32 * 1024;
 /** Time for which a write waits for a primary. */
 export const documentWaitMs = 2000;
 /** Longer than a node repeats a request, so that none is still running at the end. */

@@ -1,5 +1,6 @@
 /** quidditch-node with damaged files, a full disk, and crashes between the steps of its work. */
 import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +9,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
+import { segmentsOf } from "../../src/search/blocks/layout.js";
+import { defaultBlockSizes } from "../../src/search/limits.js";
+import { Connection } from "../../src/sqlite-node/database/connection.js";
 import { databaseNameOf } from "../../src/sqlite-node/database/files.js";
+import { readState, RowReader } from "../../src/sqlite-node/format-2/rows.js";
 import { runAdmin } from "../support/admin-program.js";
 import { isLongRun } from "../support/cases.js";
 import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
@@ -62,11 +67,33 @@ async function fileOf(node: StartedNode, index: string, name: string): Promise<s
 }
 
 /** Flips a bit in each occurrence of a text. */
-function flip(path: string, text: string): void {
+function flip(path: string, text: string | Buffer): void {
   const bytes = readFileSync(path);
-  expect(bytes.includes(text), `${path} contains ${text}`).toBe(true);
+  expect(bytes.includes(text), `${path} contains ${text.toString()}`).toBe(true);
   for (let at; (at = bytes.indexOf(text)) >= 0;) bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
   writeFileSync(path, bytes);
+}
+
+/** Returns the first bytes of the sources in the first segment. */
+function sealedSourcesIn(path: string): Buffer | undefined {
+  const connection = new Connection(path);
+  try {
+    const reader = new RowReader(connection);
+    const [first] = segmentsOf(reader, readState(connection).root);
+    return first && reader.read(first.extent, [0, 64]);
+  } finally {
+    connection.database.close();
+  }
+}
+
+/** A copy verifies its recent rows when it opens, but sealed sources only when it reads them. */
+async function seal(node: StartedNode, index: string): Promise<string> {
+  const path = await fileOf(node, index, `store/${databaseNameOf(2)}`);
+  const text = randomBytes(defaultBlockSizes.blockBytes / 2).toString("hex");
+  await bulk(node, index, [["large", { text }]]);
+  await eventually("a segment is sealed", () => sealedSourcesIn(path), 60_000);
+  await bulk(node, index, [["large", undefined]]);
+  return path;
 }
 
 async function untilLogged({ process }: StartedNode, text: string): Promise<void> {
@@ -188,10 +215,9 @@ describe("bit flips in a data node's files", patience, () => {
     await create("lone", 0).then(() => fill("lone"));
     await create("paired", 1).then(() => fill("paired"));
     const node = await holderOf(cluster, "lone", "p");
+    const paths = [await seal(node, "lone"), await seal(node, "paired")];
     await node.process.stop();
-    for (const index of ["lone", "paired"]) {
-      flip(await fileOf(node, index, `store/${databaseNameOf(2)}`), `Text of ${ids[10]}`);
-    }
+    for (const path of paths) flip(path, assertDefined(sealedSourcesIn(path), "a segment"));
     await restart(node);
     await untilGreen(cluster, "lone,paired");
     if ((await holderOf(cluster, "paired", "p")) !== node) {

@@ -182,15 +182,10 @@ describe("an unsupported OpenSearch feature", () => {
     ]);
   });
 
-  const text = { properties: { t: { type: "text" } } };
-  const analysis = { analyzer: { default: { type: "whitespace" } } };
-  const templates = [{ all: { match: "*", mapping: { type: "keyword" } } }];
   const indices: Readonly<Record<string, object>> = {
     "_routing.required": { mappings: { _routing: { required: true } } },
     "_source.enabled": { mappings: { _source: { enabled: false } } },
     "_source.excludes": { mappings: { _source: { excludes: ["secret"] } } },
-    dynamic_templates: { mappings: { dynamic_templates: templates } },
-    "index.analysis": { settings: { analysis }, mappings: text },
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 
@@ -209,6 +204,29 @@ describe("an unsupported OpenSearch feature", () => {
       ]);
     },
   );
+});
+
+describe("a search for words", () => {
+  const text = { properties: { t: { type: "text" } } };
+  const analysis = { analyzer: { default: { type: "whitespace" } } };
+  const templates = [{ all: { match: "*", mapping: { type: "keyword" } } }];
+  const indices = {
+    dynamic_templates: { mappings: { dynamic_templates: templates } },
+    "index.analysis": { settings: { analysis }, mappings: text },
+  };
+
+  it.each(Object.entries(indices))("obeys the index option %s", async (key, body) => {
+    const name = `has${key}`;
+    await cluster.createIndex(name, body);
+    await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "Two-Words" });
+    for (const [t, count] of [
+      ["Two-Words", 1],
+      ["words", 0],
+    ]) {
+      const found = await send(cluster.node(), `POST /${name}/_count`, { query: { match: { t } } });
+      expect(found.body).toMatchObject({ count });
+    }
+  });
 });
 
 it("a data node forwards cluster-level requests to a master, but not /metrics", async () => {

@@ -1,14 +1,20 @@
 /**
  * Data nodes of another build are replaced by this build, one after the other, and then the other
  * way around, while clients create indices and write documents to them at once. The masters are
- * upgraded in between, so the nodes of each build meet the masters of each build.
+ * upgraded in between, so the nodes of each build meet the masters of each build. At last,
+ * `quidditch-node` is upgraded for good, and converts its copies.
  */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { setTimeout as wait } from "node:timers/promises";
 
+import { assertDefined } from "../../src/base/assert.js";
+import { exitCode } from "../../src/base/errors.js";
+import { markedFormat } from "../../src/node-library/data-directory.js";
+import { diskFiles } from "../../src/node-library/files.js";
 import { MasterClient } from "../support/master-client.js";
+import { finishUpgrade, untilFormat2 } from "../support/node/cluster-requests.js";
 import { NodeCluster } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, masterProgram } from "../support/processes.js";
@@ -23,7 +29,7 @@ const documentsPerStepCountMin = 30;
 const patienceMs = 120_000;
 /** Lines that a data node logs if its files are damaged or incomplete. */
 const badEvents =
-  /"event":"(shard-damaged|shard-failed|shard-not-loaded|new-copies-unreadable|server-failed)"/;
+  /"event":"(shard-damaged|shard-failed|shard-not-loaded|new-copies-unreadable|server-failed|conversion-failed)"/;
 
 interface Started {
   readonly nodes: readonly ManagedProcess[];
@@ -113,6 +119,11 @@ async function rollThrough(
     await exchange(node, oldProgram);
     say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);
   }
+  if (name === "quidditch-node") {
+    await convert(cluster, nodes, (node) => exchange(node, masterProgram));
+    await untilMoreAcknowledged(clients);
+    say("all indices have format 2, and the old build refuses a converted directory");
+  }
   await clients.stop();
   await untilGreen(cluster);
   say(countsOf(clients));
@@ -124,6 +135,50 @@ async function rollThrough(
       .map((line) => `${node.name} logged ${line}`),
   );
   return [...(await clients.judge()), ...found];
+}
+
+/** Upgrades nodes of the old build, and kills one of them after its first conversion. */
+async function convert(
+  cluster: ProcessCluster,
+  nodes: readonly ManagedProcess[],
+  upgrade: (node: ManagedProcess) => Promise<void>,
+): Promise<void> {
+  const [killed, last] = [assertDefined(nodes[0], "a node"), assertDefined(nodes.at(-1), "a node")];
+  const [oldProgram, dataDir] = [killed.program, join(cluster.directory, killed.name)];
+  await finishUpgrade(cluster);
+  for (const node of nodes.slice(0, -1)) await upgrade(node);
+  if ((await markedFormat(diskFiles, dataDir)) !== 1) {
+    throw new Error(`${killed.name} uses format 2 although ${last.name} runs the old build`);
+  }
+  const interrupt = async (): Promise<void> => {
+    const hasBegun = (): true | undefined => killed.log().includes("conversion-done") || undefined;
+    await eventually(`${killed.name} has converted a copy`, hasBegun, patienceMs);
+    await killed.kill();
+    await requireRefusal(killed, oldProgram, dataDir);
+    await startAgain(cluster, killed);
+  };
+  await Promise.all([upgrade(last), interrupt()]);
+  await untilFormat2(cluster);
+}
+
+async function requireRefusal(
+  node: ManagedProcess,
+  oldProgram: string,
+  dataDir: string,
+): Promise<void> {
+  const listing = (): string =>
+    ["", ...readdirSync(dataDir, { recursive: true, encoding: "utf8" })]
+      .map((name) => `${name} ${statSync(join(dataDir, name)).ctimeMs}`)
+      .join();
+  const [before, program] = [listing(), node.program];
+  node.program = oldProgram;
+  node.start();
+  await eventually("the old build has exited", () => !node.isRunning || undefined, patienceMs);
+  const { code } = await node.exit();
+  if (code !== exitCode.dataRefused)
+    throw new Error(`the old build exited with status ${String(code)}`);
+  if (listing() !== before) throw new Error("the old build has changed a converted directory");
+  node.program = program;
 }
 
 /** Waits for the registration first, because the masters may not have noticed the absence. */
