@@ -139,5 +139,10 @@ async function send(
 
 function viewOf(metadata: IndexMetadata__Output): IndexView {
   const mark = metadata.settings?.custom[markSetting] ?? "";
-  return { uuid: metadata.index_uuid, version: metadata.version, mark };
+  // Guessed fields raise the version without a call of a client.
+  return {
+    uuid: metadata.index_uuid,
+    version: metadata.declared_version ?? metadata.version,
+    mark,
+  };
 }

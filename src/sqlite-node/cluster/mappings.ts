@@ -7,7 +7,7 @@ import type { JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { pause } from "../../host/pause.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
-import { nodeClock, within } from "../../node-library/async.js";
+import { ended, nodeClock, within } from "../../node-library/async.js";
 import { textOf } from "../../node-library/call-error.js";
 import type { IndexIdentity } from "../../node-library/engine.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
@@ -18,6 +18,7 @@ type Node = Pick<AssembledNode, "view" | "barrier" | "masters" | "copies" | "sto
 
 interface Entry {
   readonly version: number;
+  readonly format: number;
   readonly mapping: Promise<IndexRules>;
   /** Undefined after a failure or a short time. At once, if the attempt before it has failed. */
   readonly briefly: Promise<IndexRules | undefined>;
@@ -32,6 +33,7 @@ export class Mappings {
   readonly #entries = new Map<string, Entry>();
   /** By JSON text, so that the indices of one template share their mapping. */
   readonly #shared = new Map<string, WeakRef<IndexRules>>();
+  readonly #formatChecks = new WeakMap<IndexView, Promise<unknown>>();
 
   constructor(node: Node) {
     this.#node = node;
@@ -44,7 +46,9 @@ export class Mappings {
   /** Returns a mapping with at least the declared fields in this node's cluster state. */
   async of({ name, uuid }: IndexIdentity): Promise<IndexRules> {
     const { view, barrier } = this.#node;
-    if (view.indices.get(name)?.uuid !== uuid) await barrier.onThisNode();
+    const known = view.indices.get(name);
+    if (known?.uuid !== uuid) await barrier.onThisNode();
+    else if (known.format === 1) await this.#checkFormat(known);
     const index = view.indices.get(name);
     if (index?.uuid !== uuid) throw new Error(`index [${name}] is not in the cluster state`);
     const entry = this.#entryOf(index);
@@ -68,6 +72,22 @@ export class Mappings {
     }
   }
 
+  /**
+   * An index can get format 2 with its first copy, without a new version. That copy can arrive
+   * before the cluster state. After a restore of the masters, the state can keep format 1.
+   */
+  #checkFormat(index: IndexView): Promise<unknown> {
+    const { copies, barrier } = this.#node;
+    const known = this.#formatChecks.get(index);
+    if (known !== undefined) return known;
+    const isBehind = copies.ofIndex(index.uuid).some(({ record }) => record.indexFormat === 2);
+    const check = isBehind
+      ? within(nodeClock, masterCallMs, ended(barrier.onThisNode()))
+      : Promise.resolve();
+    this.#formatChecks.set(index, check);
+    return check;
+  }
+
   /** Returns a mapping that lacks only guessed fields, for which a shard has its own guess. */
   async #older(entry: Entry, index: IndexView): Promise<IndexRules | undefined> {
     const { usable } = entry;
@@ -81,13 +101,21 @@ export class Mappings {
   }
 
   #entryOf(index: IndexView): Entry {
-    const known = this.#entries.get(index.uuid);
-    const { version } = index;
+    const { version, format } = index;
+    const last = this.#entries.get(index.uuid);
+    const known = last?.format === format ? last : undefined;
     if (known?.version === version && !known.hasFailed) return known;
     const mapping = this.#load(index);
     const waitMs = known?.hasFailed === true ? 0 : guessesWaitMs;
     const briefly = within(nodeClock, waitMs, mapping).catch(() => undefined);
-    const entry: Entry = { version, mapping, briefly, usable: known?.usable, hasFailed: false };
+    const entry: Entry = {
+      version,
+      format,
+      mapping,
+      briefly,
+      usable: known?.usable,
+      hasFailed: false,
+    };
     this.#entries.set(index.uuid, entry);
     mapping.then(
       (rules) => (entry.usable = { version, rules }),

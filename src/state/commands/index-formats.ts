@@ -54,9 +54,8 @@ export function bindToEngine(draft: Draft, index: IndexRecord, nodeId: string): 
   const isSameKind = engineKind === index.engineKind;
   if (isSameKind && index.formats !== undefined) return;
   const { formats } = firstFormats(draft.before, node);
-  // A write names the version of its index, so a new version makes the primary wait for the format.
-  if ((formats ?? index.formats) !== undefined)
-    draft.setMetadata(index.name, { engineKind, formats });
+  const hasFormats = (formats ?? index.formats) !== undefined;
+  if (isSameKind && !hasFormats) return;
   // The index keeps its version, so that a conditional change after its creation has no conflict.
-  else if (!isSameKind) draft.setMetadata(index.name, { engineKind }, index.version);
+  draft.setMetadata(index.name, { engineKind, ...(hasFormats && { formats }) }, index.version);
 }

@@ -17,7 +17,7 @@ it("a data node serves the latest cached index mapping while masters are down", 
     return Promise.resolve({ metadata: { index_uuid: name, version }, mapping_json: json });
   };
   const masters = { tryEach: (use: (link: object) => Promise<string>) => use({ call }) };
-  const copies = { storedIndex: () => Promise.resolve(undefined) };
+  const copies = { ofIndex: () => [], storedIndex: () => Promise.resolve(undefined) };
   const mappings = new Mappings({ view, masters, copies } as never);
   const changeIndices = (): void => {
     version += 1;
@@ -42,7 +42,7 @@ it("a data node takes the mapping of a new index from its copy while masters are
   view.apply([deserialize(serialize({ indices }))], false);
   const masters = { tryEach: () => Promise.reject(new Error("the master is down")) };
   const stored = { version: 4, mapping_json: '{"_meta":{"from":"copy"}}' };
-  const copies = { storedIndex: () => Promise.resolve(stored) };
+  const copies = { ofIndex: () => [], storedIndex: () => Promise.resolve(stored) };
   const mappings = new Mappings({ view, masters, copies } as never);
   expect(await mappings.of({ name: "new", uuid: "u" })).toMatchObject({
     mapping: { _meta: { from: "copy" } },
@@ -66,7 +66,11 @@ it.each([
   const records = [{ version: 4, mapping_json: '{"dynamic":true}' }];
   const storedIndex = (_: string, versionMin: number): Promise<object | undefined> =>
     Promise.resolve(records.find(({ version }) => version >= versionMin));
-  const mappings = new Mappings({ view, masters, copies: { storedIndex } } as never);
+  const mappings = new Mappings({
+    view,
+    masters,
+    copies: { ofIndex: () => [], storedIndex },
+  } as never);
   const index = { name: "logs", uuid: "u" };
   change(4, 3);
   if (place === "cached") await mappings.of(index).then(() => records.pop());
@@ -76,3 +80,32 @@ it.each([
   change(8, 7);
   await expect(mappings.of(index)).rejects.toThrow("no master has sent the mapping");
 });
+
+it.each([1, 2])(
+  "a copy of a new index waits once for its format, which the masters have as %i",
+  async (format) => {
+    const view = new ClusterView();
+    const change = (given: number): void => {
+      const { serialize, deserialize } = messages.ClusterStateChange;
+      const indices = [{ index_name: "new", index_uuid: "u", version: 4, disk_format: given }];
+      view.apply([deserialize(serialize({ indices }))], false);
+    };
+    let barriersCount = 0;
+    const onThisNode = async (): Promise<void> => {
+      barriersCount += 1;
+      await setImmediate();
+      if (format > 1) change(format);
+    };
+    const copies = {
+      ofIndex: () => [{ record: { indexFormat: 2 } }],
+      storedIndex: () => Promise.resolve({ version: 4, mapping_json: "{}" }),
+    };
+    const mappings = new Mappings({ view, copies, barrier: { onThisNode } } as never);
+    const formatOf = async (): Promise<number> =>
+      (await mappings.of({ name: "new", uuid: "u" })).format;
+    change(1);
+    expect([await formatOf(), await formatOf(), barriersCount]).toEqual([format, format, 1]);
+    change(2);
+    expect(await formatOf()).toBe(2);
+  },
+);

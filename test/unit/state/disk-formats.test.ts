@@ -89,12 +89,13 @@ it("a switch is rejected if a copy was assigned after the check", () => {
   cluster.rejects(command, "version_conflict");
 });
 
-it("an index from before the first node gets format 2 and a new version with its first copy", () => {
+it("an index from before the first node gets format 2 with its first copy, and keeps its version", () => {
   const cluster = clusterOf([]);
   cluster.ok(indexCreate("logs"));
+  const { version } = cluster.index("logs");
   cluster.ok(engineNode("n1", 2));
   cluster.assign("logs", 0, "n1");
-  expect(cluster.index("logs")).toMatchObject({ formats: created, version: cluster.state.version });
+  expect(cluster.index("logs")).toMatchObject({ formats: created, version });
 });
 
 it.each([
