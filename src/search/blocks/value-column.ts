@@ -122,6 +122,14 @@ export class Column {
     );
   }
 
+  /** True if each slot has one value, and none is lower than the one before it, as times often are. */
+  isRising(): boolean {
+    if (this.head.slots !== undefined) return false;
+    const load = (): boolean =>
+      this.ordinals().every((ordinal, at, all) => at === 0 || ordinal >= (all[at - 1] ?? 0));
+    return this.bytes.get(`${this.head.values[0]} rises`, load, () => 0);
+  }
+
   /** Not for a column of words. */
   ordinals(): Uint16Array | Uint32Array {
     const { values, length, keys } = this.head;

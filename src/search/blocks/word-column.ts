@@ -219,3 +219,21 @@ export function lengthCodesOf(column: Column): Uint8Array {
   };
   return column.bytes.decoded(values, decode, byteLengthOf);
 }
+
+/** By the number of occurrences: the length of the shortest document that has the word so often. */
+export function shortestLengthsOf(
+  column: Column,
+  entry: DictionaryEntry,
+): ReadonlyMap<number, number> {
+  const load = (): Map<number, number> => {
+    const [{ slots, ends }, codes] = [wordListOf(column, entry), lengthCodesOf(column)];
+    const lengths = new Map<number, number>();
+    for (let at = 0; at < slots.length; at++) {
+      const count = (ends[at] ?? 0) - startAt(ends, at);
+      const length = lengthsOfCodes[codes[slots[at] ?? 0] ?? 0] ?? 0;
+      if (length < (lengths.get(count) ?? Infinity)) lengths.set(count, length);
+    }
+    return lengths;
+  };
+  return column.bytes.get(`${entry.payload[0]} lengths`, load, ({ size }) => 40 * size);
+}

@@ -68,6 +68,10 @@ function boolMatcher(part: Part, children: BoolParts<Matcher>): Matcher {
       for (const child of required) {
         slots = child.candidates?.(slots, scoreMin - (scoreMax - child.scoreMax)) ?? slots;
       }
+      // A document needs each child without which the others are not enough.
+      const needed = optional.filter((child) => scoreMax - child.scoreMax < scoreMin);
+      if (needed.length > 0)
+        return needed.reduce((some, child) => matchOf(part, child, some), slots);
       // A document needs one of the strong children, if the weak ones together are not enough.
       let reachable = scoreMaxOf(required);
       const strong = optional

@@ -4,6 +4,7 @@ import { uncachedSlotsOf } from "../blocks/word-column.js";
 import type { KeyRange } from "../fields/keys.js";
 import { everything, type Filter, type Part } from "./plan.js";
 import { scratch } from "./scratch.js";
+import { withinRanks } from "./selection.js";
 import { intersection, type Slots, Tally } from "./slots.js";
 
 type Ordinals = readonly [start: number, end: number];
@@ -35,6 +36,14 @@ export function valuesFilter(
   return {
     estimate: (length * countOf(all)) / keys.count,
     match(within) {
+      if (all.length === 1 && column.isRising()) {
+        return withinRanks(
+          within,
+          { sign: 1, codes: column.ordinals(), isRising: true },
+          start,
+          end - 1,
+        );
+      }
       const isOneKey = all.length === 1 && end - start === 1;
       if (!isOneKey || within.length < part.slotsCount) return matchOrdinals(column, all, within);
       // Searches often repeat a filter such as one for the level `error`.

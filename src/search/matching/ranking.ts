@@ -62,6 +62,10 @@ export class Ranking {
     return this.#column.keys.keyAt(Math.abs(rank));
   }
 
+  isRising(): boolean {
+    return this.#column?.isRising() === true;
+  }
+
   /** Not for scores. */
   codes(): Codes {
     const [slots, ordinals] = [this.#column?.slots(), this.#column?.ordinals()];

@@ -1,5 +1,6 @@
 /** Selects the first documents of one segment in the order of their ranks. */
 import { assertDefined } from "../../base/assert.js";
+import { firstNotBefore } from "../blocks/bytes.js";
 import type { Codes } from "./ranking.js";
 import { scratch } from "./scratch.js";
 import type { Slots } from "./slots.js";
@@ -8,12 +9,27 @@ import type { Slots } from "./slots.js";
 export interface Order {
   readonly sign: number;
   readonly codes: Codes;
+  /** True if no slot has a lower code than the one before it. */
+  readonly isRising: boolean;
 }
 
 /** Returns the slots whose rank is within two ranks, both included. */
-export function withinRanks(slots: Slots, { sign, codes }: Order, min: number, max: number): Slots {
+export function withinRanks(
+  slots: Slots,
+  { sign, codes, isRising }: Order,
+  min: number,
+  max: number,
+): Slots {
   if (min === -Infinity && max === Infinity) return slots;
   const [low, high] = sign > 0 ? [min, max] : [-max, -min];
+  if (isRising) {
+    const codeAt = (at: number): number => codes[slots[at] ?? 0] ?? 0;
+    const start = firstNotBefore(slots.length, (at) => codeAt(at) < low);
+    return slots.subarray(
+      start,
+      firstNotBefore(slots.length, (at) => codeAt(at) <= high),
+    );
+  }
   const result = scratch(Uint16Array, slots.length);
   let count = 0;
   for (let at = 0; at < slots.length; at++) {
@@ -32,21 +48,24 @@ export function firstOf(
   after: readonly number[] | undefined,
   countMax: number,
 ): number[] {
-  const { sign, codes } = assertDefined(orders[0], "the sequence number is always a key");
+  const first = assertDefined(orders[0], "the sequence number is always a key");
   const compare = comparatorOf(orders);
   // Times often rise with the slots. If the best ones come first, the others fail the first test.
-  const step = compare(slots[0] ?? 0, slots.at(-1) ?? 0) > 0 ? -1 : 1;
+  const isBackward = compare(slots[0] ?? 0, slots.at(-1) ?? 0) > 0;
   const best: number[] = [];
   let last = -1;
-  let lastRank = Infinity;
-  const [start, end] = step > 0 ? [0, slots.length] : [slots.length - 1, -1];
-  for (let at = start; at !== end; at += step) {
-    const slot = slots[at] ?? 0;
-    if (sign * (codes[slot] ?? 0) > lastRank || (last >= 0 && compare(slot, last) > 0)) continue;
-    if (!isAfter(slot, orders, after) || best.push(slot) < 2 * countMax) continue;
+  // The pieces grow, because the last of the best ones excludes ever more of each piece.
+  for (let start = 0, end = countMax + 1; start < slots.length; start = end, end *= 4) {
+    const piece = isBackward
+      ? slots.subarray(-end, slots.length - start)
+      : slots.subarray(start, end);
+    const some = withinRanks(piece, first, -Infinity, last < 0 ? Infinity : rankIn(first, last));
+    for (const slot of some) {
+      if ((last < 0 || compare(slot, last) < 0) && isAfter(slot, orders, after)) best.push(slot);
+    }
+    if (best.length < countMax) continue;
     best.sort(compare).length = countMax;
     last = best[countMax - 1] ?? 0;
-    lastRank = sign * (codes[last] ?? 0);
   }
   return best.sort(compare).slice(0, countMax);
 }

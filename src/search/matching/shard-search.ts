@@ -81,6 +81,7 @@ function collect(parts: readonly Part[], plan: Plan, top: TopHits, totalMax: num
     part.checkTime();
     const matcher = plan.matcherFor(part);
     if (matcher === undefined) continue;
+    if (matcher.scoreMax < top.scoreMin && total >= totalMax) continue;
     withScratch(() => {
       const all = allSlots(part.slotsCount);
       const counted = total < totalMax ? present(part, matcher.match(all)) : undefined;

@@ -78,6 +78,7 @@ export class TopHits {
     if (matches.length === 0) return;
     const orderOf = (ranking: Ranking, slots: Slots): Order => ({
       sign: ranking.sign,
+      isRising: ranking.isRising(),
       codes: ranking.sortKey.by === "_score" ? scoresOf(slots) : ranking.codes(),
     });
     const first = new Ranking(this.#firstKey, part);

@@ -1,7 +1,13 @@
 /** Finds and scores a word or a phrase in one segment. */
 import { startAt, toSums } from "../blocks/bytes.js";
 import type { Column } from "../blocks/value-column.js";
-import { lengthCodesOf, lengthsOfCodes, type WordList, wordListOf } from "../blocks/word-column.js";
+import {
+  lengthCodesOf,
+  lengthsOfCodes,
+  shortestLengthsOf,
+  type WordList,
+  wordListOf,
+} from "../blocks/word-column.js";
 import type { DictionaryEntry } from "../blocks/dictionary.js";
 import type { WordsLeaf } from "../queries/leaves.js";
 import { scoreOf, type Statistics } from "./bm25.js";
@@ -28,7 +34,7 @@ export function wordsMatcher(
       .sort((one, other) => one.list.slots.length - other.list.slots.length);
   return {
     estimate: Math.min(...counts),
-    scoreMax: statistics.weight,
+    scoreMax: scoreMaxOf(column, leaf, entries, statistics),
     match(within) {
       const all = cursors();
       const slots = all.reduce((some, { list }) => intersection(some, list.slots), within);
@@ -40,6 +46,14 @@ export function wordsMatcher(
         if (occurrences[at] !== 0) result[count++] = slots[at] ?? 0;
       return result.subarray(0, count);
     },
+    candidates(within, scoreMin) {
+      const [rarest] = entries.length > 1 && scoreMin > 0 ? cursors() : [];
+      if (rarest === undefined || !leaf.usesLengths) return within;
+      return intersection(
+        strongSlotsOf(rarest.list, lengthCodesOf(column), statistics, scoreMin),
+        within,
+      );
+    },
     addScores(slots, scores) {
       const occurrences = occurrencesOf(part, cursors(), slots);
       const codes = leaf.usesLengths ? lengthCodesOf(column) : undefined;
@@ -50,6 +64,39 @@ export function wordsMatcher(
       }
     },
   };
+}
+
+/** A close limit lets a search skip the documents that have only frequent words. */
+function scoreMaxOf(
+  column: Column,
+  leaf: WordsLeaf,
+  entries: readonly (readonly DictionaryEntry[])[],
+  statistics: Statistics,
+): number {
+  const entry = entries.length === 1 && entries[0]?.length === 1 ? entries[0][0] : undefined;
+  if (entry === undefined || statistics.weight === 0 || !leaf.usesLengths) return statistics.weight;
+  let max = 0;
+  for (const [count, length] of shortestLengthsOf(column, entry)) {
+    max = Math.max(max, scoreOf(statistics, count, length));
+  }
+  return max;
+}
+
+/** A phrase occurs at most as often as its rarest word. */
+function strongSlotsOf(
+  { slots, ends }: WordList,
+  codes: Uint8Array,
+  statistics: Statistics,
+  scoreMin: number,
+): Slots {
+  const result = scratch(Uint16Array, slots.length);
+  let count = 0;
+  for (let at = 0, start = 0; at < slots.length; start = ends[at++] ?? 0) {
+    const slot = slots[at] ?? 0;
+    const length = lengthsOfCodes[codes[slot] ?? 0] ?? 0;
+    if (scoreOf(statistics, (ends[at] ?? 0) - start, length) >= scoreMin) result[count++] = slot;
+  }
+  return result.subarray(0, count);
 }
 
 /** Moves forward through the documents of a word, and through its positions in one of them. */

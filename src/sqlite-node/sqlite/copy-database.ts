@@ -152,7 +152,7 @@ export class CopyDatabase implements WalOwner {
   }
 
   async search(query: Uint8Array, rules: ParsedRules): Promise<Uint8Array> {
-    this.maintenance.noteRules(rules);
+    this.maintenance.noteSearch(rules);
     const untilMs = monotonicMs() + this.#times.searchMsMax;
     const options = { untilMs, sizes: this.blockSizes, includesUnindexed: false };
     try {

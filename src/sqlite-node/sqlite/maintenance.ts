@@ -6,7 +6,14 @@ import { ended, type Mutex, nodeClock, within } from "../../node-library/async.j
 import type { StoreBatch } from "../../node-library/engine.js";
 import { emptyRules } from "../../search/fields/index-rules.js";
 import type { Backlog, Goal } from "../format-2/rebuilding.js";
-import { quietBlocksCountMin, rebuildTurnMsMax, recentBlocksCountMax } from "../limits.js";
+import {
+  burstBlockMsMax,
+  burstBlocksCountMax,
+  unsearchedMsMin,
+  quietBlocksCountMin,
+  rebuildTurnMsMax,
+  recentBlocksCountMax,
+} from "../limits.js";
 import { ParsedRules } from "./parsed-rules.js";
 
 export interface MaintenanceDeps {
@@ -32,6 +39,10 @@ export class Maintenance {
   #quietTicksCount = 0;
   #mayShrink = false;
   #hasFailed = false;
+  /** Runs while a fast load delays the sealing. */
+  #burstTimer: NodeJS.Timeout | undefined;
+  #burstEndMs = 0;
+  #searchedAtMs = -Infinity;
 
   constructor(deps: MaintenanceDeps) {
     this.#deps = deps;
@@ -48,17 +59,20 @@ export class Maintenance {
 
   /** Waits for at most two rebuilds, of which one seals the present rows. */
   async untilSealed(): Promise<void> {
-    if (this.#backlog.recentBlocks < recentBlocksCountMax / 2) return;
+    if (this.#backlog.recentBlocks < recentBlocksCountMax - 2) return;
     await this.#running;
     await this.#running;
   }
 
   async untilIdle(): Promise<void> {
+    this.#endBurst();
     while (this.#running !== undefined) await this.#running;
   }
 
   noteBacklog(backlog: Backlog): void {
+    const addedBlocks = backlog.recentBlocks - this.#backlog.recentBlocks;
     this.#backlog = backlog;
+    if (addedBlocks > 0 && backlog.recentBlocks >= 1) this.#extendBurst(addedBlocks);
     this.#continue();
   }
 
@@ -67,7 +81,12 @@ export class Maintenance {
     this.#mayShrink ||= dropLogThrough !== undefined;
   }
 
-  noteRules(rules: ParsedRules): void {
+  noteSearch(rules: ParsedRules): void {
+    this.#searchedAtMs = performance.now();
+    this.#noteRules(rules);
+  }
+
+  #noteRules(rules: ParsedRules): void {
     if (rules === this.#rules) return;
     this.#rules = rules;
     this.#uncheckedBelow = Infinity;
@@ -84,7 +103,28 @@ export class Maintenance {
 
   /** Without the present rules, a copy still seals its rows. A later update corrects their columns. */
   async #fetchRules(): Promise<void> {
-    this.noteRules(await this.#deps.rules().catch(() => this.#rules));
+    this.#noteRules(await this.#deps.rules().catch(() => this.#rules));
+  }
+
+  /** Without searches, a fast load fills a large segment at once, which saves merging small ones. */
+  #extendBurst(addedBlocks: number): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#searchedAtMs < unsearchedMsMin) return;
+    const leftMs = Math.min(
+      Math.max(0, this.#burstEndMs - nowMs) + addedBlocks * burstBlockMsMax,
+      burstBlockMsMax,
+    );
+    this.#burstEndMs = nowMs + leftMs;
+    clearTimeout(this.#burstTimer);
+    this.#burstTimer = setTimeout(() => {
+      this.#endBurst();
+    }, leftMs).unref();
+  }
+
+  #endBurst(): void {
+    clearTimeout(this.#burstTimer);
+    this.#burstTimer = undefined;
+    this.#continue();
   }
 
   #continue(): void {
@@ -108,7 +148,8 @@ export class Maintenance {
   /** Sealing takes turns with the other goals, so that a stream of writes cannot starve them. */
   #goal(): Goal | undefined {
     const { recentBlocks, needsCompaction, hasSegments } = this.#backlog;
-    const maySeal = recentBlocks >= (this.#isQuiet ? quietBlocksCountMin : 1);
+    const busyCountMin = this.#burstTimer === undefined ? 1 : burstBlocksCountMax;
+    const maySeal = recentBlocks >= (this.#isQuiet ? quietBlocksCountMin : busyCountMin);
     if (maySeal && this.#lastGoal !== "sealing") return { is: "sealing" };
     if (needsCompaction) return { is: "compaction" };
     if (hasSegments && this.#uncheckedBelow > 0)

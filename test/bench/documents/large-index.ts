@@ -11,7 +11,7 @@ import { eventually } from "../../support/processes.js";
 import { callHttp } from "../ready/http-calls.js";
 import { median } from "../statistics.js";
 import { type Corpus, properties, searchesOf, sourceOf } from "./large-corpora.js";
-import { patienceMs, type System, untilIdle, urlOf } from "./systems.js";
+import { endOfWorkMs, patienceMs, type System, untilIdle, urlOf } from "./systems.js";
 
 /** One value for each system. */
 export type Values = readonly number[];
@@ -164,8 +164,7 @@ export class LargeIndex {
       const startMs = performance.now();
       await work(system);
       await callHttp("POST", `${this.#urlIn(system)}/_refresh`);
-      await untilIdle(system, patienceMs);
-      return (performance.now() - startMs) / 1000;
+      return ((await endOfWorkMs(system)) - startMs) / 1000;
     });
   }
 

@@ -23,6 +23,7 @@ export const patienceMs = 180_000;
 /** A system is idle if it uses less than this share of one processor. */
 const idleShare = 0.25;
 const idleCheckMs = 100;
+const pauseMsMax = 650;
 
 /** Starts quidditch-node, and OpenSearch with the options of its program, if the run has one. */
 export async function startSystems(
@@ -99,4 +100,15 @@ export async function untilIdle(system: System, waitMsMax = 1000): Promise<void>
     await sleep(idleCheckMs);
     if (processorMsOf(system) - beforeMs < idleShare * idleCheckMs) return;
   }
+}
+
+/** Like {@link untilIdle}, but work can also begin after a pause. Returns the time of its end. */
+export async function endOfWorkMs(system: System): Promise<number> {
+  let endMs = performance.now();
+  while (performance.now() - endMs < pauseMsMax) {
+    const beforeMs = processorMsOf(system);
+    await sleep(idleCheckMs);
+    if (processorMsOf(system) - beforeMs >= 2 * idleShare * idleCheckMs) endMs = performance.now();
+  }
+  return endMs;
 }
