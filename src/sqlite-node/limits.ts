@@ -143,12 +143,14 @@ export const cachedPartsBytesMax: number = 40 * 2 ** 20;
 export const viewsBytesMax: number = 16 * 2 ** 20;
 /** Above this resident memory of the node, the threads keep few decoded parts. */
 export const cachingResidentBytesMax: number = 640 * 2 ** 20;
-/** The writes of a copy wait while this many blocks are not sealed. */
+/** Per node: unsealed blocks, apart from the first one of each copy, above which writes wait. */
 export const recentBlocksCountMax = 22;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */
 export const burstBlockMsMax = 500;
 export const unsearchedMsMin = 10_000;
-export const burstBlocksCountMax = 11;
+export const burstBlocksCountMax = 10;
+/** Per node: the indexes of this many unsealed blocks fit into the memory for views. */
+export const searchedBlocksCountMax = 6;
 /** A copy without writes also seals this part of a block. */
 export const quietBlocksCountMin: number = 1 / 32;
 /** Time after which the next copy starts its rebuild, even if the last one has not ended. */

@@ -11,14 +11,13 @@ import type {
   StoreBatch,
   StoreSizes,
 } from "../../node-library/engine.js";
-import type { Mutex } from "../../node-library/async.js";
 import type { BlockSizes } from "../../search/limits.js";
 import type { Name, Rest, Result } from "./calls.js";
 import { monotonicMs } from "../database/deadline.js";
 import { errorOf } from "../database/failures.js";
 import { formatOf } from "../database/files.js";
 import type { Goal } from "../format-2/rebuilding.js";
-import { Maintenance } from "./maintenance.js";
+import { Maintenance, type SharedMaintenance } from "./maintenance.js";
 import { packed, withOwnMemory } from "./packed-documents.js";
 import type { ParsedRules } from "./parsed-rules.js";
 import type { Stored } from "./operations.js";
@@ -50,7 +49,7 @@ export interface DatabaseDeps {
   readonly blockSizes: BlockSizes;
   readonly index: () => IndexIdentity;
   readonly rulesOf: (index: IndexIdentity) => Promise<ParsedRules>;
-  readonly rebuildTurns: Mutex;
+  readonly maintenance: SharedMaintenance;
   /** Called for other errors than damage. */
   readonly onRebuildError: (error: unknown) => void;
   readonly onDamage: OnDamage | undefined;
@@ -105,7 +104,7 @@ export class CopyDatabase implements WalOwner {
     this.#threads = deps.threads;
     this.#times = deps.times;
     this.maintenance = new Maintenance({
-      turns: deps.rebuildTurns,
+      shared: deps.maintenance,
       rules: () => deps.rulesOf(deps.index()),
       rebuild: (goal, rules) => this.#rebuild(goal, rules),
       shrink: () => this.#shrink(),
@@ -249,6 +248,7 @@ export class CopyDatabase implements WalOwner {
     await Promise.all(this.#calls);
     this.#release();
     await Promise.all([this.#released, this.#checks]);
+    this.maintenance.close();
     this.#threads.writer.forget(this.path);
     this.#wals.note(this, 0);
     if (this.#databases.get(this.path) === this) this.#databases.delete(this.path);

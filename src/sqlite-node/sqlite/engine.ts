@@ -1,6 +1,5 @@
 /** The storage engine of `quidditch-node`: one SQLite database for each shard copy. */
 import { resolve } from "node:path";
-import { Mutex } from "../../node-library/async.js";
 import type {
   Engine,
   IndexIdentity,
@@ -21,6 +20,7 @@ import {
   nodeWalBytesMax,
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
+import { SharedMaintenance } from "./maintenance.js";
 import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
@@ -73,7 +73,11 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     parsed.set(rules, one);
     return one;
   };
-  const shared = { databases, wals: new WalBudget(walLimits), rebuildTurns: new Mutex() };
+  const shared = {
+    databases,
+    wals: new WalBudget(walLimits),
+    maintenance: new SharedMaintenance(),
+  };
   const deps = { ...shared, threads, times, blockSizes, rulesOf, onRebuildError };
   return {
     // The masters unassign all copies of a node whose kind changes, so it stays for all formats.
