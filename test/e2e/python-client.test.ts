@@ -55,7 +55,7 @@ describe("a Python client", () => {
       allocation_set: true,
       settings_set: true,
       unknown_index: "NOT_FOUND",
-      methods: 14,
+      methods: 15,
       labels_is_map: true,
     });
     expect(seen["services"]).toEqual(
