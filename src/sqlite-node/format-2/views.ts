@@ -28,7 +28,7 @@ let totalBytes = 0;
  * Outside a transaction, the view is usable until the next rebuild of the copy is committed.
  */
 export function viewOf(connection: Connection, state: State = readState(connection)): Viewed {
-  // If the update fails, the next call begins anew.
+  // If the update fails, the next call creates a new view.
   const known = take(connection);
   const reader = known?.reader ?? new RowReader(connection);
   if (known?.view.canAdvanceTo(state.root) === true) {

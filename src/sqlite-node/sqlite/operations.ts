@@ -119,7 +119,7 @@ function noted(
 function scanStored(path: string, cursor: string, bytesTarget: number): StoredPage {
   const [format, connection] = [formatAt(path), connectionTo(path)];
   const [given, ...numbers] = /^\d \d+ \d+$/.test(cursor) ? cursor.split(" ").map(Number) : [];
-  // A conversion changes all numbers, so the scan then begins again.
+  // A conversion changes all numbers, so the scan then restarts.
   const [next = 0, end = format.nextNumberOf(connection)] = given === formatOf(path) ? numbers : [];
   const documents: StoredDocument[] = [];
   let bytesCount = 0;
