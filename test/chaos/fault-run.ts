@@ -32,6 +32,7 @@ import type { Options } from "./options.js";
 import { Places } from "./places.js";
 import { faultKinds, planFaults, type FaultKind } from "./plan.js";
 import { Recorder } from "./recorder.js";
+import { describeUnstarted } from "./unstarted-copies.js";
 import { runClients } from "./workload.js";
 
 const msPerMinute = 60_000;
@@ -72,6 +73,7 @@ export async function runFaults(
   } catch (thrown) {
     const what = thrown instanceof Error ? describeError(thrown) : String(thrown);
     problems = [what, ...recorder.findings, ...cluster.findings, ...nodes.findings];
+    for (const line of await describeUnstarted(cluster, nodes)) print(line);
   }
   const ok = problems.length === 0;
   isJudged = true;

@@ -17,7 +17,10 @@ export interface ShardPlace {
 }
 
 /** Returns the shards that have replicas, as soon as a member responds. */
-export function replicatedShards({ members }: ChaosCluster): Promise<ShardPlace[]> {
+export function replicatedShards(
+  { members }: ChaosCluster,
+  withinMs: number = healWithinMs,
+): Promise<ShardPlace[]> {
   let attemptsCount = 0;
   const read = async (): Promise<ShardPlace[]> => {
     const member = assertDefined(members[attemptsCount++ % members.length], "there are members");
@@ -37,7 +40,7 @@ export function replicatedShards({ members }: ChaosCluster): Promise<ShardPlace[
       client.close();
     }
   };
-  return eventually("a member responds with the routing", read, healWithinMs);
+  return eventually("a member responds with the routing", read, withinMs);
 }
 
 export function isSameShard(
