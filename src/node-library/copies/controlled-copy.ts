@@ -89,6 +89,8 @@ export abstract class ControlledCopy {
   removed = false;
   /** Undefined if this kind of node does not store the record of the index. */
   readonly indexFile: IndexFile | undefined;
+  /** The last record that became durable. Undefined before the first write of a new copy. */
+  protected storedRecord: ShardRecord | undefined;
 
   abstract get record(): ShardRecord;
   abstract get authority(): Authority | undefined;
@@ -100,7 +102,10 @@ export abstract class ControlledCopy {
   /** 0 if the copy is not readable. */
   abstract get documentsCount(): number;
 
-  /** The change is visible immediately, and durable when the promise resolves. */
+  /**
+   * The change is durable when the promise resolves. It is visible immediately, unless it has a new
+   * allocation ID: the masters forget the old ID as soon as the statistics omit it.
+   */
   abstract change(patch: Partial<ShardRecord>): Promise<void>;
   /**
    * Changes the record in memory. The change is durable before the next document is acknowledged.
@@ -128,10 +133,13 @@ export abstract class ControlledCopy {
    * True if the copy has all documents that its primary has acknowledged. It stays true, because
    * the primary sends all later writes to the copy until the masters remove the copy. The node's
    * statistics show such a copy as started, in case the masters have missed the report about the
-   * recovery.
+   * recovery. They can then make it the only in-sync copy, so the end of the recovery counts only
+   * when it is durable.
    */
   get isFilled(): boolean {
-    return this.record.state === "STARTED" || this.record.source?.isFilled === true;
+    const { state, source } = this.record;
+    if (state === "STARTED") return true;
+    return source?.isFilled === true && source === this.storedRecord?.source;
   }
 
   /**

@@ -48,7 +48,6 @@ export class StoredCopy extends ControlledCopy {
   readonly #deps: CopyDeps;
   readonly #recordWrites = new Mutex();
   #record: ShardRecord;
-  #storedRecord: ShardRecord | undefined;
   #authority: Authority | undefined;
   #log: ShardLog | undefined;
   #closing: Promise<void> = Promise.resolve();
@@ -59,7 +58,7 @@ export class StoredCopy extends ControlledCopy {
     this.folder = folder;
     this.indexFile = new IndexFile(deps.files, folder);
     this.#record = record;
-    this.#storedRecord = isReloaded ? record : undefined;
+    this.storedRecord = isReloaded ? record : undefined;
     this.isReloaded = isReloaded;
     this.mayBeReset = isReloaded;
   }
@@ -80,12 +79,6 @@ export class StoredCopy extends ControlledCopy {
     if (authority === this.#authority) return;
     this.#authority = authority;
     this.#deps.onAuthority(this);
-  }
-
-  /** The masters start a copy that is reported as filled, so a crash must not change that. */
-  override get isFilled(): boolean {
-    const isDurable = this.#storedRecord?.source?.isFilled === true;
-    return this.#record.state === "STARTED" || (super.isFilled && isDurable);
   }
 
   get readable(): boolean {
@@ -144,7 +137,7 @@ export class StoredCopy extends ControlledCopy {
   storeRecord(): Promise<void> {
     return this.#recordWrites.run(async () => {
       const record = this.#record;
-      if (record === this.#storedRecord || this.removed) return;
+      if (record === this.storedRecord || this.removed) return;
       try {
         await this.#write(record);
       } catch (error) {
@@ -218,7 +211,7 @@ export class StoredCopy extends ControlledCopy {
 
   async #write(record: ShardRecord): Promise<void> {
     await writeCheckedFile(this.#deps.files, join(this.folder, recordFile), record);
-    this.#storedRecord = record;
+    this.storedRecord = record;
   }
 
   async #openOrThrow(): Promise<void> {
