@@ -19,6 +19,7 @@ import type { Outcome as _quidditch_replication_Outcome, Outcome__Output as _qui
 import type { ReadRequest as _quidditch_replication_ReadRequest, ReadRequest__Output as _quidditch_replication_ReadRequest__Output } from './quidditch/replication/ReadRequest.js';
 import type { ReadResponse as _quidditch_replication_ReadResponse, ReadResponse__Output as _quidditch_replication_ReadResponse__Output } from './quidditch/replication/ReadResponse.js';
 import type { Repair as _quidditch_replication_Repair, Repair__Output as _quidditch_replication_Repair__Output } from './quidditch/replication/Repair.js';
+import type { ReplicaState as _quidditch_replication_ReplicaState, ReplicaState__Output as _quidditch_replication_ReplicaState__Output } from './quidditch/replication/ReplicaState.js';
 import type { ReplicationServiceClient as _quidditch_replication_ReplicationServiceClient, ReplicationServiceDefinition as _quidditch_replication_ReplicationServiceDefinition } from './quidditch/replication/ReplicationService.js';
 import type { Run as _quidditch_replication_Run, Run__Output as _quidditch_replication_Run__Output } from './quidditch/replication/Run.js';
 import type { SearchRequest as _quidditch_replication_SearchRequest, SearchRequest__Output as _quidditch_replication_SearchRequest__Output } from './quidditch/replication/SearchRequest.js';
@@ -53,6 +54,7 @@ export interface ProtoGrpcType {
       ReadRequest: MessageTypeDefinition<_quidditch_replication_ReadRequest, _quidditch_replication_ReadRequest__Output>
       ReadResponse: MessageTypeDefinition<_quidditch_replication_ReadResponse, _quidditch_replication_ReadResponse__Output>
       Repair: MessageTypeDefinition<_quidditch_replication_Repair, _quidditch_replication_Repair__Output>
+      ReplicaState: MessageTypeDefinition<_quidditch_replication_ReplicaState, _quidditch_replication_ReplicaState__Output>
       ReplicationService: SubtypeConstructor<typeof grpc.Client, _quidditch_replication_ReplicationServiceClient> & { service: _quidditch_replication_ReplicationServiceDefinition }
       Run: MessageTypeDefinition<_quidditch_replication_Run, _quidditch_replication_Run__Output>
       SearchRequest: MessageTypeDefinition<_quidditch_replication_SearchRequest, _quidditch_replication_SearchRequest__Output>

@@ -4,6 +4,7 @@ import { setMaxListeners } from "node:events";
 import type { Server } from "@grpc/grpc-js";
 
 import { exitCode, FatalError } from "../base/errors.js";
+import { SharedTimer } from "../base/shared-timer.js";
 import { nodeClock } from "./async.js";
 import { checkDataDirectory, markDataDirectory } from "./data-directory.js";
 import type { DataNodeOptions } from "./data-node-options.js";
@@ -30,6 +31,7 @@ import type { StoredCopies } from "./replication/stored-copies.js";
 import type { ClusterView } from "./routing/cluster-view.js";
 import { withCurrentIndex } from "./routing/current-index.js";
 import { ofOwnCluster } from "./routing/own-cluster.js";
+import { withOwnReplica } from "./routing/own-replica.js";
 import { Router } from "./routing/router.js";
 import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
@@ -113,7 +115,8 @@ export async function assembleNode(
   };
   const { view } = watch;
   const localCalls = withCurrentIndex(behaviour.replication, watch, behaviour.copies);
-  const links = withLocalCalls(peers, { nodeId, clock: nodeClock }, localCalls);
+  const remote = withOwnReplica(peers, behaviour.copies);
+  const links = withLocalCalls(remote, { nodeId, clock: new SharedTimer(nodeClock) }, localCalls);
   const barrier = new StateBarrier({
     nodeId,
     watch,

@@ -33,6 +33,7 @@ export type Target = Message<"Target">;
 export type WireDocument = Message<"Document">;
 export type WireOperation = Message<"Operation">;
 export type WireOutcome = Message<"Outcome">;
+export type ReplicaState = Message<"ReplicaState">;
 export type Repair = Message<"Repair">;
 export type LogEntry = Message<"LogEntry"> & { readonly start: LogPoint };
 
@@ -114,6 +115,15 @@ export function historyOf(message: Message<"History"> | null): History {
 }
 
 export const noBytes: Buffer = Buffer.alloc(0);
+
+export function isSameDocument(
+  { sequence, term, version, body }: StoredDocument,
+  other: StoredDocument | undefined,
+): boolean {
+  const hasSameNumbers =
+    sequence === other?.sequence && term === other.term && version === other.version;
+  return hasSameNumbers && Buffer.compare(body ?? noBytes, other.body ?? noBytes) === 0;
+}
 
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {

@@ -75,11 +75,12 @@ export class Primary {
     return this.#writes.write(request);
   }
 
-  async read({ ids }: Request<"Read">): Promise<Response<"Read">> {
+  async read({ ids, replica }: Request<"Read">): Promise<Response<"Read">> {
     await this.#requireActive();
     // A newer primary's write need only be seen if it was acknowledged before this call began.
-    const confirmation = this.#group.confirmed(0, commitWaitMsMax);
-    confirmation.catch(() => undefined);
+    const isConfirmed = replica ? this.#group.isConfirmedBy(replica) : false;
+    const confirmation = isConfirmed ? undefined : this.#group.confirmed(0, commitWaitMsMax);
+    confirmation?.catch(() => undefined);
     const read = (): ReturnType<ShardStore["read"]> =>
       this.#deps.stats.timeSearch(this.#copy, () =>
         this.#log.use((store) => store.read(ids, this.#deps.tuning.batchBytesTarget)),

@@ -12,14 +12,7 @@ import type { RecoveryAttempt } from "../copies/recoveries.js";
 import type { StoredDocument } from "../engine.js";
 import { commonPosition, contains, endMark, type History, truncated } from "./history.js";
 import { commitWaitMsMax, fetchDeadlineMs } from "./limits.js";
-import {
-  bytesOf,
-  historyOf,
-  type Request,
-  type Response,
-  type WireDocument,
-  wireDocument,
-} from "./messages.js";
+import { bytesOf, historyOf, type Request, type Response, isSameDocument } from "./messages.js";
 import { consecutiveAfter } from "./replica.js";
 import { type ReplicationDeps, targetOf } from "./replication-deps.js";
 import { compareIds, isConsistent, type LogChange, type ShardLog } from "./shard-log.js";
@@ -138,7 +131,7 @@ export class Recovery {
     for await (const own of this.#ownDocuments(afterId, lastId)) {
       const extraIds = own.map(({ id }) => id).filter((id) => !changed.has(id));
       if (extraIds.length > 0) await this.#change({ repair: { ids: extraIds, documents: [] } });
-      for (const one of own) if (isEqual(one, changed.get(one.id))) changed.delete(one.id);
+      for (const one of own) if (isSameDocument(one, changed.get(one.id))) changed.delete(one.id);
     }
     await this.#change({
       repair: { ids: [...changed.keys()], documents: [...changed.values()] },
@@ -214,11 +207,4 @@ export class Recovery {
     const target = targetOf(this.#deps, record, "");
     return { target, allocation_id: record.allocationId, term: this.#attempt.source.term };
   }
-}
-
-function isEqual(own: StoredDocument, other: WireDocument | undefined): boolean {
-  const { sequence, term, version, body } = wireDocument(own);
-  const hasSameNumbers =
-    sequence === other?.sequence && term === other.term && version === other.version;
-  return hasSameNumbers && body.equals(other.body);
 }

@@ -10,7 +10,7 @@ import { status } from "@grpc/grpc-js";
 import { CallError } from "../call-error.js";
 import type { Authority } from "../copies/controlled-copy.js";
 import { Follower, type Sender } from "./follower.js";
-import type { EncodedEntry } from "./messages.js";
+import type { EncodedEntry, ReplicaState } from "./messages.js";
 import type { ReplicationDeps } from "./replication-deps.js";
 import type { ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
@@ -82,6 +82,7 @@ export class ReplicaGroup implements Sender {
 
   /** Resolves when all copies have the log up to this position. */
   committed(position: number, waitMsMax: number): Promise<void> {
+    if (!this.#isEnded && position <= this.globalCheckpoint) return Promise.resolve();
     return this.#wait(position, 0, waitMsMax);
   }
 
@@ -94,6 +95,13 @@ export class ReplicaGroup implements Sender {
     const result = this.#wait(position, this.#round, waitMsMax);
     this.wake();
     return result;
+  }
+
+  /** True if the caller has the only replica, and that one had no write of another primary. */
+  isConfirmedBy({ allocation_id: id, term, position }: ReplicaState): boolean {
+    const follower = this.#followers.get(id);
+    if (follower === undefined || this.#followers.size > 1) return false;
+    return term === this.term && position <= follower.position;
   }
 
   /** Adds a recovered copy, and resolves when it has all acknowledged writes. */

@@ -6,7 +6,7 @@ import type { Scalar } from "../fields/scalars.js";
 import { exactValueOf } from "../fields/values.js";
 import { clausesMax, matchedLengthMax, queryLevelsMax } from "../limits.js";
 import { invalidValue, preview } from "../request-error.js";
-import { atLeast, bestOf } from "./clause.js";
+import { atLeast, bestOf, boolOf } from "./clause.js";
 import type { Comparison, FieldQueries, MatchOptions, Query } from "./clause.js";
 import { asContent, choiceOf, listOf, onlyMemberOf, optionsOf, scalarOf } from "./syntax.js";
 import { shouldCountOf, syntaxError, tooManyClauses } from "./syntax.js";
@@ -54,7 +54,7 @@ export function parseFilteredQuery<Leaf>(
   const clause = parseQuery(query, leaves);
   if (filters.length === 0) return clause;
   const filter = [bestOf(filters.map((one) => parseQuery(one, leaves)))];
-  return { is: "bool", must: [clause], filter, should: [], mustNot: [], shouldCountMin: 0 };
+  return boolOf({ must: [clause], filter });
 }
 
 function parseClause<Leaf>(query: unknown, context: Context<Leaf>): Query<Leaf> {

@@ -5,7 +5,7 @@ import type { Mapping } from "./mapping.js";
 import { integerBounds, kindOfType, numberOf, valueOf } from "./values.js";
 import { isScalar } from "../../search/fields/scalars.js";
 import type { FieldRule, FieldType, Value } from "./values.js";
-import { invalidValue, preview } from "../../search/request-error.js";
+import { invalidValue } from "../../search/request-error.js";
 import type { IndexedField } from "./clause.js";
 import { targetsOf } from "./field-clauses.js";
 import { fieldError } from "../../search/queries/syntax.js";
@@ -17,6 +17,7 @@ import {
   invalidAfterValue,
   shortFloatOf,
   sortOptionsOf,
+  unknownSortText,
 } from "../../search/queries/sort-syntax.js";
 
 export interface SortKey {
@@ -66,7 +67,7 @@ function sortFieldOf(
 ): Pick<SortKey, "by" | "rule"> {
   const targets = targetsOf(name, mapping);
   if (targets.length === 0 && unmappedType === undefined) {
-    throw fieldError(`No mapping found for [${preview(name)}] in order to sort on`);
+    throw fieldError(unknownSortText(name));
   }
   // An unmapped field sorts by the first of these kinds that the shard has.
   const target = ["keyword", "number", "date", "boolean", "text"]

@@ -18,6 +18,12 @@ const bugs: readonly Bug[] = [
     replace: "",
   },
   {
+    name: "read-trusts-any-replica",
+    file: "replication/primary.ts",
+    find: "this.#group.isConfirmedBy(replica)",
+    replace: "true",
+  },
+  {
     name: "restarted-primary-forgets-joined-copies",
     file: "replication/replica-group.ts",
     find: "peer.inSync || recovering.has(peer.allocationId)",

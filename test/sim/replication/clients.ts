@@ -4,10 +4,12 @@ import type { Clock } from "../../../src/base/clock.js";
 import type { Random } from "../../../src/base/random.js";
 import type { Documents, Outcome, ReadResult } from "../../../src/node-library/documents.js";
 import type { Tuning } from "../../../src/node-library/replication/limits.js";
+import { withOwnReplica } from "../../../src/node-library/routing/own-replica.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
 import { neverReturned, type Operation } from "../../linearizability/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";
 import { chance, pick } from "../seeded.js";
 import type { Coverage, Findings } from "../violation.js";
@@ -44,6 +46,8 @@ export interface ClientSetup {
   readonly index: IndexRecord;
   readonly routingAgeMsMax: number;
   readonly routerClock: Clock;
+  /** If set, each read has the state of this node's replica. */
+  readonly node?: LibraryNode | undefined;
   /** Returns the IDs for the next request, the most frequent ones first. */
   readonly ids: () => readonly string[];
   /** True while no request may fail. */
@@ -76,7 +80,8 @@ export class Client {
       if (nowMs - view.atMs >= routingAgeMsMax) view = { state, atMs: nowMs };
       return view.state;
     }, index.uuid);
-    const links = linksOver(cluster.networkOf(`c${number}`), cluster.clock);
+    const remote = linksOver(cluster.networkOf(`c${number}`), cluster.clock);
+    const links = setup.node === undefined ? remote : withOwnReplica(remote, setup.node);
     const stopping = new AbortController().signal;
     const deps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
     this.#documents = new Router(deps, `c${number}`, config.tuning.batchBytesTarget);

@@ -81,7 +81,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   const { findings } = scene;
   const history: History = [];
   const clients = Array.from({ length: clientsCount }, (_, number) =>
-    clientOf(scene, { number, random: streamOf(seed, `client ${number}`), history }),
+    clientOf(scene, seed, { number, random: streamOf(seed, `client ${number}`), history }),
   );
   const startMs = scene.nowMs;
   let requestsCount = 0;
@@ -135,7 +135,11 @@ async function runDrill(scene: Scene, name: string, random: Random): Promise<voi
   await until(scene, "the drill ends", () => hasEnded);
 }
 
-function clientOf(scene: Scene, own: Pick<ClientSetup, "number" | "random" | "history">): Client {
+function clientOf(
+  scene: Scene,
+  seed: number,
+  own: Pick<ClientSetup, "number" | "random" | "history">,
+): Client {
   const { config, cluster, index } = scene;
   const stormyMs = own.number === readerNumber ? [20_000] : [0, 0, 200, 8000];
   return new Client(scene, {
@@ -143,6 +147,8 @@ function clientOf(scene: Scene, own: Pick<ClientSetup, "number" | "random" | "hi
     index,
     routingAgeMsMax: pick(own.random, config.isCalm ? [0, 200] : stormyMs),
     routerClock: cluster.clock,
+    // In the other runs, the clients read like nodes without a replica.
+    node: seed % 5 < 3 ? undefined : scene.nodes[own.number % scene.nodes.length],
     ids: () => documentIds,
     mustSucceed: () => config.isCalm,
   });

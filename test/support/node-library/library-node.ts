@@ -127,6 +127,10 @@ export class LibraryNode {
     return this.#runningNode?.copies.all() ?? [];
   }
 
+  find(indexUuid: string, shard: number): StoredCopy | undefined {
+    return this.#runningNode?.copies.find(indexUuid, shard);
+  }
+
   get isUp(): boolean {
     return this.#runningNode !== undefined;
   }
