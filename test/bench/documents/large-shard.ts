@@ -26,14 +26,17 @@ export async function benchLargeShard(run: Run, corpus: Corpus): Promise<Part> {
     return index;
   };
   run.say("warming up");
-  await warmUp(await create("warm-up"), isQuick ? 20_000 : 150_000, searchMs);
+  await warmUp(await create("warm-up"), isQuick ? 20_000 : 100_000, searchMs);
 
   const [index, random] = [await create("ordered"), await create("random")];
+  // A JVM still becomes faster during its first million documents, so this load has no bar.
+  report.add("load with random IDs, s", sumOf(await inSlices(() => random.add(sliceCount))));
   const slices = await inSlices(() => index.add(sliceCount));
   const settled = sleep(isQuick ? 0 : settledMs);
   report.addLoad(slices);
   report.addSearches("", await index.search(searchMs), [0.8, 3]);
-  report.add("load with random IDs, s", sumOf(await inSlices(() => random.add(sliceCount))));
+  report.addRecovery(await random.move(), sumOf(slices));
+  report.addSearches(" on the recovered copy", await random.search(searchMs), [1, 4]);
   await settled;
   report.add("disk, MiB", await index.diskMib(), isQuick ? undefined : 1.2);
   report.addSearches(" while documents arrive", await index.search(searchMs, true), [1, 4]);
@@ -42,8 +45,6 @@ export async function benchLargeShard(run: Run, corpus: Corpus): Promise<Part> {
     sumOf(await inSlices((at) => index.replace(at * sliceCount, sliceCount))),
   );
   report.addSearches(" after that", await index.search(searchMs), [1, 4]);
-  report.addRecovery(await random.move(), sumOf(slices));
-  report.addSearches(" on the recovered copy", await random.search(searchMs), [1, 4]);
   const peaks = systems.map(({ nodes }) =>
     Math.max(...nodes.map(({ process }) => residentOf(process.pid).peakMib)),
   );
@@ -54,7 +55,8 @@ export async function benchLargeShard(run: Run, corpus: Corpus): Promise<Part> {
 /** Gives both runtimes time to compile their code, on both nodes. */
 async function warmUp(index: LargeIndex, count: number, searchMs: number): Promise<void> {
   await index.add(count);
-  await index.search(2 * searchMs);
+  await index.search(searchMs, true);
+  await index.search(searchMs);
   await index.move();
   await index.search(2 * searchMs);
   await index.remove();
