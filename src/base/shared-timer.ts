@@ -110,6 +110,10 @@ export class Bag<Member extends BagMember> {
     return this.#members.length;
   }
 
+  at(position: number): Member | undefined {
+    return this.#members[position];
+  }
+
   add(member: Member): void {
     assert(member.bagPosition < 0, "a new member must not already be in a bag");
     member.bagPosition = this.#members.length;

@@ -141,6 +141,9 @@ export const stopMsMax = 25_000;
 /** Per thread: decoded parts of segments, and the recent documents of all copies. */
 export const cachedPartsBytesMax: number = 40 * 2 ** 20;
 export const viewsBytesMax: number = 16 * 2 ** 20;
+/** A thread that searches many documents keeps more decoded parts. */
+export const cachedBytesPerDocument = 8;
+export const searchedPartsBytesMax: number = 80 * 2 ** 20;
 /** Above this resident memory of the node, the threads keep few decoded parts. */
 export const cachingResidentBytesMax: number = 640 * 2 ** 20;
 /** Per node: unsealed blocks, apart from the first one of each copy, above which writes wait. */

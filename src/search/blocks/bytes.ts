@@ -98,7 +98,19 @@ export class ByteWriter {
   }
 }
 
-export type Numbers = number[] | Uint16Array | Uint32Array;
+/**
+ * V8 is several times slower if one statement stores into both typed and ordinary arrays. So each
+ * kind has separate functions.
+ */
+export type TypedList = Uint8Array | Uint16Array | Uint32Array;
+
+/** Returns the smallest kind of list for values up to `max`. */
+export function typedListOf(length: number, max: number): TypedList {
+  if (max < 2 ** 8) return new Uint8Array(length);
+  return max < 2 ** 16 ? new Uint16Array(length) : new Uint32Array(length);
+}
+
+const differences = new Int32Array(groupLength);
 
 /** The bytes must have passed their checksum. */
 export class ByteReader {
@@ -123,48 +135,65 @@ export class ByteReader {
   }
 
   list(count: number): number[] {
-    return this.fill(new Array<number>(count));
-  }
-
-  /** Reads a list that is as long as `values`. */
-  fill<List extends Numbers>(values: List): List {
-    for (let at = 0; at < values.length; at += groupLength) {
-      this.#group(values, at, Math.min(at + groupLength, values.length));
+    const values = new Array<number>(count);
+    for (let start = 0; start < count; start += groupLength) {
+      const length = Math.min(groupLength, count - start);
+      const min = this.number();
+      const isPacked = this.#unpack(length);
+      for (let at = 0; at < length; at++)
+        values[start + at] = min + (isPacked ? (differences[at] ?? 0) : this.number());
     }
     return values;
   }
 
-  #group(values: Numbers, start: number, end: number): void {
-    const min = this.number();
-    const width = end - start === 1 ? 0 : this.number() | 0;
-    if (width > packedBitsMax) {
-      for (let at = start; at < end; at++) values[at] = min + this.number();
-      return;
+  /** Reads a list that is as long as `values`. */
+  fill<List extends TypedList>(values: List): List {
+    const count = values.length;
+    for (let start = 0; start < count; start += groupLength) {
+      const length = Math.min(groupLength, count - start);
+      const min = this.number() | 0;
+      if (!this.#unpack(length))
+        for (let at = 0; at < length; at++) differences[at] = this.number();
+      for (let at = 0; at < length; at++) values[start + at] = (min + (differences[at] ?? 0)) | 0;
     }
+    return values;
+  }
+
+  /** Reads the differences of a group. Returns false if they follow as numbers of variable length. */
+  #unpack(length: number): boolean {
+    const width = length === 1 ? 0 : this.number() | 0;
+    if (width > packedBitsMax) return false;
     const { buffer } = this;
     const mask = (1 << width) - 1;
     let next = this.at;
     let bits = 0;
     let bitsCount = 0;
-    for (let at = start; at < end; at++) {
+    for (let at = 0; at < length; at++) {
       for (; bitsCount < width; bitsCount += 8) bits |= (buffer[next++] ?? 0) << bitsCount;
-      values[at] = min + (bits & mask);
+      differences[at] = bits & mask;
       bits >>= width;
       bitsCount -= width;
     }
     this.at = next;
+    return true;
   }
 }
 
 /** Replaces each value with its difference from the one before it. */
-export function toGaps<List extends Numbers>(values: List): List {
+export function toGaps<List extends number[] | TypedList>(values: List): List {
   for (let at = values.length - 1; at > 0; at--)
     values[at] = (values[at] ?? 0) - (values[at - 1] ?? 0);
   return values;
 }
 
 /** Replaces each value with the sum of all values up to it. */
-export function toSums<List extends Numbers>(values: List): List {
+export function toSums(values: number[]): number[] {
+  let sum = 0;
+  for (let at = 0; at < values.length; at++) values[at] = sum += values[at] ?? 0;
+  return values;
+}
+
+export function toTypedSums<List extends TypedList>(values: List): List {
   let sum = 0;
   for (let at = 0; at < values.length; at++) values[at] = sum += values[at] ?? 0;
   return values;

@@ -30,6 +30,7 @@ export interface DictionaryEntry {
 
 const groupLength = 64;
 const boundLengthMax = 48;
+const foundKeysCountMax = 8;
 
 /** @param writeEntry Writes the payload of a key, and returns its number. */
 export function writeDictionary(
@@ -119,13 +120,27 @@ class Group {
   }
 
   countBefore(key: Key): number {
-    return firstNotBefore(this.ends.length, (at) => this.keyAt(at) < key);
+    return firstNotBefore(this.ends.length, (at) => this.#compareAt(at, key) < 0);
+  }
+
+  /** Negative if the key at this position is lower. Creates no string. */
+  #compareAt(at: number, key: Key): number {
+    const keys = this.#keys;
+    const start = at === 0 ? 0 : (this.#keyEnds[at - 1] ?? 0);
+    const length = (this.#keyEnds[at] ?? 0) - start;
+    for (let offset = 0; offset < length && offset < key.length; offset++) {
+      const difference = keys.charCodeAt(start + offset) - key.charCodeAt(offset);
+      if (difference !== 0) return difference;
+    }
+    return length - key.length;
   }
 }
 
 export class Dictionary {
   readonly head: DictionaryHead;
   readonly #bytes: SegmentBytes;
+  /** A search looks up each word twice: for its weight, and for its documents. */
+  #found: Map<Key, DictionaryEntry | undefined> | undefined;
 
   constructor(bytes: SegmentBytes, head: DictionaryHead) {
     this.#bytes = bytes;
@@ -153,8 +168,12 @@ export class Dictionary {
   }
 
   find(key: Key): DictionaryEntry | undefined {
+    const found = (this.#found ??= new Map<Key, DictionaryEntry | undefined>());
+    if (found.has(key)) return found.get(key);
     const ordinal = this.ordinalOf(key);
-    return ordinal === undefined ? undefined : this.entryAt(ordinal);
+    const entry = ordinal === undefined ? undefined : this.entryAt(ordinal);
+    if (found.size < foundKeysCountMax) found.set(key, entry);
+    return entry;
   }
 
   keyAt(ordinal: number): Key {

@@ -1,32 +1,41 @@
 /** Keeps decoded parts of segments within one limit of memory. Parts never change. */
+import { createRandom } from "../../base/random.js";
+import { Bag, type BagMember } from "../../base/shared-timer.js";
 
 type PartKey = number | string;
 
-interface Entry {
+interface Entry extends BagMember {
   readonly owner: Map<PartKey, Entry>;
   readonly key: PartKey;
   readonly value: unknown;
   readonly bytes: number;
-  /** True if the entry was used again since it was added or last spared. */
-  isUsed: boolean;
+  /** The entry stays the next so many times that it is selected for removal. */
+  chancesCount: number;
 }
 
 /** An estimate for an entry and the objects of its value. */
 const entryBytes = 500;
 
+/** Small parts, such as the limits of scores, save the most work for each byte. */
+const smallBytesMax = 2000;
+const smallChancesCount = 8;
+
+/**
+ * Removes random entries that were not used lately. A search visits all segments in turn, so a
+ * cache that removed the oldest entries would never have the next one, if it is a little too small.
+ */
 export class PartCache {
-  readonly #bytesMax: number;
-  /** The oldest first. */
-  readonly #entries = new Set<Entry>();
+  bytesMax: number;
+  readonly #entries = new Bag<Entry>();
+  readonly #random = createRandom(1);
   #bytes = 0;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   add(entry: Entry): void {
-    if (this.#bytes + entry.bytes > this.#bytesMax)
-      this.shrinkTo(0.95 * this.#bytesMax - entry.bytes);
+    this.shrinkTo(this.bytesMax - entry.bytes);
     this.#entries.add(entry);
     this.#bytes += entry.bytes;
     entry.owner.set(entry.key, entry);
@@ -39,15 +48,15 @@ export class PartCache {
   }
 
   shrinkTo(bytes: number): void {
-    for (const entry of this.#entries) {
-      if (this.#bytes <= bytes) return;
-      if (entry.isUsed) {
-        entry.isUsed = false;
-        this.#entries.delete(entry);
-        this.#entries.add(entry);
-      } else this.remove(entry);
+    while (this.#bytes > bytes && this.#entries.size > 0) {
+      const entry = this.#entries.at(this.#random.below(this.#entries.size));
+      if (entry !== undefined && entry.chancesCount-- === 0) this.remove(entry);
     }
   }
+}
+
+function chancesCountOf(bytes: number): number {
+  return bytes <= smallBytesMax ? smallChancesCount : 1;
 }
 
 /** The entries of one owner. */
@@ -63,13 +72,20 @@ export class CachedParts {
   get<Part>(key: PartKey, load: () => Part, bytesOf: (part: Part) => number): Part {
     const known = this.#entries.get(key);
     if (known !== undefined) {
-      known.isUsed = true;
+      known.chancesCount = chancesCountOf(known.bytes);
       return known.value as Part;
     }
     const value = load();
     const bytes = entryBytes + bytesOf(value);
     if (bytes !== Infinity)
-      this.cache.add({ owner: this.#entries, key, value, bytes, isUsed: false });
+      this.cache.add({
+        owner: this.#entries,
+        key,
+        value,
+        bytes,
+        chancesCount: chancesCountOf(bytes) - 1,
+        bagPosition: -1,
+      });
     return value;
   }
 

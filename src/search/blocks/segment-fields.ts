@@ -41,6 +41,8 @@ export class SegmentFields {
   readonly #segment: Segment;
   readonly #mapping: Mapping;
   readonly #checkTime: () => void;
+  /** A query asks for the same column for each of its words. */
+  #last: (ColumnName & { readonly column: Column | undefined }) | undefined;
 
   constructor(segment: Segment, mapping: Mapping, checkTime: () => void) {
     this.#segment = segment;
@@ -50,7 +52,11 @@ export class SegmentFields {
 
   /** Returns undefined for an empty column. */
   column({ name, kind }: ColumnName): Column | undefined {
-    return this.#columns(name, (one) => one.kind === kind && one.name === name)[0];
+    if (this.#last?.name === name && this.#last.kind === kind) return this.#last.column;
+    const [column] = this.#columns(name, (one) => one.kind === kind && one.name === name);
+    // A derived column is large, so only the cache may keep it.
+    if (column?.bytes === this.#segment.bytes) this.#last = { name, kind, column };
+    return column;
   }
 
   /** Returns the columns of a field and of the fields in it. */

@@ -1,6 +1,6 @@
 /** Reads the documents and IDs of a segment. */
 import { keyOfNumber, numberOfKey } from "../fields/keys.js";
-import { type ByteReader, firstNotBefore, type Span, startAt, toSums } from "./bytes.js";
+import { type ByteReader, firstNotBefore, type Span, startAt, toTypedSums } from "./bytes.js";
 import { Dictionary } from "./dictionary.js";
 import { type NumberedDocument, Page } from "./page.js";
 import type { SegmentFacts, SegmentHead } from "./segment-builder.js";
@@ -96,8 +96,8 @@ export class Segment {
 
 function pageTableOf(reader: ByteReader): PageTable {
   const count = reader.number();
-  const slotEnds = toSums(reader.fill(new Uint32Array(count)));
-  return { slotEnds, byteEnds: toSums(reader.fill(new Uint32Array(count))) };
+  const slotEnds = toTypedSums(reader.fill(new Uint32Array(count)));
+  return { slotEnds, byteEnds: toTypedSums(reader.fill(new Uint32Array(count))) };
 }
 
 function pageOf({ slotEnds }: PageTable, slot: number): number {

@@ -3,7 +3,14 @@
  * document has. A slot is the position of a document in its segment.
  */
 import type { Key } from "../fields/keys.js";
-import { type ByteWriter, type Span, toGaps, toSums } from "./bytes.js";
+import {
+  type ByteWriter,
+  type Span,
+  toGaps,
+  toTypedSums,
+  type TypedList,
+  typedListOf,
+} from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
 import { Dictionary, type DictionaryHead, writeDictionary } from "./dictionary.js";
@@ -117,7 +124,7 @@ export class Column {
     if (slots === undefined) return undefined;
     return this.bytes.decoded(
       slots,
-      (reader) => toSums(reader.fill(new Uint16Array(length))),
+      (reader) => toTypedSums(reader.fill(new Uint16Array(length))),
       byteLengthOf,
     );
   }
@@ -131,9 +138,12 @@ export class Column {
   }
 
   /** Not for a column of words. */
-  ordinals(): Uint16Array | Uint32Array {
+  ordinals(): TypedList {
     const { values, length, keys } = this.head;
-    const List = keys.count > 2 ** 16 ? Uint32Array : Uint16Array;
-    return this.bytes.decoded(values, (reader) => reader.fill(new List(length)), byteLengthOf);
+    return this.bytes.decoded(
+      values,
+      (reader) => reader.fill(typedListOf(length, keys.count - 1)),
+      byteLengthOf,
+    );
   }
 }

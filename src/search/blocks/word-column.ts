@@ -6,7 +6,7 @@
 import { keyOfText } from "../fields/keys.js";
 import { fieldWordsMax } from "../limits.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
-import { ByteReader, type ByteWriter, startAt, toSums } from "./bytes.js";
+import { ByteReader, type ByteWriter, startAt, toTypedSums } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
 import { type DictionaryEntry, writeDictionary } from "./dictionary.js";
@@ -117,7 +117,7 @@ export class WordColumnBuilder {
       words[at] = ordinal;
       ends[ordinal + 1] = (ends[ordinal + 1] ?? 0) + 1;
     }
-    toSums(ends);
+    toTypedSums(ends);
     const [slots, positions] = [new Uint16Array(words.length), new Uint32Array(words.length)];
     for (let document = 0, at = 0; document < givenSlots.length; document++) {
       const slot = givenSlots[document] ?? 0;
@@ -178,8 +178,8 @@ export function wordListOf(
   const { slots, ends, length } = bytes.decoded(
     payload,
     (reader) => ({
-      slots: toSums(reader.fill(new Uint16Array(count))),
-      ends: toSums(reader.fill(new Uint32Array(count))),
+      slots: toTypedSums(reader.fill(new Uint16Array(count))),
+      ends: toTypedSums(reader.fill(new Uint32Array(count))),
       length: reader.at,
     }),
     () => 6 * count,
@@ -204,15 +204,15 @@ export function uncachedSlotsOf(
   { bytes }: Column,
   { number, payload }: DictionaryEntry,
 ): Uint16Array {
-  return toSums(new ByteReader(bytes.read(payload)).fill(new Uint16Array(number)));
+  return toTypedSums(new ByteReader(bytes.read(payload)).fill(new Uint16Array(number)));
 }
 
 /** Returns the code of each document's length, by slot. */
 export function lengthCodesOf(column: Column): Uint8Array {
   const { values, length } = column.head;
   const decode = (reader: ByteReader): Uint8Array => {
-    const [codes, slots] = [reader.fill(new Uint16Array(length)), column.slots()];
-    if (slots === undefined) return new Uint8Array(codes);
+    const [codes, slots] = [reader.fill(new Uint8Array(length)), column.slots()];
+    if (slots === undefined) return codes;
     const bySlot = new Uint8Array((slots.at(-1) ?? 0) + 1);
     for (let at = 0; at < length; at++) bySlot[slots[at] ?? 0] = codes[at] ?? 0;
     return bySlot;
@@ -220,20 +220,28 @@ export function lengthCodesOf(column: Column): Uint8Array {
   return column.bytes.decoded(values, decode, byteLengthOf);
 }
 
-/** By the number of occurrences: the length of the shortest document that has the word so often. */
-export function shortestLengthsOf(
-  column: Column,
-  entry: DictionaryEntry,
-): ReadonlyMap<number, number> {
-  const load = (): Map<number, number> => {
+/** The length of the shortest document that has a word so many times. */
+interface Shortest {
+  readonly count: number;
+  readonly length: number;
+}
+
+export function shortestLengthsOf(column: Column, entry: DictionaryEntry): readonly Shortest[] {
+  const load = (): Shortest[] => {
     const [{ slots, ends }, codes] = [wordListOf(column, entry), lengthCodesOf(column)];
-    const lengths = new Map<number, number>();
-    for (let at = 0; at < slots.length; at++) {
-      const count = (ends[at] ?? 0) - startAt(ends, at);
-      const length = lengthsOfCodes[codes[slots[at] ?? 0] ?? 0] ?? 0;
-      if (length < (lengths.get(count) ?? Infinity)) lengths.set(count, length);
+    const counts = new Uint32Array(lengthsOfCodes.length);
+    for (let at = 0, start = 0; at < slots.length; start = ends[at++] ?? 0) {
+      const code = codes[slots[at] ?? 0] ?? 0;
+      counts[code] = Math.max(counts[code] ?? 0, (ends[at] ?? 0) - start);
     }
-    return lengths;
+    const shortest: Shortest[] = [];
+    for (let code = 0, countMax = 0; code < counts.length; code++) {
+      if ((counts[code] ?? 0) <= countMax) continue;
+      countMax = counts[code] ?? 0;
+      shortest.push({ count: countMax, length: lengthsOfCodes[code] ?? 0 });
+    }
+    return shortest;
   };
-  return column.bytes.get(`${entry.payload[0]} lengths`, load, ({ size }) => 40 * size);
+  // The start of the payload is the key of the word list itself.
+  return column.bytes.get(-1 - entry.payload[0], load, ({ length }) => 50 * length);
 }

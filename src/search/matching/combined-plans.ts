@@ -70,6 +70,7 @@ function boolMatcher(part: Part, children: BoolParts<Matcher>): Matcher {
       }
       // A document needs each child without which the others are not enough.
       const needed = optional.filter((child) => scoreMax - child.scoreMax < scoreMin);
+      needed.sort((one, other) => one.estimate - other.estimate);
       if (needed.length > 0)
         return needed.reduce((some, child) => matchOf(part, child, some), slots);
       // A document needs one of the strong children, if the weak ones together are not enough.

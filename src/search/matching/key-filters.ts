@@ -1,4 +1,5 @@
 /** Finds the documents that have certain keys in a column. */
+import type { TypedList } from "../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
 import type { KeyRange } from "../fields/keys.js";
@@ -91,7 +92,7 @@ function countOf(all: readonly Ordinals[]): number {
   return all.reduce((sum, [start, end]) => sum + end - start, 0);
 }
 
-function matchDense(ordinals: Uint16Array | Uint32Array, wanted: Uint8Array, within: Slots): Slots {
+function matchDense(ordinals: TypedList, wanted: Uint8Array, within: Slots): Slots {
   const result = scratch(Uint16Array, within.length);
   let count = 0;
   for (let at = 0; at < within.length; at++) {
@@ -102,11 +103,7 @@ function matchDense(ordinals: Uint16Array | Uint32Array, wanted: Uint8Array, wit
   return result.subarray(0, count);
 }
 
-function matchSparse(
-  ordinals: Uint16Array | Uint32Array,
-  wanted: Uint8Array,
-  slots: Uint16Array,
-): Slots {
+function matchSparse(ordinals: TypedList, wanted: Uint8Array, slots: Uint16Array): Slots {
   const result = scratch(Uint16Array, (slots.at(-1) ?? 0) + 1);
   let count = 0;
   for (let at = 0, last = -1; at < slots.length; at++) {

@@ -2,6 +2,7 @@
  * Orders the documents of one segment by one sort key, without reading their keys. A rank is a
  * number, and a lower rank comes first. It is an ordinal or a score, negated for a falling order.
  */
+import type { TypedList } from "../blocks/bytes.js";
 import type { Column } from "../blocks/value-column.js";
 import { afterAllKeys, type Key, keyOfNumber, numberOfKey } from "../fields/keys.js";
 import type { SortKey } from "../queries/sort-keys.js";
@@ -9,7 +10,7 @@ import type { Part } from "./plan.js";
 import { scratch } from "./scratch.js";
 
 /** The rank of each slot, before it is multiplied by the sign. */
-export type Codes = Uint16Array | Uint32Array | Float64Array;
+export type Codes = TypedList | Float64Array;
 
 export function compareKeys(one: Key | null, other: Key | null, sortKey: SortKey): number {
   if (one === other) return 0;

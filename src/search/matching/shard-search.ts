@@ -16,6 +16,8 @@ import { withScratch } from "./scratch.js";
 import { allSlots, type Slots, withoutBits } from "./slots.js";
 import { TopHits } from "./top-hits.js";
 
+const sampledShare = 1 / 8;
+
 export interface SearchedShard {
   readonly segments: readonly MarkedSegment[];
   readonly documentsCount: number;
@@ -87,13 +89,25 @@ function collect(parts: readonly Part[], plan: Plan, top: TopHits, totalMax: num
       const counted = total < totalMax ? present(part, matcher.match(all)) : undefined;
       total += counted?.length ?? 0;
       if (!isUseful) return;
-      const within = counted ?? all;
-      const candidates = matcher.candidates?.(within, top.scoreMin) ?? within;
-      const matches = counted === undefined ? present(part, matcher.match(candidates)) : candidates;
-      top.add(part, matches, (slots) => scoresOf(part, matcher, slots));
+      for (const within of piecesOf(
+        counted ?? all,
+        plan.score === undefined && top.lacksScoreMin,
+      )) {
+        const candidates = matcher.candidates?.(within, top.scoreMin) ?? within;
+        if (candidates.length === 0) continue;
+        const matches =
+          counted === undefined ? present(part, matcher.match(candidates)) : candidates;
+        top.add(part, matches, (slots) => scoresOf(part, matcher, slots));
+      }
     });
   }
   return total;
+}
+
+/** The hits of a small first piece give a lowest score, with which the rest can be skipped. */
+function piecesOf(slots: Slots, needsSample: boolean): Slots[] {
+  const count = needsSample ? Math.ceil(slots.length * sampledShare) : slots.length;
+  return count === slots.length ? [slots] : [slots.subarray(0, count), slots.subarray(count)];
 }
 
 function present({ marked }: Part, slots: Slots): Slots {

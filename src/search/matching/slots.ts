@@ -37,8 +37,10 @@ export function seek(slots: Slots, slot: number, start: number): number {
 
 export function intersection(one: Slots, other: Slots): Slots {
   if (one.length > other.length) return intersection(other, one);
-  const hasNoGap = other.at(-1) === other.length - 1;
-  if (hasNoGap && (one.at(-1) ?? 0) < other.length) return one;
+  const [first, last] = [other[0] ?? 0, other.at(-1) ?? 0];
+  const hasNoGap = last - first === other.length - 1;
+  if (hasNoGap && (one[0] ?? 0) >= first && (one.at(-1) ?? 0) <= last) return one;
+  if (hasNoGap) return one.subarray(seek(one, first, 0), seek(one, last + 1, 0));
   const result = scratch(Uint16Array, one.length);
   let count = 0;
   for (let at = 0, position = 0; at < one.length; at++) {

@@ -34,6 +34,10 @@ export interface RankedPart {
 
 export class TopHits {
   best: Candidate[] = [];
+  /** A document with a lower score cannot become a hit. */
+  scoreMin = 0;
+  /** The first key of the last hit. Undefined until there are enough hits. */
+  #lastKey: Key | null | undefined;
   readonly #keys: readonly SortKey[];
   readonly #firstKey: SortKey;
   readonly #after: readonly (Key | null)[] | undefined;
@@ -47,12 +51,13 @@ export class TopHits {
     this.#size = size;
   }
 
-  /** A document with a lower score cannot become a hit. */
-  get scoreMin(): number {
-    const { by, isDescending } = this.#firstKey;
-    const key = by === "_score" && isDescending ? this.#lastKey : undefined;
-    // The margin covers the rounding of scores to floats.
-    return typeof key === "string" ? Number(numberOfKey(key)) * (1 - 1e-6) : 0;
+  /** True if {@link scoreMin} will rise as soon as there are enough hits. */
+  get lacksScoreMin(): boolean {
+    return this.#isByScore && this.#lastKey === undefined;
+  }
+
+  get #isByScore(): boolean {
+    return this.#firstKey.by === "_score" && this.#firstKey.isDescending;
   }
 
   /** The segments with the best documents come first, so that the others can be skipped. */
@@ -89,6 +94,8 @@ export class TopHits {
     const slots = withinRanks(matches, firstOrder, min ?? -Infinity, max ?? Infinity);
     if (slots.length === 0) return;
     const others = this.#keys.slice(1).map((key) => new Ranking(key, part));
+    const areTies = max !== undefined && slots.every((slot) => rankIn(firstOrder, slot) === max);
+    if (areTies && this.#losesTies(others[0])) return;
     const rankings = [first, ...others];
     const orders = [firstOrder, ...others.map((ranking) => orderOf(ranking, slots))];
     const after = this.#after?.map((key, at) => rankings[at]?.rankOf(key) ?? 0);
@@ -99,9 +106,11 @@ export class TopHits {
     );
   }
 
-  /** Undefined until there are enough hits. */
-  get #lastKey(): Key | null | undefined {
-    return this.best.length < this.#size ? undefined : this.best.at(-1)?.keyAt(0);
+  /** True if the whole segment follows the last hit in the second key. This reads no values. */
+  #losesTies(second: Ranking | undefined): boolean {
+    const last = this.best.at(-1);
+    if (second === undefined || last === undefined) return false;
+    return compareKeys(second.bounds()[0], last.keyAt(1), second.sortKey) > 0;
   }
 
   #merge(added: readonly Candidate[]): void {
@@ -115,6 +124,11 @@ export class TopHits {
       else merged.push(old);
     }
     this.best = merged;
+    if (merged.length < this.#size) return;
+    const key = (this.#lastKey = merged.at(-1)?.keyAt(0));
+    // The margin covers the rounding of scores to floats.
+    if (this.#isByScore && typeof key === "string")
+      this.scoreMin = Number(numberOfKey(key)) * (1 - 1e-6);
   }
 
   #compare(one: Candidate, other: Candidate): number {

@@ -1,5 +1,5 @@
 /** Finds and scores a word or a phrase in one segment. */
-import { startAt, toSums } from "../blocks/bytes.js";
+import { startAt, toTypedSums } from "../blocks/bytes.js";
 import type { Column } from "../blocks/value-column.js";
 import {
   lengthCodesOf,
@@ -25,20 +25,34 @@ export function wordsMatcher(
 ): Matcher | undefined {
   const column = part.fields.column(leaf.column);
   if (column === undefined) return undefined;
-  const entries = leaf.words.map(({ keys }) => keys.flatMap((key) => column.keys.find(key) ?? []));
-  const counts = entries.map((some) => some.reduce((sum, { number }) => sum + number, 0));
-  if (counts.includes(0)) return undefined;
+  const entries: DictionaryEntry[][] = [];
+  let [estimate, scoreMax] = [Infinity, statistics.weight];
+  for (const { keys } of leaf.words) {
+    const some = keys.map((key) => column.keys.find(key)).filter((entry) => entry !== undefined);
+    if (some.length === 0) return undefined;
+    entries.push(some);
+    estimate = Math.min(
+      estimate,
+      some.reduce((sum, { number }) => sum + number, 0),
+    );
+  }
+  const rarestEntry = entries.find(
+    (some) => some.length === 1 && some[0]?.number === estimate,
+  )?.[0];
+  if (rarestEntry !== undefined && scoreMax > 0 && leaf.usesLengths)
+    scoreMax = scoreMaxOf(column, rarestEntry, statistics);
   const cursors = (): Cursor[] =>
     leaf.words
       .map(({ position }, at) => new Cursor(joinedList(part, column, entries[at] ?? []), position))
       .sort((one, other) => one.list.slots.length - other.list.slots.length);
   return {
-    estimate: Math.min(...counts),
-    scoreMax: scoreMaxOf(column, leaf, entries, statistics),
+    estimate,
+    scoreMax,
     match(within) {
+      if (entries.length === 1)
+        return intersection(within, joinedList(part, column, entries[0] ?? []).slots);
       const all = cursors();
       const slots = all.reduce((some, { list }) => intersection(some, list.slots), within);
-      if (all.length === 1) return slots;
       const occurrences = occurrencesOf(part, all, slots);
       const result = scratch(Uint16Array, slots.length);
       let count = 0;
@@ -47,10 +61,10 @@ export function wordsMatcher(
       return result.subarray(0, count);
     },
     candidates(within, scoreMin) {
-      const [rarest] = entries.length > 1 && scoreMin > 0 ? cursors() : [];
-      if (rarest === undefined || !leaf.usesLengths) return within;
+      if (entries.length === 1 || scoreMin <= 0 || rarestEntry === undefined || !leaf.usesLengths)
+        return within;
       return intersection(
-        strongSlotsOf(rarest.list, lengthCodesOf(column), statistics, scoreMin),
+        strongSlotsOf(wordListOf(column, rarestEntry), lengthCodesOf(column), statistics, scoreMin),
         within,
       );
     },
@@ -67,16 +81,9 @@ export function wordsMatcher(
 }
 
 /** A close limit lets a search skip the documents that have only frequent words. */
-function scoreMaxOf(
-  column: Column,
-  leaf: WordsLeaf,
-  entries: readonly (readonly DictionaryEntry[])[],
-  statistics: Statistics,
-): number {
-  const entry = entries.length === 1 && entries[0]?.length === 1 ? entries[0][0] : undefined;
-  if (entry === undefined || statistics.weight === 0 || !leaf.usesLengths) return statistics.weight;
+function scoreMaxOf(column: Column, entry: DictionaryEntry, statistics: Statistics): number {
   let max = 0;
-  for (const [count, length] of shortestLengthsOf(column, entry)) {
+  for (const { count, length } of shortestLengthsOf(column, entry)) {
     max = Math.max(max, scoreOf(statistics, count, length));
   }
   return max;
@@ -177,10 +184,10 @@ function joinedList(part: Part, column: Column, entries: readonly DictionaryEntr
       counts[slot] = (counts[slot] ?? 0) + (ends[at] ?? 0) - startAt(ends, at);
   }
   const slots = allSlots(part.slotsCount).filter((slot) => counts[slot] !== 0);
-  const ends = toSums(Uint32Array.from(slots, (slot) => counts[slot] ?? 0));
+  const ends = toTypedSums(Uint32Array.from(slots, (slot) => counts[slot] ?? 0));
   const positions = (): Uint32Array => {
     const all = new Uint32Array(startAt(ends, ends.length));
-    const free = toSums(counts.slice());
+    const free = toTypedSums(counts.slice());
     for (const list of lists) {
       part.checkTime();
       const own = list.positions();

@@ -9,7 +9,7 @@ import type { ShardRequest, ShardResult } from "../../search/queries/messages.js
 import { timeoutError } from "../../search/queries/syntax.js";
 import type { Connection } from "../database/connection.js";
 import { monotonicMs } from "../database/deadline.js";
-import { measureView, type Viewed, viewOf } from "./views.js";
+import { measureView, sizeCacheForSearches, type Viewed, viewOf } from "./views.js";
 
 export function read(
   connection: Connection,
@@ -66,6 +66,7 @@ export function search(
   };
   const { nowMs = Date.now() } = request;
   return withRecent(connection, ({ recent, state }) => {
+    sizeCacheForSearches();
     const segments = recent.all(mapping, sizes, checkTime);
     const { documentsCount } = state.root;
     return searchSegments({ segments, documentsCount, mapping, nowMs, checkTime }, request);

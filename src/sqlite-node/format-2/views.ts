@@ -3,7 +3,12 @@ import { PartCache } from "../../search/blocks/part-cache.js";
 import { RecentSegments } from "../../search/blocks/recent-segments.js";
 import { ShardView } from "../../search/blocks/shard-view.js";
 import type { Connection } from "../database/connection.js";
-import { cachedPartsBytesMax, viewsBytesMax } from "../limits.js";
+import {
+  cachedBytesPerDocument,
+  cachedPartsBytesMax,
+  searchedPartsBytesMax,
+  viewsBytesMax,
+} from "../limits.js";
 import { readState, RowReader } from "./rows.js";
 import type { State } from "./schema.js";
 
@@ -22,6 +27,7 @@ const cache = new PartCache(cachedPartsBytesMax);
 /** The least recently used first. */
 const views = new Map<Connection, Kept>();
 let totalBytes = 0;
+let totalDocumentsCount = 0;
 
 /**
  * Returns the view for the committed state. It must not follow a write in the same transaction.
@@ -52,6 +58,11 @@ export function forgetView(connection: Connection): void {
   known?.view.close();
 }
 
+export function sizeCacheForSearches(): void {
+  const bytes = Math.min(cachedBytesPerDocument * totalDocumentsCount, searchedPartsBytesMax);
+  cache.bytesMax = Math.max(cachedPartsBytesMax, bytes);
+}
+
 /** Frees most of the cached parts. */
 export function shrinkCache(): void {
   cache.shrinkTo(cachedPartsBytesMax / 8);
@@ -61,12 +72,14 @@ function take(connection: Connection): Kept | undefined {
   const known = views.get(connection);
   views.delete(connection);
   totalBytes -= known?.bytes ?? 0;
+  totalDocumentsCount -= known?.state.root.documentsCount ?? 0;
   return known;
 }
 
 function keep(connection: Connection, { state, view, recent, reader }: Omit<Kept, "bytes">): Kept {
   const kept = { state, view, recent, reader, bytes: view.memoryBytes + recent.memoryBytes };
   totalBytes += kept.bytes;
+  totalDocumentsCount += state.root.documentsCount;
   for (const oldest of views.keys()) {
     if (totalBytes <= viewsBytesMax) break;
     forgetView(oldest);

@@ -14,6 +14,7 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
     "compareKeys(last, after, key) < 0",
     "compareKeys(last, after, key) <= 0",
   ],
+  ["skips-ties-in-two-keys", "matching/top-hits", "second.bounds()[0]", "second.bounds()[1]"],
   ["skips-missing-values", "matching/ranking", "keys.push(missing)", "keys.push()"],
   ["skips-long-keys", "blocks/dictionary", " + afterAllKeys", ""],
   ["skips-good-scores", "matching/top-hits", "(1 - 1e-6)", "3"],
