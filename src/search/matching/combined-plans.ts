@@ -63,7 +63,9 @@ function boolMatcher(part: Part, children: BoolParts<Matcher>): Matcher {
         });
       }
     },
-    candidates(within, scoreMin) {
+    candidates(within, givenMin) {
+      // The margin covers the rounding of the sum, which can lose a very weak child.
+      const scoreMin = givenMin - scoreMax * 1e-12;
       let slots = within;
       for (const child of required) {
         slots = child.candidates?.(slots, scoreMin - (scoreMax - child.scoreMax)) ?? slots;

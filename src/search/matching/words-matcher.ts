@@ -36,9 +36,10 @@ export function wordsMatcher(
       some.reduce((sum, { number }) => sum + number, 0),
     );
   }
-  const rarestEntry = entries.find(
-    (some) => some.length === 1 && some[0]?.number === estimate,
-  )?.[0];
+  // Several keys at one position can each count as an occurrence, so no other word is a limit.
+  const rarestEntry = entries.every((some) => some.length === 1)
+    ? entries.find((some) => some[0]?.number === estimate)?.[0]
+    : undefined;
   if (rarestEntry !== undefined && scoreMax > 0 && leaf.usesLengths)
     scoreMax = scoreMaxOf(column, rarestEntry, statistics);
   const cursors = (): Cursor[] =>
