@@ -16,6 +16,7 @@ import {
   termAgeMsMax,
   trimIntervalMs,
 } from "../../../src/node-library/replication/limits.js";
+import { withOwnReplica } from "../../../src/node-library/routing/own-replica.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import type { RouterDeps } from "../../../src/node-library/routing/shard-calls.js";
@@ -47,6 +48,29 @@ export const drills: Readonly<Record<string, Drill>> = {
 
 /** They run in this order in each new cluster with format 2. Its copies must be equal after each. */
 export const snapshotDrills: Readonly<Record<string, Drill>> = { outdatedCopy, emptyCopy };
+
+/** They run if the clients send the state of a replica with each read. */
+export const ownReplicaDrills: Readonly<Record<string, Drill>> = { outdatedRead };
+
+/** A primary misses its replacement, and all other nodes still send their reads there. */
+async function outdatedRead(scene: Scene): Promise<void> {
+  const { state, cluster } = scene;
+  const node = nodeOf(scene, "primary");
+  cluster.cut(node.nodeId, "master");
+  await within(scene, 60_000, () => hasOtherPrimary(scene, node));
+  const [outcome] = await routerOf(scene, "successor").write(indexName, write);
+  const version = outcome !== undefined && "version" in outcome ? outcome.version : 0;
+  const readFrom = async (other: LibraryNode): Promise<void> => {
+    const links = withOwnReplica(linksOver(cluster.networkOf("drill"), cluster.clock), other);
+    const router = routerOf(scene, other.nodeId, { links, routing: routingIn(() => state) });
+    const [read] = await router.read(indexName, [id]);
+    if (read === undefined || "reason" in read) return;
+    const isCurrent = (read.result === "found" ? read.version : 0) >= version;
+    scene.findings.expect(isCurrent, "read", () => `${node.nodeId} omits an acknowledged write`);
+  };
+  await Promise.all(scene.nodes.filter((other) => other !== node).map(readFrom));
+  cluster.cuts.clear();
+}
 
 /** A replica returns when no log has the deletion of its documents anymore. */
 async function outdatedCopy(scene: Scene): Promise<void> {

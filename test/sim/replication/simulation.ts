@@ -25,7 +25,7 @@ import {
   requiredOfDisasters,
   runDisaster,
 } from "./disasters/disaster.js";
-import { drills, snapshotDrills } from "./drills.js";
+import { drills, ownReplicaDrills, snapshotDrills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
@@ -111,7 +111,11 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     await finish(scene, clients, history);
   }
   const hasSnapshots = config.formatStory === "newCluster" && !config.isCalm;
-  for (const drill of [config.drill, ...(hasSnapshots ? Object.keys(snapshotDrills) : [])]) {
+  const laterDrills = {
+    ...(hasSnapshots && snapshotDrills),
+    ...(sendsOwnReplica(seed) && !config.isCalm && ownReplicaDrills),
+  };
+  for (const drill of [config.drill, ...Object.keys(laterDrills)]) {
     if (drill === undefined || findings.isFailed()) break;
     await runDrill(scene, drill, streamOf(seed, "steps of the drill"));
     await finish(scene, clients, history);
@@ -126,13 +130,21 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
 }
 
 async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {
-  const drill = assertDefined(drills[name] ?? snapshotDrills[name], "the drill exists");
+  const drill = assertDefined(
+    drills[name] ?? snapshotDrills[name] ?? ownReplicaDrills[name],
+    "the drill exists",
+  );
   scene.note(`drill: ${name}`);
   scene.coverage.count(`drill: ${name}`);
   scene.traps.clear();
   let hasEnded = false;
   scene.run(name, () => drill(scene, random).finally(() => (hasEnded = true)));
   await until(scene, "the drill ends", () => hasEnded);
+}
+
+/** In the other runs, the clients read like nodes without a replica. */
+function sendsOwnReplica(seed: number): boolean {
+  return seed % 5 >= 3;
 }
 
 function clientOf(
@@ -147,8 +159,7 @@ function clientOf(
     index,
     routingAgeMsMax: pick(own.random, config.isCalm ? [0, 200] : stormyMs),
     routerClock: cluster.clock,
-    // In the other runs, the clients read like nodes without a replica.
-    node: seed % 5 < 3 ? undefined : scene.nodes[own.number % scene.nodes.length],
+    node: sendsOwnReplica(seed) ? scene.nodes[own.number % scene.nodes.length] : undefined,
     ids: () => documentIds,
     mustSucceed: () => config.isCalm,
   });
