@@ -55,6 +55,7 @@ export class WordColumnBuilder {
   #length = 0;
   #firstPosition = 0;
   #lastPosition = -1;
+  #seen: Set<string> | undefined;
 
   constructor(cost: Cost) {
     this.#cost = cost;
@@ -66,7 +67,10 @@ export class WordColumnBuilder {
     if (slot !== this.#slot) this.#continueAt(slot);
     const before = this.#words.length;
     if (before - this.#firstWord >= fieldWordsMax) return;
-    const positionsCount = analyzer.analyze(text, this.#onWord);
+    const positionsCount = analyzer.analyze(
+      text,
+      analyzer.countsOnce === true ? this.#onFirstOccurrence : this.#onWord,
+    );
     this.#firstPosition += positionsCount + analyzer.positionGap;
     this.#cost.bytes += bytesPerWord * (this.#words.length - before);
   }
@@ -77,6 +81,12 @@ export class WordColumnBuilder {
     this.#lastPosition = position;
     this.#words.push(this.#codes.codeOf(word));
     this.#positions.push(position);
+  };
+
+  readonly #onFirstOccurrence: OnWord = (word, ...place) => {
+    const seen = (this.#seen ??= new Set());
+    if (!seen.has(word)) this.#onWord(word, ...place);
+    seen.add(word);
   };
 
   /** Returns undefined for an empty column. */
@@ -105,6 +115,7 @@ export class WordColumnBuilder {
     this.#length = 0;
     this.#firstPosition = 0;
     this.#lastPosition = -1;
+    this.#seen = undefined;
   }
 
   /** A counting sort, which keeps the order of the occurrences of each word. */

@@ -146,16 +146,10 @@ function analyzerOf(
   const gap = Number(textOf(json["position_increment_gap"]) ?? -1);
   const isOnce = json["index_options"] === "docs" && json["type"] === "text" && !isConverted;
   return {
-    signature: isOnce ? `${index.signature} once` : index.signature,
+    signature: isOnce ? `${index.signature} once in a document` : index.signature,
     positionGap: gap >= 0 ? gap : index.positionGap,
-    analyze(text, onWord) {
-      if (!isOnce) return index.analyze(text, onWord);
-      const seen = new Set<string>();
-      return index.analyze(text, (word, ...place) => {
-        if (!seen.has(word)) onWord(word, ...place);
-        seen.add(word);
-      });
-    },
+    countsOnce: isOnce,
+    analyze: (text, onWord) => index.analyze(text, onWord),
   };
 }
 

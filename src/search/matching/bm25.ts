@@ -1,5 +1,7 @@
 /** Scores by BM25, with the constants of OpenSearch. The counts include marked documents. */
-import type { Key } from "../fields/keys.js";
+import type { Column } from "../blocks/value-column.js";
+import { flatStartOf } from "../fields/indexers.js";
+import { type Key, keysWithStart } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
 import type { Part } from "./plan.js";
 
@@ -25,7 +27,8 @@ export function statisticsOf(
     const column = fields.column(name);
     if (column === undefined) continue;
     documentsCount += column.head.documentsCount;
-    keysCount += column.head.keysCount;
+    keysCount +=
+      name.kind === "flat" ? flatKeysCountOf(column, groups[0]?.[0] ?? "") : column.head.keysCount;
     for (const [key, count] of counts)
       counts.set(key, count + (column.keys.find(key)?.number ?? 0));
   }
@@ -35,6 +38,19 @@ export function statisticsOf(
     if (count > 0) rarity += Math.log(1 + (documentsCount - count + 0.5) / (count + 0.5));
   }
   return { weight: (saturation + 1) * rarity, averageLength: keysCount / documentsCount || 1 };
+}
+
+/** OpenSearch has two fields for a `flat_object`: its values with a path, and those without one. */
+function flatKeysCountOf({ head, keys, bytes }: Column, key: Key): number {
+  const noPath = flatStartOf("");
+  const load = (): number => {
+    const [start, end] = keys.ordinalsOf(keysWithStart(noPath));
+    let sum = 0;
+    for (let ordinal = start; ordinal < end; ordinal++) sum += keys.entryAt(ordinal).number;
+    return sum;
+  };
+  const count = bytes.get(`${head.values[0]} without a path`, load, () => 0);
+  return key.startsWith(noPath) ? count : head.keysCount - count;
 }
 
 /** `count` is the number of occurrences in a document with `length` words. */

@@ -38,6 +38,8 @@ export interface RangeOptions {
 export interface FieldQueries<Leaf> {
   match(name: string, text: Scalar, options: MatchOptions): Query<Leaf>;
   terms(name: string, values: readonly Scalar[]): Query<Leaf>;
+  /** True if the query `terms` keeps the score of its clause on this field. */
+  scoresTerms?(name: string): boolean;
   range(name: string, bounds: Bounds, options: RangeOptions): Query<Leaf>;
   prefix(name: string, start: string): Query<Leaf>;
   exists(name: string): Query<Leaf>;

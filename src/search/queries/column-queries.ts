@@ -48,6 +48,10 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     });
   }
 
+  scoresTerms(name: string): boolean {
+    return targetOf(name, this.#context)?.rule.kind === "boolean";
+  }
+
   prefix(name: string, start: string): Clause {
     return this.#onField(name, (clauses) => clauses.prefix(start));
   }

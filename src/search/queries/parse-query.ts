@@ -157,7 +157,9 @@ function parseTerms<Leaf>(body: unknown, { leaves }: Context<Leaf>): Query<Leaf>
   const [name, list] = onlyMemberOf("terms", rest);
   if (!Array.isArray(list)) throw syntaxError("[terms] supports only an array of values");
   const values = list.map((value) => scalarOf("terms", value));
-  return boosted<Leaf>({ is: "constant", clause: terms(name, leaves, values) }, { boost });
+  const clause = terms(name, leaves, values);
+  const isScored = name !== "_id" && leaves.scoresTerms?.(name) === true;
+  return boosted<Leaf>(isScored ? clause : { is: "constant", clause }, { boost });
 }
 
 function parseIds(body: unknown): Query<never> {

@@ -35,8 +35,9 @@ export class RuleClauses {
     const key = ranges.length === 1 ? ranges[0]?.from : undefined;
     if (key === undefined) return this.#keys(ranges);
     if (rule.kind === "text") return this.#words([{ keys: [key], position: 0 }]);
-    const isScored = rule.type === "keyword" || rule.type === "boolean";
-    return this.#scored(isScored ? { is: "keyword", column: rule, key } : this.#keys(ranges));
+    const isScored = rule.type === "keyword" || rule.type === "boolean" || rule.kind === "flat";
+    if (!isScored) return this.#scored(this.#keys(ranges));
+    return this.#scored({ is: "keyword", column: rule, key: this.#keyStart + key });
   }
 
   match(text: Scalar, options: MatchOptions): Clause {
@@ -82,9 +83,16 @@ export class RuleClauses {
 
   #keys(given: readonly KeyRange[]): Clause {
     const { rule } = this;
+    const includes = (key: Key): boolean => given.some(({ from, to }) => key >= from && key < to);
     if (rule.type === "constant_keyword") {
-      const key = keyOfText(textOf(rule.json["value"]) ?? "");
-      return given.some(({ from, to }) => key >= from && key < to) ? { is: "all" } : none;
+      return includes(keyOfText(textOf(rule.json["value"]) ?? "")) ? { is: "all" } : none;
+    }
+    if (rule.kind === "boolean") {
+      // As in OpenSearch, a query for one of the two values has the score of that term.
+      const values = [false, true].filter((value) =>
+        includes(keysOfTerm(rule, value, this.#context).from),
+      );
+      if (values.length === 1) return this.terms(values);
     }
     const ranges = given.map(({ from, to }) => ({
       from: this.#keyStart + from,

@@ -25,6 +25,8 @@ export interface Analyzer {
   readonly positionGap: number;
   /** True if the words can be much larger than the text. */
   readonly makesGrams?: boolean;
+  /** True if a column keeps only the first occurrence of a word in a document. */
+  readonly countsOnce?: boolean;
 }
 
 export interface Normalizer {

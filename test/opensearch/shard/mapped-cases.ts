@@ -17,7 +17,7 @@ export interface MappedCase {
   readonly searches: readonly JsonObject[];
 }
 
-const singleValued = ["unsigned_long", "once"];
+const singleValued = ["unsigned_long"];
 
 export function mappedCaseOf(seed: number): MappedCase {
   const dice = diceOf(seed);
@@ -145,14 +145,11 @@ function leafOf(
     date: [range, range, range],
     other: [range, range],
   };
-  const query = pick([
+  return pick([
     match,
     { term: { [name]: value() } },
     { terms: { [name]: some(1, 3, value) } },
     { exists: { field: pick([name.replace("flat.l.m", "flat.k"), name.split(".")[0]]) } },
     ...special[family],
   ]);
-  const hasOtherScore =
-    family === "flat" || (family === "boolean" && ("range" in query || "terms" in query));
-  return hasOtherScore ? { bool: { filter: query } } : query;
 }
