@@ -42,10 +42,14 @@ export function wordsMatcher(
     : undefined;
   if (rarestEntry !== undefined && scoreMax > 0 && leaf.usesLengths)
     scoreMax = scoreMaxOf(column, rarestEntry, statistics);
-  const cursors = (): Cursor[] =>
-    leaf.words
-      .map(({ position }, at) => new Cursor(joinedList(part, column, entries[at] ?? []), position))
-      .sort((one, other) => one.list.slots.length - other.list.slots.length);
+  const cursors = (): Cursor[] => {
+    const all = leaf.words.map(
+      ({ position }, at) => new Cursor(joinedList(part, column, entries[at] ?? []), position),
+    );
+    // With several keys, the count depends on the first cursor. OpenSearch uses the first word.
+    if (rarestEntry === undefined) return all;
+    return all.sort((one, other) => one.list.slots.length - other.list.slots.length);
+  };
   return {
     estimate,
     scoreMax,

@@ -12,16 +12,27 @@ function shardWith(bodies: readonly string[], rules: Partial<IndexRules> = {}): 
   return shard;
 }
 
+const folding = {
+  mapping: { properties: { body: { type: "text", analyzer: "folded" } } },
+  settings: {
+    "index.analysis.analyzer.folded.tokenizer": "standard",
+    "index.analysis.analyzer.folded.filter": "both",
+    "index.analysis.filter.both.type": "asciifolding",
+    "index.analysis.filter.both.preserve_original": "true",
+  },
+};
+
+it.each(["café bar", "bar café"])("gives the phrase '%s' one score in all segments", (body) => {
+  const shard = shardWith([body, "bar"], folding);
+  shard.write("2", { body });
+  shard.write("3", { body: "café" });
+  const result = shard.search({ query: { match_phrase: { body } } });
+  const scores = result.kind === "hits" ? result.hits.map(({ score }) => score) : [];
+  expect(scores).toEqual([scores[0], scores[0]]);
+});
+
 it("finds the best phrase if an analyzer puts two words at one position", () => {
-  const shard = shardWith(["café bar x", "café bar", "bar x"], {
-    mapping: { properties: { body: { type: "text", analyzer: "folded" } } },
-    settings: {
-      "index.analysis.analyzer.folded.tokenizer": "standard",
-      "index.analysis.analyzer.folded.filter": "both",
-      "index.analysis.filter.both.type": "asciifolding",
-      "index.analysis.filter.both.preserve_original": "true",
-    },
-  });
+  const shard = shardWith(["café bar x", "café bar", "bar x"], folding);
   const query = { match_phrase: { body: "café bar" } };
   expect(shard.search({ query })).toMatchObject({ hits: [{ id: "1" }, { id: "0" }] });
   expect(shard.search({ query, size: 1 })).toMatchObject({ hits: [{ id: "1" }] });
