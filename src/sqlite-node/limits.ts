@@ -123,7 +123,9 @@ export const nodeWalBytesMax: number = 128 * 2 ** 20;
 /** Per thread: growth of its memory after which it collects its garbage. */
 export const threadGarbageBytesMax: number = 32 * 2 ** 20;
 /** The main thread has more objects, so it does that only above this resident memory. */
-export const relaxedResidentBytesMax: number = 448 * 2 ** 20;
+export const relaxedResidentBytesMax: number = 432 * 2 ** 20;
+/** Above this resident memory, the main thread stops its work for each whole collection. */
+export const urgentResidentBytesMin: number = 768 * 2 ** 20;
 /** Per thread: size of the pages that its heap keeps after it has shrunk. */
 export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
 export const garbageCheckMs = 50;

@@ -9,12 +9,16 @@ import {
   relaxedResidentBytesMax,
   threadFreePagesBytesMax,
   threadGarbageBytesMax,
+  urgentResidentBytesMin,
 } from "../limits.js";
 
 interface Collection {
   readonly type: "major" | "minor";
   readonly flavor?: "last-resort";
 }
+
+/** V8 starts an incremental collection if the buffers of a thread grow by more than 64 MiB. */
+const triggerBytes = 65 * 2 ** 20;
 
 let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
@@ -23,9 +27,24 @@ let liveBytes = 0;
 let peakHeapBytes = 0;
 
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
-export function limitMainGarbage(): void {
-  if (process.memoryUsage.rss() > relaxedResidentBytesMax) limitGarbage();
+export function limitMainGarbage(residentBytes: number = process.memoryUsage.rss()): void {
+  if (residentBytes > urgentResidentBytesMin) limitGarbage();
+  else if (residentBytes > relaxedResidentBytesMax) limitGarbageIncrementally();
   else measure();
+}
+
+function limitGarbageIncrementally(): void {
+  const { usedBytes, heapBytes } = measure();
+  const hasFreePages = peakHeapBytes - heapBytes > threadFreePagesBytesMax;
+  if (!hasFreePages && usedBytes - liveBytes <= threadGarbageBytesMax) return;
+  // A collection that starts in this mode returns the free pages to the system.
+  setFlagsFromString("--memory-saver-mode");
+  // No function starts an incremental collection. This buffer is never written, so it gets no pages.
+  Buffer.allocUnsafeSlow(triggerBytes).buffer.transfer(0);
+  setFlagsFromString("--no-memory-saver-mode");
+  // The first measurement after the collection lowers this value.
+  liveBytes = usedBytes;
+  if (hasFreePages) peakHeapBytes = 0;
 }
 
 export function limitGarbage(): void {

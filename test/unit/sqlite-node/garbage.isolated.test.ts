@@ -1,7 +1,8 @@
 /** Measures the memory of the process, so no other test may run in it. */
 import { expect, it } from "vitest";
 
-import { limitGarbage } from "../../../src/sqlite-node/sqlite/garbage.js";
+import { urgentResidentBytesMin } from "../../../src/sqlite-node/limits.js";
+import { limitGarbage, limitMainGarbage } from "../../../src/sqlite-node/sqlite/garbage.js";
 import { collectGarbage } from "../../support/garbage.js";
 
 it("the memory of many small objects returns to the system", { timeout: 60_000 }, async () => {
@@ -12,4 +13,17 @@ it("the memory of many small objects returns to the system", { timeout: 60_000 }
   await collectGarbage();
   limitGarbage();
   expect(peakBytes - process.memoryUsage.rss()).toBeGreaterThan(200 * 2 ** 20);
+});
+
+it("the main thread returns memory with incremental collections", { timeout: 60_000 }, async () => {
+  const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
+  await collectGarbage();
+  const peakBytes = process.memoryUsage.rss();
+  objects.length = 0;
+  const freedBytes = (): number => {
+    limitMainGarbage(urgentResidentBytesMin);
+    return peakBytes - process.memoryUsage.rss();
+  };
+  expect(freedBytes()).toBeLessThan(100 * 2 ** 20);
+  await expect.poll(freedBytes, { timeout: 30_000 }).toBeGreaterThan(200 * 2 ** 20);
 });
