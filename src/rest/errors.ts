@@ -4,6 +4,8 @@ import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { isJsonObject } from "../base/canonical-json.js";
 import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "./limits.js";
 
+const noDetails: Details = {};
+
 /**
  * An error that only the REST API returns. Errors that the gRPC API also returns are
  * `MasterError`s, and `errorTable` defines their status and type.
@@ -15,8 +17,12 @@ export class RestError extends Error {
   readonly type: string;
   readonly details: Details;
 
-  constructor(statusCode: number, type: string, reason: string, details: Details = {}) {
+  constructor(statusCode: number, type: string, reason: string, details: Details = noDetails) {
+    // A bulk request can have an error for each item. Their stacks would need over 100 MiB.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(reason);
+    Error.stackTraceLimit = stackTraceLimit;
     this.statusCode = statusCode;
     this.type = type;
     this.details = details;

@@ -23,6 +23,8 @@ import type { WorkSlices } from "./work-slices.js";
 import { collectField } from "./field-queue.js";
 
 const actions = ["index", "create", "update", "upsert", "delete"] as const;
+/** Encoding an entry with more outcomes needs a whole slice. */
+const largeEntryOutcomesCount = 2000;
 
 export interface BatchContext {
   readonly log: ShardLog;
@@ -83,7 +85,7 @@ export class WriteBatch {
    * effect gets no entry, unless an earlier attempt can still arrive: that one must not be applied.
    */
   async add(request: Request<"Write">): Promise<WireOutcome[]> {
-    const { runId, term, timeMs, bytesTarget, slices } = this.#context;
+    const { term, bytesTarget, slices } = this.#context;
     const outcomes: WireOutcome[] = [];
     const documents: WireDocument[] = [];
     let bytes = 0;
@@ -120,12 +122,23 @@ export class WriteBatch {
       outcomes.push(outcomeOf(result, document));
       bytes += bytesOf([document]);
     }
-    if (documents.length === 0 && !request.is_retry) return outcomes;
+    if (documents.length > 0 || request.is_retry)
+      await this.#addEntry(request, outcomes, documents);
+    return outcomes;
+  }
+
+  async #addEntry(
+    request: Request<"Write">,
+    outcomes: WireOutcome[],
+    documents: WireDocument[],
+  ): Promise<void> {
+    const { runId, term, timeMs, slices } = this.#context;
+    if (outcomes.length > largeEntryOutcomesCount) await slices?.next();
+    while (slices?.isSpent === true) await slices.next();
     const names = { run_id: runId, request_id: request.request_id };
     const entry = { ...names, start: this.#end, term, time_ms: timeMs, outcomes, documents };
-    this.entries.push(encodeEntry(entry));
+    this.entries.push(slices?.run(() => encodeEntry(entry)) ?? encodeEntry(entry));
     this.#end = endOf(entry);
-    return outcomes;
   }
 
   #inBackground(proposal: Proposal): Promise<Prepared> | undefined {

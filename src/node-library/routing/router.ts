@@ -55,13 +55,18 @@ export class Router implements Documents {
   }
 
   /** @param waitMs Time for which the operations wait for a primary. Default: 30 s. */
-  write(
+  async write(
     index: string,
     operations: readonly Operation[],
     waitMs?: number,
     scope: RequestScope = new RequestScope(),
   ): Promise<Outcome[]> {
-    return this.#byShard(index, operations.map(wireOperation), {
+    const converted: WireOperation[] = [];
+    for (const operation of operations) {
+      const count = converted.push(wireOperation(operation));
+      if (count % partOperationsCountMax === 0) await pause(this.#deps.clock, 0);
+    }
+    return this.#byShard(index, converted, {
       resultOf: (operation) => {
         const rejection = rejectionOf(operation);
         return rejection === undefined ? undefined : outcomeOf(rejection);

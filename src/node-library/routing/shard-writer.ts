@@ -39,7 +39,7 @@ export class ShardWriter {
       const endTurn = await name.scope?.turn(memoryBytes(part));
       const sent = await this.#send(name, part, () => endTurn?.()).finally(endTurn);
       if (Array.isArray(sent)) {
-        for (const outcome of sent) outcomes.push(outcomeOf(outcome));
+        for (const outcome of sent) outcomes.push(outcomeOf(outcome, outcomes.at(-1)));
         continue;
       }
       const unsent: Failure = sent.result === "unknown" ? { ...sent, result: "unavailable" } : sent;
@@ -147,8 +147,11 @@ function pauseMsAfter(
   return refusal === "REFUSAL_BUSY" && isLargeWrite(operations) ? largeWritePauseMs : 0;
 }
 
-export function outcomeOf(outcome: WireOutcome): Outcome {
+/** Returns `previous` for the same error, because all documents of a request can have it. */
+export function outcomeOf(outcome: WireOutcome, previous?: Outcome): Outcome {
   const { result, sequence, term, version, error_type: type, reason } = outcome;
-  if (result === "invalid") return { result, type, reason };
-  return { result, sequence, term, version } as Outcome;
+  if (result !== "invalid") return { result, sequence, term, version } as Outcome;
+  const isSame =
+    previous?.result === result && previous.type === type && previous.reason === reason;
+  return isSame ? previous : { result, type, reason };
 }

@@ -14,6 +14,7 @@ import {
   itemBytes,
   largeTextLength,
   lazyItemsCountMin,
+  prettyLengthMax,
 } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
@@ -46,6 +47,8 @@ const verbs = ["create", "delete", "index", "update"] as const;
 const optionKeys = ["_index", "_id", "if_seq_no", "if_primary_term", "retry_on_conflict"];
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
+/** Each item of a response is longer. */
+const itemLengthMin = 64;
 
 interface Item extends Write {
   readonly verb: (typeof verbs)[number];
@@ -75,7 +78,8 @@ async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteRespon
   const text = `{"took":${request.tookMs()},"errors":${hasErrors},"items":[]}`;
   // A filter such as `errors` never reads the items.
   const isLazy = "filter_path" in request.query && !("pretty" in request.query);
-  return isLazy && items.length >= lazyItemsCountMin
+  const isLong = items.length * itemLengthMin > prettyLengthMax;
+  return isLong || (isLazy && items.length >= lazyItemsCountMin)
     ? { text, items: texts() }
     : withItems(text, texts());
 }

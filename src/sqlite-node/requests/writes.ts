@@ -77,7 +77,9 @@ export async function applyWrites(
     const outcomes = await deps.router.write(group.index.name, group.writes, waitMs, scope);
     await forEachSliced(group.writes, (write, at) => {
       const outcome = assertDefined(outcomes[at], "each write has an outcome");
-      results[group.positions[at] ?? 0] = resultOf(deps, group.index, write, outcome);
+      const isSameError = "reason" in outcome && outcome === outcomes[at - 1];
+      const shared = isSameError ? results[group.positions[at - 1] ?? 0] : undefined;
+      results[group.positions[at] ?? 0] = shared ?? resultOf(deps, group.index, write, outcome);
     });
   });
   // A node that does not know a new index yet would omit it from a search for a pattern or alias.

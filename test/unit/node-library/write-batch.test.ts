@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 
 import type { ShardLog } from "../../../src/node-library/replication/shard-log.js";
 import { WriteBatch } from "../../../src/node-library/replication/write-batch.js";
+import { outcomeOf } from "../../../src/node-library/routing/shard-writer.js";
 
 it("an update that changes nothing still counts towards the size limit of a batch", async () => {
   const stored = { id: "a", sequence: 0, term: 1, version: 1, body: Buffer.alloc(400_000) };
@@ -16,4 +17,19 @@ it("an update that changes nothing still counts towards the size limit of a batc
   const request = { request_id: "r", is_retry: false, after_position: 0, operations };
   await batch.load(request.operations.map(({ id }) => id));
   expect(await batch.add(request as never)).toHaveLength(3);
+});
+
+it("consecutive outcomes share an object only if they have the same error", () => {
+  const wire = {
+    result: "invalid",
+    sequence: 0,
+    term: 0,
+    version: 0,
+    error_type: "a",
+    reason: "b",
+  };
+  const first = outcomeOf(wire);
+  expect(outcomeOf(wire, first)).toBe(first);
+  expect(outcomeOf({ ...wire, reason: "c" }, first)).toEqual({ ...first, reason: "c" });
+  expect(outcomeOf({ ...wire, error_type: "c" }, first)).toEqual({ ...first, type: "c" });
 });
