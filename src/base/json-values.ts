@@ -107,8 +107,8 @@ class ValueBuilder {
 
   #string(start: number): number {
     const text = this.#text;
-    let end = start + 1;
-    while (end < text.length && text[end] !== '"') end += text[end] === "\\" ? 2 : 1;
+    let end = text.indexOf('"', start + 1);
+    while (isEscaped(text, end)) end = text.indexOf('"', end + 1);
     // `JSON.parse` copies the characters. A slice would keep the whole text in memory.
     const value = JSON.parse(text.slice(start, end + 1)) as string;
     if (this.#key === undefined && !Array.isArray(this.#current.collection)) this.#key = value;
@@ -128,6 +128,12 @@ class ValueBuilder {
     if (keys.length === manyKeysCount) rememberKeys(collection, keys);
     setMember(collection, key, value);
   }
+}
+
+function isEscaped(text: string, position: number): boolean {
+  let start = position;
+  while (text[start - 1] === "\\") start -= 1;
+  return (position - start) % 2 === 1;
 }
 
 function matchEnd(pattern: RegExp, text: string, start: number): number {

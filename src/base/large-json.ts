@@ -102,6 +102,30 @@ function remainingLength(value: unknown, length: number): number {
   return left;
 }
 
+/** Like `JSON.stringify`, for a value that was parsed from JSON. */
+export function* jsonTextSteps(value: unknown): Steps<string> {
+  if (!isCollection(value) || !isLongerThan(value, smallJsonLength)) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${yield* itemsTextSteps(value)}]`;
+  let text = "";
+  for (const key of Object.keys(value)) {
+    const member = yield* jsonTextSteps((value as Members)[key]);
+    text += `${text === "" ? "" : ","}${JSON.stringify(key)}:${member}`;
+    yield;
+  }
+  return `{${text}}`;
+}
+
+/** Halves the list until each part is small. The text has no brackets. */
+function* itemsTextSteps(items: readonly unknown[], from = 0, to = items.length): Steps<string> {
+  yield;
+  if (to - from === 1) return yield* jsonTextSteps(items[from]);
+  const part = to - from <= manyKeysCount && items.slice(from, to);
+  if (part && !isLongerThan(part, smallJsonLength)) return JSON.stringify(part).slice(1, -1);
+  const middle = (from + to) >> 1;
+  const first = yield* itemsTextSteps(items, from, middle);
+  return `${first},${yield* itemsTextSteps(items, middle, to)}`;
+}
+
 /** True for an array or an object, unless it has its own JSON form, like an `ExactNumber`. */
 export function isCollection(value: unknown): value is object {
   if (typeof value !== "object" || value === null) return false;

@@ -9,7 +9,7 @@ import { syntaxErrorOf } from "../../search/queries/search-syntax.js";
 import { itemError } from "../requests/errors.js";
 import type { SearchedIndex } from "../requests/index-names.js";
 import { type Found, type FoundHit, search, type ShardFailure } from "../requests/searches.js";
-import { runSliced } from "../requests/sliced.js";
+import { largeTurn, runSliced } from "../requests/sliced.js";
 import { causeOf } from "./errors.js";
 import {
   requestOf,
@@ -99,10 +99,12 @@ function countRequestOf(bytes: Buffer): ShardRequest {
 
 /** Checks the syntax of a search that will reach no shard. */
 async function indicesOf(
-  { index, query }: RouteRequest,
+  { index, query, body }: RouteRequest,
   { names }: RouteDeps,
   shardRequest: ShardRequest,
 ): Promise<SearchedIndex[]> {
+  // Parsing a large query and encoding it for the shards must not add up to one pause.
+  if (body.length > largeTextLength) await largeTurn();
   const indices = await names.forSearch(index, query).catch(itemError);
   if (!(indices instanceof RestError) && indices.length > 0) return indices;
   requireSyntax(shardRequest);

@@ -4,9 +4,9 @@ import type { Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJsonSteps } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";
-import { objectOf } from "../../base/large-json.js";
+import { jsonTextSteps, objectOf } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
-import { sourcePatternsMax } from "../limits.js";
+import { largeTextLength, sourcePatternsMax } from "../limits.js";
 import { parsingError, requireKeys } from "../requests/options.js";
 
 export const sourceParameters: readonly string[] = [
@@ -70,7 +70,8 @@ function filterOf(includes: readonly string[], excludes: readonly string[]): Sou
       mayExcludeInside: innerMatcherOf(excludes),
     };
     const object = (yield* parseJsonSteps(source)) as JsonObject;
-    return JSON.stringify(yield* selectFields(object, "", rules));
+    const fields = yield* selectFields(object, "", rules);
+    return source.length > largeTextLength ? yield* jsonTextSteps(fields) : JSON.stringify(fields);
   };
 }
 

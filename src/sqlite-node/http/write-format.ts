@@ -2,10 +2,12 @@
 import { invalidRequest, RestError } from "../../rest/errors.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { jsonTextSteps } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";
 import { withoutDefaults } from "../../search/queries/syntax.js";
+import { largeTextLength } from "../limits.js";
 import type { WriteOptions, Written } from "../requests/writes.js";
 import { type countOf, objectSteps, requireKeys, wordOf } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";
@@ -76,7 +78,9 @@ export function* updateOf(body: Buffer): Steps<Pick<Operation, "action" | "sourc
     throw errorOf("[doc_as_upsert] must be true or false");
   }
   yield;
-  return { action: isUpsert ? "upsert" : "update", source: Buffer.from(JSON.stringify(doc)) };
+  const text = body.length > largeTextLength ? yield* jsonTextSteps(doc) : JSON.stringify(doc);
+  yield;
+  return { action: isUpsert ? "upsert" : "update", source: Buffer.from(text) };
 }
 
 export function statusOf({ result }: Written): number {

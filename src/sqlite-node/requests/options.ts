@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 
 import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isJsonNumber } from "../../base/exact-number.js";
+import { isJsonNumber, parseJson } from "../../base/exact-number.js";
 import {
   faultText,
   isEarlyEnd,
@@ -79,12 +79,15 @@ export function requestOf(body: Buffer): JsonObject {
     numberLengthMax: Infinity,
     allowsComments: false,
   };
-  const steps = jsonFaultSteps(body.toString(), rules);
-  for (let count = 0; steps.next().done !== true; count += tokensPerStepCount) {
+  const text = textOf(body);
+  const steps = jsonFaultSteps(text, rules);
+  let step = steps.next();
+  for (let count = 0; step.done !== true; count += tokensPerStepCount) {
     if (count > bodyTokensMax)
       throw illegalArgument("the body has too many values; split the request");
+    step = steps.next();
   }
-  return objectOf(body);
+  return objectIn(step.value === undefined ? { value: parseJson(text) } : { fault: step.value });
 }
 
 /** @param errorOf Creates the error that OpenSearch returns for an unknown key at this place. */

@@ -1,4 +1,6 @@
 /** Runs a search on the primaries of some indices, and merges their hits. */
+import { setImmediate as nextIteration } from "node:timers/promises";
+
 import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
@@ -88,6 +90,7 @@ export async function search(
   const searchOne = async ([shardRank, shard]: [number, Shard & SearchedIndex]): Promise<
     RestError | undefined
   > => {
+    if (common.length > largeTextLength) await nextIteration();
     const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
     const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
     const result =

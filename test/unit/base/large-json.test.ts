@@ -11,6 +11,7 @@ import { ExactNumber, parseJson, parseJsonSteps } from "../../../src/base/exact-
 import {
   isLongerThan,
   jsonStart,
+  jsonTextSteps,
   keysOf,
   objectSteps,
   smallJsonLength,
@@ -157,5 +158,26 @@ describe("processing of large JSON values", () => {
       expect(jsonStart(value, length)).toBe(text.slice(0, length));
     });
     fc.assert(property, { seed: 1, numRuns: 1_000 });
+  });
+});
+
+describe("jsonTextSteps", () => {
+  it("writes the same text as JSON.stringify", () => {
+    const long = `${"\\".repeat(smallJsonLength)}"\\`;
+    const members = Array.from({ length: 5000 }, (_, at) => `"${5000 - at}":[1.0]`);
+    const wide = runToEnd(parseJsonSteps(`{${members.join()}}`));
+    const property = fc.property(objects, (object) => {
+      const value = { ...object, wide, list: [object, [long], [], { long }, null] };
+      const text = JSON.stringify(value);
+      expect(runToEnd(jsonTextSteps(value))).toBe(text);
+      expect(JSON.stringify(runToEnd(parseJsonSteps(text)))).toBe(text);
+    });
+    fc.assert(property, { numRuns: 10 });
+  });
+
+  it("can pause within a long list", () => {
+    const value = { list: Array.from({ length: 100_001 }, (_, at) => at) };
+    expect([...jsonTextSteps(value)].length).toBeGreaterThan(100);
+    expect(runToEnd(jsonTextSteps(value))).toBe(JSON.stringify(value));
   });
 });
