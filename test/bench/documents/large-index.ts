@@ -102,6 +102,9 @@ export class LargeIndex {
       await this.#requireSameHits(name, body);
       results.push([name, timesMs]);
     }
+    // With millions of IDs, that cache would take the heap that OpenSearch needs for the next load.
+    for (const peer of this.#systems.slice(1))
+      await callHttp("POST", `${this.#urlIn(peer)}/_cache/clear?fielddata=true`);
     return results;
   }
 
@@ -153,7 +156,9 @@ export class LargeIndex {
     );
   }
 
-  #load(bodies: readonly Buffer[]): Promise<Values> {
+  async #load(bodies: readonly Buffer[]): Promise<Values> {
+    // Creating the bodies takes seconds, in which a server can have closed a connection.
+    await sleep(100);
     return this.#timeWork((system) =>
       forEachLimited(bodies, clientsCount, (body) => this.#bulk(system, body)),
     );
