@@ -156,20 +156,22 @@ export class Router implements Documents {
     const route = await this.#routeOf(indexName);
     if ("reason" in route) return items.map(() => route);
     const results = new Array<Result | undefined>(items.length);
-    const groups = new Map<number, { readonly at: number; readonly item: Item }[]>();
+    const groups = new Map<number, { readonly positions: number[]; readonly items: Item[] }>();
     for (const [at, item] of items.entries()) {
       if (at > 0 && at % partOperationsCountMax === 0) await pause(this.#deps.clock, 0);
       results[at] = task.resultOf(item);
       if (results[at] !== undefined) continue;
       const shard = shardOf(item.id, route.shardsCount);
-      const group = groups.get(shard) ?? [];
+      const group = groups.get(shard) ?? { positions: [], items: [] };
       groups.set(shard, group);
-      group.push({ at, item });
+      group.positions.push(at);
+      group.items.push(item);
     }
     const runs = [...groups].map(async ([shard, group]) => {
-      const some = group.map(({ item }) => item);
-      const found = await task.run({ indexName, indexUuid: route.uuid, shard }, some);
-      for (const [position, { at }] of group.entries()) results[at] = found[position];
+      const found = await task.run({ indexName, indexUuid: route.uuid, shard }, group.items);
+      group.positions.forEach((position, at) => {
+        results[position] = found[at];
+      });
     });
     await Promise.all(runs);
     return results.map((result) => assertDefined(result, "each item has a result"));
