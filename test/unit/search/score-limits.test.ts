@@ -48,3 +48,24 @@ it("finds the hits of a weak clause next to one with a huge boost", () => {
     hits: [{ id: "15" }, { id: "14" }],
   });
 });
+
+it.each([
+  { filter: "all", word: "banana", gram: "an" },
+  { filter: "both,starts", word: "café", gram: "ca" },
+])("gives a phrase one score if $word has the n-gram $gram twice", ({ filter, word, gram }) => {
+  const field = { type: "text", analyzer: "folded", search_analyzer: "standard" };
+  const shard = shardWith([`${word} ox`, "ox"], {
+    mapping: { properties: { body: field } },
+    settings: {
+      ...folding.settings,
+      "index.analysis.analyzer.folded.filter": filter,
+      "index.analysis.filter.all.type": "ngram",
+      "index.analysis.filter.starts.type": "edge_ngram",
+    },
+  });
+  shard.write("2", { body: `${word} ox` });
+  shard.write("3", { body: word });
+  const result = shard.search({ query: { match_phrase: { body: `${gram} ox` } } });
+  const scores = result.kind === "hits" ? result.hits.map(({ score }) => score) : [];
+  expect(scores).toEqual([scores[0], scores[0]]);
+});
