@@ -37,7 +37,8 @@ export function wordsMatcher(
     );
   }
   // Several keys at one position can each count as an occurrence, so no other word is a limit.
-  const rarestEntry = entries.every((some) => some.length === 1)
+  const hasLimit = !leaf.hasRepeats && entries.every((some) => some.length === 1);
+  const rarestEntry = hasLimit
     ? entries.find((some) => some[0]?.number === estimate)?.[0]
     : undefined;
   if (rarestEntry !== undefined && scoreMax > 0 && leaf.usesLengths)

@@ -16,6 +16,8 @@ export interface WordsLeaf {
   readonly words: readonly Word[];
   /** False if a long text scores like a short one. */
   readonly usesLengths: boolean;
+  /** True for a phrase on a column that can have a word several times at one position. */
+  readonly hasRepeats: boolean;
 }
 
 /** `keyword` and `words` have scores from BM25, and the others have the score 1. */

@@ -103,7 +103,8 @@ export class RuleClauses {
 
   #words(words: readonly Word[]): Clause {
     const usesLengths = this.#option("norms") !== "false";
-    return this.#scored({ is: "words", column: this.rule, words, usesLengths });
+    const hasRepeats = words.length > 1 && this.rule.analyzers?.index.repeatsGrams === true;
+    return this.#scored({ is: "words", column: this.rule, words, usesLengths, hasRepeats });
   }
 
   #scored(leaf: Clause): Clause {

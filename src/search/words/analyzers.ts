@@ -25,6 +25,8 @@ export interface Analyzer {
   readonly positionGap: number;
   /** True if the words can be much larger than the text. */
   readonly makesGrams?: boolean;
+  /** True if a filter can put equal n-grams at one position. */
+  readonly repeatsGrams?: boolean;
   /** True if a column keeps only the first occurrence of a word in a document. */
   readonly countsOnce?: boolean;
 }
@@ -87,7 +89,9 @@ export class Analyzers {
           ? definition.integer("position_increment_gap", positionGapDefault, 0)
           : positionGapDefault;
         const makesGrams = chain.some((part) => part.makesGrams);
-        return { signature: signatureOf(chain), analyze: splitOf(chain), positionGap, makesGrams };
+        const repeatsGrams = chain.slice(1).some((filter) => filter.makesGrams);
+        const signature = signatureOf(chain);
+        return { signature, analyze: splitOf(chain), positionGap, makesGrams, repeatsGrams };
       }),
     );
   }
