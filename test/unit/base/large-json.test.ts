@@ -180,4 +180,12 @@ describe("jsonTextSteps", () => {
     expect([...jsonTextSteps(value)].length).toBeGreaterThan(100);
     expect(runToEnd(jsonTextSteps(value))).toBe(JSON.stringify(value));
   });
+
+  it("writes many small members in each step, because a step resumes all outer levels", () => {
+    const value = Object.fromEntries(Array.from({ length: 20_000 }, (_, at) => [`k${at}`, 0]));
+    const { result, stepsCount } = countedSteps(jsonTextSteps(value));
+    expect(result).toBe(JSON.stringify(value));
+    expect(stepsCount).toBeGreaterThan(10);
+    expect(stepsCount).toBeLessThan(200);
+  });
 });
