@@ -11,6 +11,8 @@ export const manyKeysCount = 1_024;
 /** JSON of at most this length takes only a few milliseconds to parse, check or write. */
 export const smallJsonLength: number = 32 * 1024;
 
+/** Each step resumes the generators of all outer levels, so it must not be too short. */
+const stepTextLengthMin = 4_096;
 const hugeIndex = 2 ** 30 - 1;
 const knownKeys = new WeakMap<object, readonly string[]>();
 
@@ -107,9 +109,12 @@ export function* jsonTextSteps(value: unknown): Steps<string> {
   if (!isCollection(value) || !isLongerThan(value, smallJsonLength)) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${yield* itemsTextSteps(value)}]`;
   let text = "";
+  let stepStart = 0;
   for (const key of Object.keys(value)) {
     const member = yield* jsonTextSteps((value as Members)[key]);
     text += `${text === "" ? "" : ","}${JSON.stringify(key)}:${member}`;
+    if (text.length - stepStart < stepTextLengthMin) continue;
+    stepStart = text.length;
     yield;
   }
   return `{${text}}`;
