@@ -5,7 +5,7 @@ import { LocalShard, storedMapping } from "../../support/node/local-shard.js";
 import type { MappedCase } from "./mapped-cases.js";
 import { type Exchange, pageText } from "./transcript.js";
 
-export const recordedSeeds: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+export const recordedSeeds: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 263];
 
 export function recordingUrlOf(seed: number): URL {
   return new URL(`./mapped/${seed}.txt`, import.meta.url);

@@ -1,8 +1,8 @@
 /**
  * `/_dangling`: shards on data nodes that the cluster state neither lists nor marks for deletion.
  * After a cluster was replaced, these can be all shards of the old one. Clients can adopt them as
- * an index or delete them. Data nodes do not store index settings, so an adopted index has the
- * default settings, and as many shards as the nodes report.
+ * an index or delete them. If its copies have no stored record, an adopted index has the default
+ * settings, and as many shards as the nodes report.
  */
 import { MasterError } from "../../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../../base/sorted.js";
