@@ -5,7 +5,6 @@
  */
 import type { Mutex } from "../../node-library/async.js";
 import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";
-import { isSameDocument } from "../../node-library/replication/messages.js";
 import { conversionReserveBytesMax, conversionReserveBytesMin } from "../limits.js";
 import type { CopyDatabase } from "./copy-database.js";
 
@@ -53,7 +52,7 @@ export class Conversion {
         documents.map(({ id }) => id),
         Infinity,
       );
-      const lost = documents.find((document, at) => !isSameDocument(document, copies[at]));
+      const lost = documents.find((document, at) => !isEqual(document, copies[at]));
       if (lost !== undefined) throw new Error(`the converted document [${lost.id}] differs`);
     });
     const isComplete = (): Promise<boolean> =>
@@ -117,4 +116,13 @@ export async function requireSpace(old: CopyDatabase, shareOfOldFiles: number): 
   throw new Error(
     `the disk lacks space for the new files; free at least ${Math.ceil(missingBytes / 2 ** 20)} MiB`,
   );
+}
+
+function isEqual(
+  { sequence, term, version, body }: StoredDocument,
+  other: StoredDocument | undefined,
+): boolean {
+  if (sequence !== other?.sequence || term !== other.term || version !== other.version)
+    return false;
+  return body && other.body ? Buffer.compare(body, other.body) === 0 : body === other.body;
 }

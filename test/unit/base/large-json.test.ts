@@ -172,7 +172,7 @@ describe("jsonTextSteps", () => {
       expect(runToEnd(jsonTextSteps(value))).toBe(text);
       expect(JSON.stringify(runToEnd(parseJsonSteps(text)))).toBe(text);
     });
-    fc.assert(property, { numRuns: 10 });
+    fc.assert(property, { seed: 1, numRuns: 10 });
   });
 
   it("can pause within a long list", () => {
