@@ -42,13 +42,12 @@ export async function untilGreen(
   await eventually(`all copies of ${index} are started`, checkStarted, timeoutMs);
 }
 
+/** A master from a fixture has a new port, and refuses the upgrade while it records it. */
 export async function finishUpgrade(masters: ProcessCluster): Promise<void> {
-  const { code, stderr } = await runAdmin(
-    "--endpoint",
-    masters.grpcAddress(0),
-    "upgrade",
-    "finish",
-  );
+  const { code, stderr } = await eventually("the members do not change", async () => {
+    const result = await runAdmin("--endpoint", masters.grpcAddress(0), "upgrade", "finish");
+    return result.stderr.includes("the members are changing") ? undefined : result;
+  });
   if (code !== 0) throw new Error(`the upgrade was not finished: ${stderr}`);
 }
 
