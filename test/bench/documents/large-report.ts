@@ -50,8 +50,7 @@ export class LargeReport {
   addLoad(slices: readonly Values[]): void {
     const [first = [], last = []] = [slices[0], slices.at(-1)];
     this.add("load, s", sumOf(slices), 1.5);
-    this.add("  its first tenth", first);
-    this.add("  its last tenth", last);
+    for (const [at, slice] of slices.entries()) this.add(`  tenth ${at + 1}`, slice);
     if (!this.#isHuge) return;
     const share = (first[0] ?? NaN) / (last[0] ?? NaN);
     const bar = `${this.#title}: the last tenth loads at least ${lastRateShareMin}x as fast as the first`;

@@ -34,6 +34,10 @@ export async function benchLargeShard(run: Run, corpus: Corpus): Promise<Part> {
   const slices = await inSlices(() => index.add(sliceCount));
   const settled = sleep(isQuick ? 0 : settledMs);
   report.addLoad(slices);
+  // A slower machine affects this load too, but the size of a shard does not.
+  const control = await create("control");
+  report.add("  then a tenth into a new shard", await control.add(sliceCount));
+  await control.remove();
   report.addSearches("", await index.search(searchMs), [0.8, 3]);
   report.addRecovery(await random.move(), sumOf(slices));
   report.addSearches(" on the recovered copy", await random.search(searchMs), [1, 4]);
