@@ -51,6 +51,17 @@ it("docs/rest.md lists all intended differences from OpenSearch's responses (at 
   expect(reasons.length).toBeLessThanOrEqual(differencesCountMax);
 });
 
+it("no recorded index name depends on the day of the recording", () => {
+  const datedNames = topics().flatMap((topic) => {
+    const requests = requestsOf(topic);
+    const sent = JSON.stringify(requests);
+    return recordedResponses(topic, requests)
+      .flatMap(({ text }) => text.match(/(?<=")[a-z]+-20\d\d\b/g) ?? [])
+      .filter((name) => !sent.includes(name));
+  });
+  expect(datedNames).toEqual([]);
+});
+
 it("every REST route that a master shares with OpenSearch has a recorded test request", async () => {
   const response = await fetch(`${cluster.url}/_openapi.json`);
   const { paths } = (await response.json()) as { readonly paths: Record<string, object> };

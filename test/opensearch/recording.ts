@@ -28,7 +28,8 @@ export function withoutDates(response: Response, nowMs: number): Response {
     .replaceAll(
       new RegExp(`${dayOf(nowMs).slice(0, 7).replace(".", "\\.")}(?![.\\d])`, "g"),
       "{month}",
-    );
+    )
+    .replaceAll(`-${dayOf(nowMs).slice(0, 4)}-`, "-{year}-");
   return { ...response, text };
 }
 
