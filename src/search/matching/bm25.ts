@@ -3,6 +3,7 @@ import type { Column } from "../blocks/value-column.js";
 import { flatStartOf } from "../fields/indexers.js";
 import { type Key, keysWithStart } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
+import type { Peers } from "../queries/leaves.js";
 import type { Part } from "./plan.js";
 
 const saturation = 1.2;
@@ -19,6 +20,7 @@ export function statisticsOf(
   parts: readonly Part[],
   name: ColumnName,
   groups: readonly (readonly Key[])[],
+  peers?: Peers,
 ): Statistics {
   const counts = new Map(groups.flat().map((key) => [key, 0]));
   let [documentsCount, keysCount] = [0, 0];
@@ -34,10 +36,35 @@ export function statisticsOf(
   }
   let rarity = 0;
   for (const keys of groups) {
-    const count = Math.max(...keys.map((key) => counts.get(key) ?? 0));
+    let count = Math.max(...keys.map((key) => counts.get(key) ?? 0));
+    if (peers !== undefined)
+      count = Math.min(blendedCountOf(parts, peers, keys, count), documentsCount);
     if (count > 0) rarity += Math.log(1 + (documentsCount - count + 0.5) / (count + 0.5));
   }
   return { weight: (saturation + 1) * rarity, averageLength: keysCount / documentsCount || 1 };
+}
+
+/** Returns the highest count in the columns. A column with a lower one gets a small penalty. */
+function blendedCountOf(
+  parts: readonly Part[],
+  peers: Peers,
+  keys: readonly Key[],
+  ownCount: number,
+): number {
+  const higher = new Set<number>();
+  let countMax = Infinity;
+  for (const name of peers) {
+    let [count, keysCount] = [0, 0];
+    for (const { fields, checkTime } of parts) {
+      checkTime();
+      const column = fields.column(name);
+      count += Math.max(...keys.map((key) => column?.keys.find(key)?.number ?? 0));
+      keysCount += column?.head.keysCount ?? 0;
+    }
+    if (count > ownCount) higher.add(count);
+    if (count > 0) countMax = Math.min(countMax, keysCount);
+  }
+  return Math.min(Math.max(ownCount, ...higher) + higher.size, countMax);
 }
 
 /** OpenSearch has two fields for a `flat_object`: its values with a path, and those without one. */

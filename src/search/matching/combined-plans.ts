@@ -85,16 +85,17 @@ function boolMatcher(part: Part, children: BoolParts<Matcher>): Matcher {
   };
 }
 
-export function bestPlan(plans: readonly Plan[]): Plan {
-  const score = plans[0]?.score;
+export function bestPlan(plans: readonly Plan[], tieBreaker = 0): Plan {
+  const score = tieBreaker === 0 ? plans[0]?.score : 0;
   return {
     score: plans.every((plan) => plan.score === score) ? score : undefined,
     matcherFor(part) {
       const children = matchersOf(plans, part);
       if (children.length < 2) return children[0];
+      const highest = Math.max(...children.map((child) => child.scoreMax));
       return {
         ...unionOf(part, children, 1),
-        scoreMax: Math.max(...children.map((child) => child.scoreMax)),
+        scoreMax: (1 - tieBreaker) * highest + tieBreaker * scoreMaxOf(children),
         addScores(slots, scores) {
           const best = zeroScores(part, slots);
           for (const child of children) {
@@ -102,10 +103,14 @@ export function bestPlan(plans: readonly Plan[]): Plan {
               const matches = matchOf(part, child, slots);
               const own = zeroScores(part, matches);
               child.addScores(matches, own);
-              for (const slot of matches) best[slot] = Math.max(best[slot] ?? 0, own[slot] ?? 0);
+              for (const slot of matches) {
+                best[slot] = Math.max(best[slot] ?? 0, own[slot] ?? 0);
+                scores[slot] = (scores[slot] ?? 0) + tieBreaker * (own[slot] ?? 0);
+              }
             });
           }
-          for (const slot of slots) scores[slot] = (scores[slot] ?? 0) + (best[slot] ?? 0);
+          for (const slot of slots)
+            scores[slot] = (scores[slot] ?? 0) + (1 - tieBreaker) * (best[slot] ?? 0);
         },
       };
     },

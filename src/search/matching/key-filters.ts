@@ -2,13 +2,18 @@
 import type { TypedList } from "../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
-import type { KeyRange } from "../fields/keys.js";
+import type { Key, KeyRange } from "../fields/keys.js";
+import type { PatternLeaf } from "../queries/leaves.js";
 import { everything, type Filter, type Part } from "./plan.js";
 import { scratch } from "./scratch.js";
 import { withinRanks } from "./selection.js";
-import { intersection, type Slots, Tally } from "./slots.js";
+import { allSlots, intersection, type Slots, Tally } from "./slots.js";
 
 type Ordinals = readonly [start: number, end: number];
+type WantedKeys = readonly KeyRange[] | PatternLeaf;
+
+/** Number of keys that a scan reads between two checks of the time. */
+const checkedKeysCount = 256;
 
 export function presenceFilter(part: Part, columns: readonly Column[]): Filter | undefined {
   if (columns.length === 0) return undefined;
@@ -23,14 +28,10 @@ export function presenceFilter(part: Part, columns: readonly Column[]): Filter |
   };
 }
 
-/** Reads no values if the ranges have none or all of the keys in the segment. */
-export function valuesFilter(
-  part: Part,
-  column: Column,
-  ranges: readonly KeyRange[],
-): Filter | undefined {
+/** Reads no values if none or all of the keys in the segment are wanted. */
+export function valuesFilter(part: Part, column: Column, wanted: WantedKeys): Filter | undefined {
   const { length, keys } = column.head;
-  const all = ordinalsOf(column, ranges);
+  const all = ordinalsOf(part, column, wanted);
   const [start, end] = all[0] ?? [0, 0];
   if (start === end) return undefined;
   if (end - start === keys.count) return presenceFilter(part, [column]);
@@ -62,12 +63,8 @@ function matchOrdinals(column: Column, all: readonly Ordinals[], within: Slots):
   return intersection(matchSparse(ordinals, wanted, slots), within);
 }
 
-export function wordsFilter(
-  part: Part,
-  column: Column,
-  ranges: readonly KeyRange[],
-): Filter | undefined {
-  const all = ordinalsOf(column, ranges);
+export function wordsFilter(part: Part, column: Column, wanted: WantedKeys): Filter | undefined {
+  const all = ordinalsOf(part, column, wanted);
   if (all.length === 0) return undefined;
   return {
     estimate: (column.head.keysCount * countOf(all)) / column.head.keys.count,
@@ -84,8 +81,33 @@ export function wordsFilter(
   };
 }
 
-function ordinalsOf({ keys }: Column, ranges: readonly KeyRange[]): Ordinals[] {
-  return ranges.map((range) => keys.ordinalsOf(range)).filter(([start, end]) => start < end);
+export function forEachKey(
+  part: Part,
+  { keys }: Column,
+  range: KeyRange,
+  visit: (key: Key, ordinal: number) => void,
+): void {
+  const [start, end] = keys.ordinalsOf(range);
+  for (let ordinal = start; ordinal < end; ordinal++) {
+    if (ordinal % checkedKeysCount === 0) part.checkTime();
+    visit(keys.keyAt(ordinal), ordinal);
+  }
+}
+
+function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] {
+  if (!("accepts" in wanted)) {
+    return wanted
+      .map((range) => column.keys.ordinalsOf(range))
+      .filter(([start, end]) => start < end);
+  }
+  const runs: [start: number, end: number][] = [];
+  forEachKey(part, column, wanted.range, (key, ordinal) => {
+    if (!wanted.accepts(key)) return;
+    const last = runs.at(-1);
+    if (last?.[1] === ordinal) last[1]++;
+    else runs.push([ordinal, ordinal + 1]);
+  });
+  return runs;
 }
 
 function countOf(all: readonly Ordinals[]): number {
@@ -112,4 +134,19 @@ function matchSparse(ordinals: TypedList, wanted: Uint8Array, slots: Uint16Array
     result[count++] = last;
   }
   return result.subarray(0, count);
+}
+
+/** Scans the dictionary. The cache keeps the result, which scores and later searches need again. */
+export function patternFilter(part: Part, column: Column, leaf: PatternLeaf): Filter | undefined {
+  const [start, end] = column.keys.ordinalsOf(leaf.range);
+  if (start === end) return undefined;
+  const filterOf = leaf.column.kind === "text" ? wordsFilter : valuesFilter;
+  const load = (): Slots =>
+    filterOf(part, column, leaf)?.match(allSlots(part.slotsCount)).slice() ?? allSlots(0);
+  const cacheKey = `${column.head.values[0]} pattern ${leaf.digest}`;
+  return {
+    // The scan is slow, so it runs last, and only if other filters leave a document.
+    estimate: part.slotsCount,
+    match: (within) => intersection(column.bytes.get(cacheKey, load, byteLengthOf), within),
+  };
 }

@@ -11,9 +11,11 @@ import {
 import type { DictionaryEntry } from "../blocks/dictionary.js";
 import type { WordsLeaf } from "../queries/leaves.js";
 import { scoreOf, type Statistics } from "./bm25.js";
+import { Cursor } from "./cursor.js";
 import type { Matcher, Part } from "./plan.js";
 import { scratch } from "./scratch.js";
-import { allSlots, intersection, seek, type Slots } from "./slots.js";
+import { SloppyPhrase } from "./sloppy-phrase.js";
+import { allSlots, intersection, type Slots } from "./slots.js";
 
 /** Number of positions that a phrase reads between two checks of the time. */
 const checkedPositionsCount = 100_000;
@@ -37,7 +39,8 @@ export function wordsMatcher(
     );
   }
   // Several keys at one position can each count as an occurrence, so no other word is a limit.
-  const hasLimit = !leaf.hasRepeats && entries.every((some) => some.length === 1);
+  const hasLimit =
+    !leaf.hasRepeats && (leaf.slop ?? 0) === 0 && entries.every((some) => some.length === 1);
   const rarestEntry = hasLimit
     ? entries.find((some) => some[0]?.number === estimate)?.[0]
     : undefined;
@@ -59,7 +62,7 @@ export function wordsMatcher(
         return intersection(within, joinedList(part, column, entries[0] ?? []).slots);
       const all = cursors();
       const slots = all.reduce((some, { list }) => intersection(some, list.slots), within);
-      const occurrences = occurrencesOf(part, all, slots);
+      const occurrences = frequenciesOf(part, leaf, all, slots);
       const result = scratch(Uint16Array, slots.length);
       let count = 0;
       for (let at = 0; at < slots.length; at++)
@@ -75,7 +78,7 @@ export function wordsMatcher(
       );
     },
     addScores(slots, scores) {
-      const occurrences = occurrencesOf(part, cursors(), slots);
+      const occurrences = frequenciesOf(part, leaf, cursors(), slots);
       const codes = leaf.usesLengths ? lengthCodesOf(column) : undefined;
       for (let at = 0; at < slots.length; at++) {
         const slot = slots[at] ?? 0;
@@ -112,40 +115,18 @@ function strongSlotsOf(
   return result.subarray(0, count);
 }
 
-/** Moves forward through the documents of a word, and through its positions in one of them. */
-class Cursor {
-  readonly list: WordList;
-  /** The remaining occurrences in the present document. */
-  next = 0;
-  end = 0;
-  readonly #offset: number;
-  #positions: Uint32Array | undefined;
-  #document = 0;
-
-  /** @param offset The position of the word in the phrase. */
-  constructor(list: WordList, offset: number) {
-    this.list = list;
-    this.#offset = offset;
-  }
-
-  /** The position at which the phrase would begin, for the next occurrence. */
-  get start(): number {
-    return ((this.#positions ??= this.list.positions())[this.next] ?? 0) - this.#offset;
-  }
-
-  /** The document must have the word. */
-  moveTo(slot: number): void {
-    const { slots, ends } = this.list;
-    const at = seek(slots, slot, this.#document);
-    this.#document = at + 1;
-    this.next = at === 0 ? 0 : (ends[at - 1] ?? 0);
-    this.end = ends[at] ?? 0;
-  }
-
-  reaches(start: number): boolean {
-    while (this.next < this.end && this.start < start) this.next++;
-    return this.next < this.end && this.start === start;
-  }
+function frequenciesOf(
+  part: Part,
+  { words, slop = 0 }: WordsLeaf,
+  cursors: readonly Cursor[],
+  slots: Slots,
+): Uint32Array | Float64Array {
+  if (slop === 0) return occurrencesOf(part, cursors, slots);
+  const phrase = new SloppyPhrase(part, cursors, words);
+  const frequencies = scratch(Float64Array, slots.length);
+  for (let at = 0; at < slots.length; at++)
+    frequencies[at] = phrase.frequencyIn(slots[at] ?? 0, slop);
+  return frequencies;
 }
 
 /** Returns the number of occurrences for each of the slots, which must have all words. */

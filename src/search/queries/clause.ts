@@ -15,8 +15,8 @@ export type Query<Leaf> =
   | { readonly is: "all" | "none" }
   | { readonly is: "ids"; readonly ids: readonly string[] }
   | BoolQuery<Leaf>
-  /** Matches if any child matches, with the highest of their scores. */
-  | { readonly is: "best"; readonly clauses: readonly Query<Leaf>[] }
+  /** Matches if any child matches, with the highest score plus `tieBreaker` times the others. */
+  | { readonly is: "best"; readonly clauses: readonly Query<Leaf>[]; readonly tieBreaker?: number }
   | { readonly is: "boosted"; readonly clause: Query<Leaf>; readonly boost: number }
   /** Replaces the score with 1. */
   | { readonly is: "constant"; readonly clause: Query<Leaf> };

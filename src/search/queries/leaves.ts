@@ -18,15 +18,89 @@ export interface WordsLeaf {
   readonly usesLengths: boolean;
   /** True for a phrase on a column that can have a word several times at one position. */
   readonly hasRepeats: boolean;
+  /** Maximum distance by which the words of a phrase can be out of place. Default: 0. */
+  readonly slop?: number | undefined;
+  readonly peers?: Peers;
 }
 
-/** `keyword` and `words` have scores from BM25, and the others have the score 1. */
+/** For `cross_fields`: a word counts as about equally frequent in all these columns. */
+export type Peers = readonly ColumnName[];
+
+export interface KeywordLeaf {
+  readonly is: "keyword";
+  readonly column: ColumnName;
+  readonly key: Key;
+  readonly peers?: Peers;
+}
+
+/** Stands for keys that only the dictionaries of a shard can list. */
+interface Expanding {
+  readonly column: ColumnName;
+  readonly accepts: (key: Key) => boolean;
+}
+
+export interface PatternLeaf extends Expanding {
+  readonly is: "pattern";
+  /** Patterns with equal digests accept the same keys. */
+  readonly digest: string;
+  /** Contains all accepted keys. */
+  readonly range: KeyRange;
+}
+
+export interface FuzzyLeaf extends Expanding {
+  readonly is: "fuzzy";
+  /** Contains all accepted keys. */
+  readonly range: KeyRange;
+  /** Defined for the accepted keys. It is the factor of their scores. */
+  readonly similarityOf: (key: Key) => number | undefined;
+  readonly expansionsMax: number;
+  readonly usesLengths: boolean;
+}
+
+/** The last word of the phrase is incomplete. `accepts` is true for its completions. */
+export interface PhrasePrefixLeaf extends Expanding {
+  readonly is: "phrasePrefix";
+  readonly phrase: WordsLeaf;
+  readonly expansionsMax: number;
+}
+
+/** A query with `_name`. It counts as a leaf, because format 1 lacks it. */
+interface NamedClause {
+  readonly is: "named";
+  readonly name: string;
+  readonly clause: Clause;
+}
+
+/** `keys`, `pattern`, `present` and `exists` have the score 1. Other scores come from BM25. */
 export type Leaf =
   | { readonly is: "keys"; readonly column: ColumnName; readonly ranges: readonly KeyRange[] }
-  | { readonly is: "keyword"; readonly column: ColumnName; readonly key: Key }
+  | KeywordLeaf
   | WordsLeaf
+  | PatternLeaf
+  | FuzzyLeaf
+  | PhrasePrefixLeaf
+  | NamedClause
   | { readonly is: "present"; readonly column: ColumnName }
   /** Matches a value of any kind in this field, or in a field inside it. */
   | { readonly is: "exists"; readonly name: string };
 
 export type Clause = Query<Leaf>;
+
+function childrenOf(clause: Clause): readonly Clause[] {
+  if (clause.is === "bool") {
+    return [...clause.must, ...clause.mustNot, ...clause.should, ...clause.filter];
+  }
+  if (clause.is === "best") return clause.clauses;
+  return "clause" in clause ? [clause.clause] : [];
+}
+
+/** Returns the queries with `_name`. Of several with the same name, the last one counts. */
+export function namedClausesOf(clause: Clause): [string, Clause][] {
+  const named = new Map<string, Clause>();
+  const visit = (one: Clause): void => {
+    for (const child of childrenOf(one)) visit(child);
+    if (one.is === "named") named.set(one.name, one.clause);
+  };
+  visit(clause);
+  return [...named];
+}

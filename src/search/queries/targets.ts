@@ -12,6 +12,10 @@ export interface QueryContext {
   readonly nowMs: number;
   /** True if a present document has a value in the column. */
   readonly hasValues: (column: ColumnName) => boolean;
+  /** The value of the field `_index`. */
+  readonly indexName?: string | undefined;
+  /** Returns the paths in the documents that the mapping lacks. */
+  readonly unmappedPaths?: () => readonly string[];
 }
 
 export interface Target {

@@ -1,0 +1,41 @@
+/** Selects the keys of a shard that a fuzzy word or an incomplete word stands for. */
+import { type Key, keysWithStart } from "../fields/keys.js";
+import type { FuzzyLeaf, PhrasePrefixLeaf } from "../queries/leaves.js";
+import { forEachKey } from "./key-filters.js";
+import type { Part } from "./plan.js";
+
+type SimilarKey = readonly [key: Key, similarity: number];
+
+/** Returns the most similar keys. Of equally similar ones, the lowest come first. */
+export function similarKeysOf(leaf: FuzzyLeaf, parts: readonly Part[]): SimilarKey[] {
+  let best: SimilarKey[] = [];
+  for (const part of parts) {
+    const column = part.fields.column(leaf.column);
+    if (column === undefined) continue;
+    const found = new Map(best);
+    forEachKey(part, column, leaf.range, (key) => {
+      const similarity = leaf.similarityOf(key);
+      if (similarity !== undefined) found.set(key, similarity);
+    });
+    best = [...found]
+      .sort((one, other) => other[1] - one[1] || (one[0] < other[0] ? -1 : 1))
+      .slice(0, leaf.expansionsMax);
+  }
+  return best;
+}
+
+/** Returns the lowest keys that begin with the last word. */
+export function completionsOf(leaf: PhrasePrefixLeaf, parts: readonly Part[]): Key[] {
+  const found = new Set<Key>();
+  for (const { fields, checkTime } of parts) {
+    const keys = fields.column(leaf.column)?.keys;
+    if (keys === undefined) continue;
+    for (const prefix of leaf.phrase.words.at(-1)?.keys ?? []) {
+      checkTime();
+      const [start, end] = keys.ordinalsOf(keysWithStart(prefix));
+      const last = Math.min(end, start + leaf.expansionsMax);
+      for (let ordinal = start; ordinal < last; ordinal++) found.add(keys.keyAt(ordinal));
+    }
+  }
+  return [...found].sort().slice(0, leaf.expansionsMax);
+}

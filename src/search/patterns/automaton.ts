@@ -1,0 +1,97 @@
+/** Builds a deterministic automaton, which reads each character of a text at most once. */
+import { invalidValue } from "../request-error.js";
+import { type Expression, Expressions, type PatternBudget, tooComplex } from "./expressions.js";
+import { automatonStatesMax, patternLengthMax } from "./limits.js";
+
+export interface TextPattern {
+  /** Each matching text begins with it. */
+  readonly start: string;
+  /** True if the whole text matches. */
+  readonly matches: (text: string) => boolean;
+}
+
+export interface PatternOptions {
+  readonly ignoresCase?: boolean | undefined;
+  readonly budget?: PatternBudget;
+}
+
+interface Automaton {
+  /** The first code point of each class of characters, in rising order. */
+  readonly boundaries: readonly number[];
+  /** The next state, at `state * boundaries.length + class`. */
+  readonly transitions: Uint16Array;
+  readonly areFinal: readonly boolean[];
+}
+
+/** No character leads out of the first two states. */
+const [failedState, matchedState, firstState] = [0, 1, 2];
+
+/** @throws RequestError if the pattern is too long or too complex */
+export function compiled(
+  source: string,
+  { budget = { stepsCount: 0 }, ignoresCase = false }: PatternOptions,
+  parse: (expressions: Expressions) => Expression,
+): TextPattern {
+  if (source.length > patternLengthMax) {
+    throw invalidValue(`a pattern has more than ${patternLengthMax} characters; shorten it`);
+  }
+  const expressions = new Expressions(budget, ignoresCase);
+  const automaton = automatonOf(parse(expressions), expressions);
+  return { start: startOf(automaton), matches: matcherOf(automaton) };
+}
+
+function automatonOf(root: Expression, expressions: Expressions): Automaton {
+  const boundaries = [...expressions.boundaries].sort((one, other) => one - other);
+  const states = [expressions.nothing, expressions.anyText, root];
+  const numbers = new Map(states.map((state) => [state, states.indexOf(state)]));
+  const transitions: number[] = [];
+  for (const state of states) {
+    for (const codePoint of boundaries) {
+      const next = expressions.derivative(state, codePoint);
+      if (!numbers.has(next)) numbers.set(next, states.push(next) - 1);
+      transitions.push(numbers.get(next) ?? failedState);
+    }
+    if (states.length > automatonStatesMax) throw tooComplex();
+  }
+  const areFinal = states.map(({ matchesEmpty }) => matchesEmpty);
+  return { boundaries, transitions: Uint16Array.from(transitions), areFinal };
+}
+
+function matcherOf({ boundaries, transitions, areFinal }: Automaton): TextPattern["matches"] {
+  const asciiClasses = new Uint8Array(128).map((_, codePoint) => classOf(boundaries, codePoint));
+  return (text) => {
+    let state = firstState;
+    for (let at = 0; at < text.length && state > matchedState; at++) {
+      const codePoint = text.codePointAt(at) ?? 0;
+      if (codePoint > 0xffff) at++;
+      const offset = asciiClasses[codePoint] ?? classOf(boundaries, codePoint);
+      state = transitions[state * boundaries.length + offset] ?? failedState;
+    }
+    return areFinal[state] === true;
+  };
+}
+
+function classOf(boundaries: readonly number[], codePoint: number): number {
+  let [low, high] = [0, boundaries.length];
+  while (high - low > 1) {
+    const middle = (low + high) >> 1;
+    if ((boundaries[middle] ?? 0) <= codePoint) low = middle;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Follows the states that accept exactly one character. They can form a cycle. */
+function startOf({ boundaries, transitions, areFinal }: Automaton): string {
+  const isAlive = (state: number): boolean => state !== failedState;
+  let start = "";
+  for (let state = firstState; areFinal[state] === false && start.length < areFinal.length;) {
+    const row = transitions.subarray(state * boundaries.length, (state + 1) * boundaries.length);
+    const at = row.findIndex(isAlive);
+    const codePoint = boundaries[at] ?? NaN;
+    if (at !== row.findLastIndex(isAlive) || boundaries[at + 1] !== codePoint + 1) break;
+    start += String.fromCodePoint(codePoint);
+    state = row[at] ?? failedState;
+  }
+  return start;
+}
