@@ -24,8 +24,11 @@ import type { ReplicationServiceClient as _quidditch_replication_ReplicationServ
 import type { Run as _quidditch_replication_Run, Run__Output as _quidditch_replication_Run__Output } from './quidditch/replication/Run.js';
 import type { SearchRequest as _quidditch_replication_SearchRequest, SearchRequest__Output as _quidditch_replication_SearchRequest__Output } from './quidditch/replication/SearchRequest.js';
 import type { SearchResponse as _quidditch_replication_SearchResponse, SearchResponse__Output as _quidditch_replication_SearchResponse__Output } from './quidditch/replication/SearchResponse.js';
+import type { SelectTasksRequest as _quidditch_replication_SelectTasksRequest, SelectTasksRequest__Output as _quidditch_replication_SelectTasksRequest__Output } from './quidditch/replication/SelectTasksRequest.js';
+import type { SelectTasksResponse as _quidditch_replication_SelectTasksResponse, SelectTasksResponse__Output as _quidditch_replication_SelectTasksResponse__Output } from './quidditch/replication/SelectTasksResponse.js';
 import type { StateServiceClient as _quidditch_replication_StateServiceClient, StateServiceDefinition as _quidditch_replication_StateServiceDefinition } from './quidditch/replication/StateService.js';
 import type { Target as _quidditch_replication_Target, Target__Output as _quidditch_replication_Target__Output } from './quidditch/replication/Target.js';
+import type { TaskServiceClient as _quidditch_replication_TaskServiceClient, TaskServiceDefinition as _quidditch_replication_TaskServiceDefinition } from './quidditch/replication/TaskService.js';
 import type { WriteRequest as _quidditch_replication_WriteRequest, WriteRequest__Output as _quidditch_replication_WriteRequest__Output } from './quidditch/replication/WriteRequest.js';
 import type { WriteResponse as _quidditch_replication_WriteResponse, WriteResponse__Output as _quidditch_replication_WriteResponse__Output } from './quidditch/replication/WriteResponse.js';
 
@@ -59,8 +62,11 @@ export interface ProtoGrpcType {
       Run: MessageTypeDefinition<_quidditch_replication_Run, _quidditch_replication_Run__Output>
       SearchRequest: MessageTypeDefinition<_quidditch_replication_SearchRequest, _quidditch_replication_SearchRequest__Output>
       SearchResponse: MessageTypeDefinition<_quidditch_replication_SearchResponse, _quidditch_replication_SearchResponse__Output>
+      SelectTasksRequest: MessageTypeDefinition<_quidditch_replication_SelectTasksRequest, _quidditch_replication_SelectTasksRequest__Output>
+      SelectTasksResponse: MessageTypeDefinition<_quidditch_replication_SelectTasksResponse, _quidditch_replication_SelectTasksResponse__Output>
       StateService: SubtypeConstructor<typeof grpc.Client, _quidditch_replication_StateServiceClient> & { service: _quidditch_replication_StateServiceDefinition }
       Target: MessageTypeDefinition<_quidditch_replication_Target, _quidditch_replication_Target__Output>
+      TaskService: SubtypeConstructor<typeof grpc.Client, _quidditch_replication_TaskServiceClient> & { service: _quidditch_replication_TaskServiceDefinition }
       WriteRequest: MessageTypeDefinition<_quidditch_replication_WriteRequest, _quidditch_replication_WriteRequest__Output>
       WriteResponse: MessageTypeDefinition<_quidditch_replication_WriteResponse, _quidditch_replication_WriteResponse__Output>
     }

@@ -50,6 +50,7 @@ export interface AssembledNode {
   readonly view: ClusterView;
   readonly barrier: StateBarrier;
   readonly masters: Masters<GrpcMasterLink>;
+  readonly peers: Pick<GrpcReplicationLinks, "selectTasks">;
   readonly security: NodeSecurity | undefined;
   readonly copies: StoredCopies;
   readonly fence: ReplicatingNode["fence"];
@@ -114,17 +115,11 @@ export async function assembleNode(
     return watching;
   };
   const { view } = watch;
+  const { fence } = behaviour;
   const localCalls = withCurrentIndex(behaviour.replication, watch, behaviour.copies);
   const remote = withOwnReplica(peers, behaviour.copies);
   const links = withLocalCalls(remote, { nodeId, clock: new SharedTimer(nodeClock) }, localCalls);
-  const barrier = new StateBarrier({
-    nodeId,
-    watch,
-    fence: behaviour.fence,
-    masters,
-    peers,
-    stopping,
-  });
+  const barrier = new StateBarrier({ nodeId, watch, fence, masters, peers, stopping });
   const untilCurrent = (): Promise<boolean> => barrier.untilCurrent();
   const routerDeps = { ...parts, routing: view, untilCurrent, links, stopping };
   return {
@@ -133,11 +128,12 @@ export async function assembleNode(
     barrier,
     view,
     masters,
+    peers,
     security,
     server,
     stopping,
     copies: behaviour.copies,
-    fence: behaviour.fence,
+    fence,
   };
 }
 

@@ -5,8 +5,10 @@ import type { Logger } from "../base/log.js";
 import { type AssembledNode, assembleNode } from "../node-library/assembly.js";
 import { nodeClock as clock } from "../node-library/async.js";
 import type { DataCalls } from "../node-library/network/calls.js";
+import { addTaskService } from "../node-library/network/task-service.js";
 import { openFilesMax } from "../node-library/open-files.js";
 import { oldStateText } from "../node-library/routing/routing.js";
+import { Tasks } from "./changes/tasks.js";
 import { ClientAccess } from "./cluster/client-access.js";
 import { Forwarder } from "./cluster/forwarder.js";
 import { Mappings } from "./cluster/mappings.js";
@@ -74,6 +76,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     phase.coordinationCallMs = clock.monotonicMs();
   };
   addDocumentService(node.server, { ...clientDeps, onCoordinationCall });
+  addTaskService(node.server, clientDeps.tasks);
   mappings.resolve(new Mappings(node));
   mappings.promise.then((one) => one.keepCurrent()).catch(onFatal);
   const registered = node.handle.registered().then((is) => (phase.isRegistered = is));
@@ -94,6 +97,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     hasHangingCalls: () => engine.hasCalls() || hasFileCalls(),
     stop: async () => {
       phase.isStopping = true;
+      clientDeps.tasks.stop();
       await http.stop();
       await stopNode();
     },
@@ -142,6 +146,9 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
     notReady,
     clock,
     log,
+    peers: node.peers,
+    stopping: node.stopping,
+    tasks: new Tasks(node.handle.nodeId, clock, log),
     names: new IndexNames(node),
     forwarder: new Forwarder(node),
     returnedCopies: new ReturnedCopies(node),

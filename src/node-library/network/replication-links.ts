@@ -3,7 +3,7 @@ import { type Client, type MethodDefinition, type Server, status } from "@grpc/g
 
 import type { Clock } from "../../base/clock.js";
 import { within } from "../async.js";
-import { CallError } from "../call-error.js";
+import { CallError, statusOf } from "../call-error.js";
 import {
   bytesOf,
   type Method,
@@ -15,10 +15,12 @@ import {
   type Response,
   stateService,
   type Target,
+  taskService,
 } from "../replication/messages.js";
 import type { CallLimits, UnaryCall } from "./calls.js";
 import { PeerConnections } from "./connections.js";
 import { type Gate, unaryHandler } from "./server.js";
+import type { SelectTasksRequest } from "./task-service.js";
 
 export class GrpcReplicationLinks extends PeerConnections<Client> implements ReplicationLinks {
   protected readonly service: typeof replicationService = replicationService;
@@ -36,6 +38,21 @@ export class GrpcReplicationLinks extends PeerConnections<Client> implements Rep
 
   async awaitVersion(address: string, version: number, limits: CallLimits): Promise<void> {
     await this.nativeUnary(address, stateService.service.AwaitVersion, { version }, limits);
+  }
+
+  async selectTasks(
+    address: string,
+    request: SelectTasksRequest,
+    limits: CallLimits,
+  ): Promise<string[]> {
+    const definition: unknown = taskService.service.SelectTasks;
+    const typed = definition as MethodDefinition<SelectTasksRequest, { reports: string[] }>;
+    try {
+      return (await this.nativeUnary(address, typed, request, limits)).reports;
+    } catch (error) {
+      if (statusOf(error) === status.UNIMPLEMENTED) return [];
+      throw error;
+    }
   }
 }
 

@@ -18,6 +18,7 @@ const replication: Package = (loadProtos(["replication.proto"]) as ProtoGrpcType
   .replication;
 export const replicationService: Package["ReplicationService"] = replication.ReplicationService;
 export const stateService: Package["StateService"] = replication.StateService;
+export const taskService: Package["TaskService"] = replication.TaskService;
 
 export const protocolVersion = 1;
 export const methods = ["Write", "Read", "Search", "Append", "Fetch", "Join"] as const;

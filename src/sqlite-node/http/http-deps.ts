@@ -6,6 +6,7 @@ import type { Logger } from "../../base/log.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { Credentials } from "../../node-library/network/call-access.js";
 import { connectionCaller, secretOf } from "../../security/access/callers.js";
+import type { TaskDeps } from "../changes/cluster-tasks.js";
 import type { ClientAccess } from "../cluster/client-access.js";
 import type { Forwarder } from "../cluster/forwarder.js";
 import type { ReturnedCopies } from "../cluster/returned-copies.js";
@@ -13,7 +14,7 @@ import type { NodeMetrics } from "../metrics.js";
 import type { MemoryBudget } from "../requests/memory-budget.js";
 import type { RouteDeps } from "./route.js";
 
-export interface HttpDeps extends RouteDeps, Pick<AssembledNode, "barrier"> {
+export interface HttpDeps extends RouteDeps, TaskDeps, Pick<AssembledNode, "barrier"> {
   readonly access: ClientAccess;
   readonly returnedCopies: Pick<ReturnedCopies, "whyNotBack">;
   readonly forwarder: Forwarder;

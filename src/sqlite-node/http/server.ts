@@ -20,6 +20,7 @@ import { respondToErrors } from "./errors.js";
 import { forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { closeIfUnread } from "./response-end.js";
+import { addTaskRoutes } from "./task-handlers.js";
 
 export interface HttpOptions {
   readonly host: string;
@@ -60,6 +61,7 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
   });
   addProbes(app, deps);
   addDocumentRoutes(app, deps);
+  addTaskRoutes(app, deps);
   app.all("/*", (request, reply) => forward(request, reply, deps));
   return {
     port: await listen(app, options),

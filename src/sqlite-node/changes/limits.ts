@@ -1,0 +1,23 @@
+/** Limits of changes by query, and of their tasks. */
+
+/** Per node, including the tasks whose clients wait for the response. */
+export const runningTasksCountMax = 32;
+/** Per node: the results of ended tasks, which exist only in memory. */
+export const keptResultsCountMax = 1000;
+export const keptResultsLengthMax: number = 4 * 2 ** 20;
+export const descriptionLengthMax = 1000;
+/** Deadline of a call for the tasks of another node. */
+export const taskCallMs = 3000;
+/** A request that waits for tasks checks them at this interval. */
+export const taskPollMs = 200;
+export const defaultTaskWaitMs = 30_000;
+
+export const defaultBatchDocumentsCount = 1000;
+/** Size of the sources that one batch reads from all shards together. */
+export const batchBytesTarget: number = 8 * 2 ** 20;
+/** Time in which a batch must be written, unless the request has `scroll`. */
+export const defaultKeepAliveMs = 300_000;
+export const reportedFailuresCountMax = 100;
+/** Repetitions of work that an overloaded node has rejected. Each pause is twice the last one. */
+export const retriesCountMax = 8;
+export const firstRetryPauseMs = 250;
