@@ -14,7 +14,7 @@ import { skipOptional } from "./optional-skips.js";
 const runProgram = promisify(execFile);
 const sourceFolder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
 const { XDG_CACHE_HOME: cacheHome = join(homedir(), ".cache") } = globalThis.process.env;
-const cacheFolder = join(cacheHome, "quidditch-clients");
+export const cacheFolder: string = join(cacheHome, "quidditch-clients");
 const jars = join(cacheFolder, "java/*");
 const pythonEnv = { PYTHONPATH: join(cacheFolder, "python"), PYTHONDONTWRITEBYTECODE: "1" };
 
@@ -25,6 +25,10 @@ const downloads = {
   java: ["pom.xml", "a JDK 17 and mvn"],
   curator: ["curator.txt", "python3 with pip"],
   elasticdump: ["elasticdump/package-lock.json", "npm"],
+  loggers: ["programs/loggers/package-lock.json", "npm"],
+  libraries: ["programs/libraries.txt", "Python 3.11 with pip"],
+  benchmark: ["programs/benchmark.txt", "Python 3.11 with pip"],
+  syslog: ["programs/syslog.txt", "Debian 12"],
 } as const;
 
 /** A method name, such as `indices.get_template`, and its parameters. */
@@ -42,7 +46,8 @@ export function skipWithoutClients(context: TestContext, name: keyof typeof down
   const manifestCopy = join(cacheFolder, name, basename(manifest));
   const expected = readFileSync(join(sourceFolder, manifest), "utf8");
   if (!existsSync(manifestCopy) || readFileSync(manifestCopy, "utf8") !== expected) {
-    const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
+    const flag = manifest.startsWith("programs/") ? " --programs" : "";
+    const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh${flag}`;
     // Both calls throw. A plain skip fails CI, which installs all clients except the one for Go.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
