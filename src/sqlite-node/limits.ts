@@ -14,6 +14,18 @@ export const searchWaitMs = 8000;
 export const searchedShardsCountMax = 32;
 /** Each of these shards gets a copy of the query, so a large query uses fewer of them. */
 export const sentQueryBytesMax: number = 8 * 2 ** 20;
+export const boostedIndicesCountMax = 1000;
+/** Number of searches in one `_msearch`, and of those that run at the same time. */
+export const multiSearchItemsMax = 10_000;
+export const multiSearchRunningCountMax = 4;
+/** Open scrolls and points in time. On a node, each counts once for each of its shards. */
+export const copyPointsCountMax = 500;
+export const nodePointsCountMax = 10_000;
+/** Per node: size of the queries and positions of the open scrolls. */
+export const nodeNotesBytesMax: number = 32 * 2 ** 20;
+/** Time for which an unused scroll or point in time stays open. */
+export const keepAliveMsMin = 1000;
+export const keepAliveMsMax: number = 24 * 3_600_000;
 /** OpenSearch reports a larger total only as a lower bound, unless `track_total_hits` is set. */
 export const trackedHitsCount = 10_000;
 /**

@@ -77,7 +77,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   };
   addDocumentService(node.server, { ...clientDeps, onCoordinationCall });
   addTaskService(node.server, clientDeps.tasks);
-  mappings.resolve(new Mappings(node));
+  mappings.resolve(clientDeps.mappings);
   mappings.promise.then((one) => one.keepCurrent()).catch(onFatal);
   const registered = node.handle.registered().then((is) => (phase.isRegistered = is));
   if (node.security?.own === undefined) {
@@ -149,6 +149,7 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
     peers: node.peers,
     stopping: node.stopping,
     tasks: new Tasks(node.handle.nodeId, clock, log),
+    mappings: new Mappings(node),
     names: new IndexNames(node),
     forwarder: new Forwarder(node),
     returnedCopies: new ReturnedCopies(node),

@@ -117,15 +117,6 @@ export function historyOf(message: Message<"History"> | null): History {
 
 export const noBytes: Buffer = Buffer.alloc(0);
 
-export function isSameDocument(
-  { sequence, term, version, body }: StoredDocument,
-  other: StoredDocument | undefined,
-): boolean {
-  const hasSameNumbers =
-    sequence === other?.sequence && term === other.term && version === other.version;
-  return hasSameNumbers && Buffer.compare(body ?? noBytes, other.body ?? noBytes) === 0;
-}
-
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   if (Buffer.isBuffer(bytes)) return bytes;

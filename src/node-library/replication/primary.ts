@@ -97,10 +97,12 @@ export class Primary {
     return { ids_count: results.length, documents };
   }
 
-  async search({ query }: Request<"Search">): Promise<Response<"Search">> {
+  async search({ query, ...flags }: Request<"Search">): Promise<Response<"Search">> {
     await this.#requireActive();
     const { indexName: name, indexUuid: uuid } = this.#copy.record;
     const result = await this.#reading(objectBytes + query.length, async () => {
+      if (flags.skips_queue === true) return this.#log.search(query, { name, uuid });
+      if (flags.is_linearizable === true) await this.#group.confirmed(-1, commitWaitMsMax);
       // A primary that cannot reach the masters learns of its successor only from its replicas.
       if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
       return this.#searches.run(
@@ -109,6 +111,10 @@ export class Primary {
         ({ length }) => length,
       );
     });
+    if (flags.is_linearizable === true) {
+      const { visiblePosition } = this.#log;
+      await this.#group.committed(visiblePosition, commitWaitMsMax);
+    }
     return { result: bufferOf(result) };
   }
 

@@ -12,7 +12,7 @@ import type { RecoveryAttempt } from "../copies/recoveries.js";
 import type { StoredDocument } from "../engine.js";
 import { commonPosition, contains, endMark, type History, truncated } from "./history.js";
 import { commitWaitMsMax, fetchDeadlineMs } from "./limits.js";
-import { bytesOf, historyOf, type Request, type Response, isSameDocument } from "./messages.js";
+import { bytesOf, historyOf, noBytes, type Request, type Response } from "./messages.js";
 import { consecutiveAfter } from "./replica.js";
 import { type ReplicationDeps, targetOf } from "./replication-deps.js";
 import { compareIds, isConsistent, type LogChange, type ShardLog } from "./shard-log.js";
@@ -207,4 +207,13 @@ export class Recovery {
     const target = targetOf(this.#deps, record, "");
     return { target, allocation_id: record.allocationId, term: this.#attempt.source.term };
   }
+}
+
+function isSameDocument(
+  { sequence, term, version, body }: StoredDocument,
+  other: StoredDocument | undefined,
+): boolean {
+  const hasSameNumbers =
+    sequence === other?.sequence && term === other.term && version === other.version;
+  return hasSameNumbers && Buffer.compare(body ?? noBytes, other.body ?? noBytes) === 0;
 }

@@ -45,6 +45,8 @@ export interface ReadLimits extends RequestLimits {
   readonly onBytes?: (bytes: number) => void;
 }
 
+export type SearchFlags = Pick<Request<"Search">, "is_linearizable" | "skips_queue">;
+
 export class Router implements Documents {
   readonly #deps: RouterDeps;
   readonly #writer: ShardWriter;
@@ -105,9 +107,13 @@ export class Router implements Documents {
     return Promise.all(Array.from({ length: route.shardsCount }, search));
   }
 
-  async searchShard(name: ShardName, query: Uint8Array): Promise<SearchResult> {
+  async searchShard(
+    name: ShardName,
+    query: Uint8Array,
+    flags?: SearchFlags,
+  ): Promise<SearchResult> {
     const limited = { ...name, runMs: name.runMs ?? requestMsMax };
-    const response = await this.#ask(limited, "Search", { query: bufferOf(query) });
+    const response = await this.#ask(limited, "Search", { query: bufferOf(query), ...flags });
     return "reason" in response ? response : { result: "found", bytes: response.result };
   }
 

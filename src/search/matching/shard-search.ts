@@ -1,19 +1,24 @@
 /** Runs a search on the segments of one copy. */
 import type { MarkedSegment } from "../blocks/marked-segment.js";
 import { SegmentFields } from "../blocks/segment-fields.js";
+import { type Key, keyOfNumber, onlyKey } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
 import { ColumnQueries } from "../queries/column-queries.js";
+import type { Clause } from "../queries/leaves.js";
 import type { ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
-import { parseFilteredQuery } from "../queries/parse-query.js";
+import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
 import { afterKeysOf, type SortKey, sortKeysOf, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
-import { zeroScores } from "./combined-plans.js";
+import type { QueryContext } from "../queries/targets.js";
+import { boolPlan } from "./combined-plans.js";
 import { hitsOf } from "./hits.js";
-import type { Matcher, Part, Plan } from "./plan.js";
+import { valuesFilter } from "./key-filters.js";
+import { present, scoresOf, withScoreMin } from "./matches.js";
+import { constantPlan, type Part, type Plan } from "./plan.js";
 import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
-import { allSlots, type Slots, withoutBits } from "./slots.js";
+import { allSlots, type Slots } from "./slots.js";
 import { TopHits } from "./top-hits.js";
 
 const sampledShare = 1 / 8;
@@ -27,28 +32,58 @@ export interface SearchedShard {
   readonly checkTime: () => void;
 }
 
+/** The parsed query of a search, and the segments on which it runs. */
+interface Search {
+  readonly shard: SearchedShard;
+  readonly parts: readonly Part[];
+  readonly context: QueryContext;
+  readonly clause: Clause;
+}
+
 /** @throws RequestError */
 export function searchSegments(shard: SearchedShard, request: ShardRequest): ShardResult {
-  const { mapping, nowMs, documentsCount } = shard;
-  const {
-    query = { match_all: {} },
-    filters = [],
-    searchAfter,
-    size,
-    totalMax = Infinity,
-  } = request;
+  const { mapping, nowMs } = shard;
+  const { query = { match_all: {} }, filters = [] } = request;
   const parts = shard.segments.map((marked) => partOf(marked, shard));
   const hasValues = (name: ColumnName): boolean => parts.some((part) => hasValuesIn(part, name));
   const context = { mapping, nowMs, hasValues };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
+  return findHits({ shard, parts, context, clause }, request);
+}
+
+/** Obeys `min_score`, but not `post_filter`. */
+function queryPlanOf(
+  { clause, parts }: Search,
+  { scoreMin, boost = 1 }: ShardRequest,
+  isScored: boolean,
+): Plan {
+  return withScoreMin(
+    planOf(clause, parts, isScored || scoreMin !== undefined ? boost : 0),
+    scoreMin,
+  );
+}
+
+function hitsPlanOf(search: Search, request: ShardRequest, isScored: boolean): Plan {
+  const plan = queryPlanOf(search, request, isScored);
+  if (request.postFilter === undefined) return plan;
+  const filter = parseQuery(request.postFilter, new ColumnQueries(search.context));
+  return filtered(plan, planOf(filter, search.parts, 0));
+}
+
+function findHits(search: Search, request: ShardRequest): Extract<ShardResult, { kind: "hits" }> {
+  const { shard, parts, context, clause } = search;
+  const { mapping, documentsCount } = shard;
+  const { searchAfter, afterSequence, size, totalMax = Infinity } = request;
   const keys = sortKeysOf(request, context);
-  const after = searchAfter === undefined ? undefined : afterKeysOf(request, keys);
+  let after = searchAfter === undefined ? undefined : afterKeysOf(request, keys);
   const isScored = size > 0 && (keys.length === 0 || keys.some(({ by }) => by === "_score"));
-  const plan = planOf(clause, parts, Number(isScored));
+  const plan = hitsPlanOf(search, request, isScored);
   const sort = keys.length === 0 && plan.score === undefined ? ["_score", "_doc"] : "_doc";
   const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
+  if (afterSequence !== undefined && size > 0)
+    after = keysOfHit(afterSequence, parts, plan, allKeys);
   const top = new TopHits(allKeys, after, size);
-  const isAll = clause.is === "all";
+  const isAll = matchesAll(clause, request);
   const count = collect(parts, plan, top, isAll ? 0 : totalMax);
   const score = isScored ? shortFloatOf(Math.fround(plan.score ?? 0)) : null;
   const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
@@ -110,19 +145,29 @@ function piecesOf(slots: Slots, needsSample: boolean): Slots[] {
   return count === slots.length ? [slots] : [slots.subarray(0, count), slots.subarray(count)];
 }
 
-function present({ marked }: Part, slots: Slots): Slots {
-  const unmarked = marked.marksCount === 0 ? slots : withoutBits(slots, marked.marks);
-  return withoutBits(unmarked, marked.markers);
+function matchesAll(clause: Clause, { postFilter, scoreMin }: ShardRequest): boolean {
+  return clause.is === "all" && postFilter === undefined && scoreMin === undefined;
 }
 
-function scoresOf(part: Part, matcher: Matcher, slots: Slots): Float64Array {
-  const scores = zeroScores(part, slots);
-  matcher.addScores(slots, scores);
-  for (let at = 0; at < slots.length; at++) {
-    const slot = slots[at] ?? 0;
-    scores[slot] = Math.fround(scores[slot] ?? 0);
-  }
-  return scores;
+/** Returns the sort keys of an earlier hit of the same search on the same state. */
+function keysOfHit(
+  sequence: number,
+  parts: readonly Part[],
+  plan: Plan,
+  keys: readonly SortKey[],
+): (Key | null)[] {
+  const top = new TopHits(keys, undefined, 1);
+  const ranges = [onlyKey(keyOfNumber(sequence))];
+  const only = constantPlan(0, (part) => valuesFilter(part, part.marked.segment.sequences, ranges));
+  const holding = parts.filter((part) => only.matcherFor(part) !== undefined);
+  collect(holding, filtered(plan, only), top, 0);
+  const [hit] = top.best;
+  if (hit === undefined) throw new Error("the last hit of the scroll is missing");
+  return keys.map((_, at) => hit.keyAt(at));
+}
+
+function filtered(plan: Plan, filter: Plan): Plan {
+  return boolPlan({ required: [plan, filter], optional: [], excluded: [], optionalCountMin: 0 });
 }
 
 function orderOf(key: SortKey, { mapping, documentsCount }: SearchedShard): SortOrder {

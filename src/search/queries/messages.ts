@@ -31,6 +31,29 @@ export interface ShardRequest {
   readonly indexName?: string;
   /** Queries of aliases. If there are any, a document must also match one of them. */
   readonly filters?: readonly unknown[];
+
+  // Format 1 ignores the members from here on.
+  /** A random number by which the sender can cancel the search. */
+  readonly searchId?: number;
+  /** In a point in time: the hits begin after the one with this sequence number. */
+  readonly afterSequence?: number | undefined;
+  /** Applies to the hits and their total, but not to aggregations. */
+  readonly postFilter?: unknown;
+  readonly scoreMin?: number | undefined;
+  /** Multiplies all scores. */
+  readonly boost?: number | undefined;
+  readonly details?: DetailsRequest | undefined;
+  /** If true, `matched_queries` has the score of each name. */
+  readonly scoresNames?: boolean | undefined;
+  readonly aggregations?: unknown;
+}
+
+/** Further parts of each hit, in OpenSearch's format. */
+export interface DetailsRequest {
+  readonly fields?: unknown;
+  readonly docvalueFields?: unknown;
+  readonly storedFields?: readonly string[] | undefined;
+  readonly highlight?: unknown;
 }
 
 /**
@@ -52,6 +75,8 @@ export interface Hit {
   readonly source?: string | undefined;
   /** The declared fields with a value that does not fit. */
   readonly ignored?: readonly string[];
+  /** A JSON object with at least one of `fields`, `highlight` and `matched_queries`. */
+  readonly details?: string;
 }
 
 /** The meaning of one position in {@link Hit.sort}. */
@@ -84,10 +109,10 @@ export function encodeRequest(request: ShardRequest): Uint8Array {
   return Buffer.from(JSON.stringify(request));
 }
 
-/** Adds members to an encoded request, so that a large query is converted only once. */
-export function withIndex(
+/** Adds or replaces members of an encoded request, so that a large query is converted only once. */
+export function withMembers(
   request: Uint8Array,
-  members: Required<Pick<ShardRequest, "indexName" | "filters">>,
+  members: Partial<ShardRequest> & { readonly indexName: string },
 ): Uint8Array {
   const rest = Buffer.from(`,${JSON.stringify(members).slice(1)}`);
   return Buffer.concat([request.subarray(0, -1), rest]);
@@ -111,8 +136,8 @@ export function encodeResult(result: ShardResult, request?: ShardRequest): Uint8
 
 /** The order is a separate piece, because its large numbers need the slow parser. */
 function piecesOf({ kind, total, hits, order }: Extract<ShardResult, { kind: "hits" }>): string[] {
-  const plain = hits.map(({ id, sequence, term, version, score, sort, ignored }) => {
-    return { id, sequence, term, version, score, sort, ignored };
+  const plain = hits.map(({ id, sequence, term, version, score, sort, ignored, details }) => {
+    return { id, sequence, term, version, score, sort, ignored, details };
   });
   const sources = hits.map(({ source }) => source).filter((source) => source !== undefined);
   return [JSON.stringify({ kind, total, hits: plain }), JSON.stringify({ order }), ...sources];

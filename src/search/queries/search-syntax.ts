@@ -13,9 +13,9 @@ const noFields: FieldQueries<never> = {
   exists: () => none,
 };
 
-export function syntaxErrorOf({ query, sort }: ShardRequest): RequestError | undefined {
+export function syntaxErrorOf({ query, postFilter, sort }: ShardRequest): RequestError | undefined {
   try {
-    if (query !== undefined) parseQuery(query, noFields);
+    for (const one of [query, postFilter]) if (one !== undefined) parseQuery(one, noFields);
     sortOptionsOf(sort);
     return undefined;
   } catch (error) {

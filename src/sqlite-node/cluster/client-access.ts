@@ -37,9 +37,14 @@ export class ClientAccess {
   }
 
   /** @throws MasterError if the client lacks the permission for the method or route `name`. */
-  async require(credentials: Credentials, name: string, permission: NodePermission): Promise<void> {
+  async require(
+    credentials: Credentials,
+    name: string,
+    permission: NodePermission,
+  ): Promise<Caller> {
     const caller = await this.callerOf(credentials);
     if (!isAllowed(caller, permission)) throw denialOf(caller, name, permission);
+    return caller;
   }
 
   /** A token has priority over a certificate. @throws MasterError */

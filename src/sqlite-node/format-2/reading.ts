@@ -1,5 +1,6 @@
 /** Reads and searches the documents of a copy. */
 import type { NewField, StoredDocument } from "../../node-library/engine.js";
+import type { Root } from "../../search/blocks/layout.js";
 import { documentAt, documentsAfterId, placesOf } from "../../search/blocks/lookups.js";
 import { newFieldsIn } from "../../search/blocks/stored-fields.js";
 import type { Mapping } from "../../search/fields/mapping.js";
@@ -7,9 +8,10 @@ import type { BlockSizes } from "../../search/limits.js";
 import { searchSegments } from "../../search/matching/shard-search.js";
 import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
 import { timeoutError } from "../../search/queries/syntax.js";
+import { isCancelled } from "../database/cancellation.js";
 import type { Connection } from "../database/connection.js";
 import { monotonicMs } from "../database/deadline.js";
-import { measureView, sizeCacheForSearches, type Viewed, viewOf } from "./views.js";
+import { sizeCacheForSearches, viewOf, withView } from "./views.js";
 
 export function read(
   connection: Connection,
@@ -57,15 +59,19 @@ export function search(
   connection: Connection,
   request: ShardRequest,
   mapping: Mapping,
-  { untilMs, sizes }: { readonly untilMs: number; readonly sizes: BlockSizes },
+  {
+    untilMs,
+    sizes,
+    pinned,
+  }: { readonly untilMs: number; readonly sizes: BlockSizes; readonly pinned?: Root },
 ): ShardResult {
   // This clock is faster, but each thread has its own.
   const endMs = performance.now() + untilMs - monotonicMs();
   const checkTime = (): void => {
-    if (performance.now() >= endMs) throw timeoutError();
+    if (performance.now() >= endMs || isCancelled(request.searchId)) throw timeoutError();
   };
   const { nowMs = Date.now() } = request;
-  return withRecent(connection, ({ recent, state }) => {
+  return withView(connection, pinned, ({ recent, state }) => {
     sizeCacheForSearches();
     const segments = recent.all(mapping, sizes, checkTime);
     const { documentsCount } = state.root;
@@ -74,18 +80,10 @@ export function search(
 }
 
 export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {
-  return withRecent(connection, ({ recent }) =>
+  return withView(connection, undefined, ({ recent }) =>
     newFieldsIn(
       recent.all(mapping, sizes, () => undefined),
       mapping,
     ),
   );
-}
-
-function withRecent<Result>(connection: Connection, work: (viewed: Viewed) => Result): Result {
-  try {
-    return connection.transaction("DEFERRED", () => work(viewOf(connection)));
-  } finally {
-    measureView(connection);
-  }
 }

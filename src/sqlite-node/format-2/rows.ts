@@ -1,7 +1,7 @@
 /** Reads and writes the rows with the state and the blocks, and verifies their checksums. */
 import { DamagedStoreError } from "../../node-library/engine.js";
 import { bufferOf, type Span } from "../../search/blocks/bytes.js";
-import type { BlockReader, BlockWriter, Extent } from "../../search/blocks/layout.js";
+import type { BlockReader, BlockWriter, Extent, Root } from "../../search/blocks/layout.js";
 import type { Connection } from "../database/connection.js";
 import { checksumOf, chunkBytes, type State, type Table } from "./schema.js";
 
@@ -73,8 +73,11 @@ export class RowReader implements BlockReader {
 export class RowWriter implements BlockWriter {
   nextChunk: number;
   readonly #connection: Connection;
+  readonly #pinned: Root | undefined;
 
-  constructor(connection: Connection, { nextChunk }: State) {
+  /** @param pinned An earlier root whose rows must stay. */
+  constructor(connection: Connection, { nextChunk }: State, pinned?: Root) {
+    this.#pinned = pinned;
     this.#connection = connection;
     this.nextChunk = nextChunk;
   }
@@ -88,6 +91,8 @@ export class RowWriter implements BlockWriter {
   }
 
   remove(extent: Extent): void {
+    // Keys rise, and a layout is written after all its extents.
+    if (extent.key <= (this.#pinned?.layout?.key ?? -1)) return;
     this.#connection.run(statements.chunks.remove, extent.key, endKeyOf(extent));
   }
 
@@ -96,6 +101,10 @@ export class RowWriter implements BlockWriter {
   }
 
   removeRecentRows(start: number, end: number): void {
-    this.#connection.run(statements.recent.remove, start, end);
+    this.#connection.run(
+      statements.recent.remove,
+      Math.max(start, this.#pinned?.recentEnd ?? 0),
+      end,
+    );
   }
 }

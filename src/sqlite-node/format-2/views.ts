@@ -1,4 +1,5 @@
 /** The views of this thread on its copies, within limits that do not depend on their number. */
+import type { Root } from "../../search/blocks/layout.js";
 import { PartCache } from "../../search/blocks/part-cache.js";
 import { RecentSegments } from "../../search/blocks/recent-segments.js";
 import { ShardView } from "../../search/blocks/shard-view.js";
@@ -23,9 +24,15 @@ interface Kept extends Viewed {
   readonly bytes: number;
 }
 
+/** A connection stands for its present state. */
+type ViewKey = Connection | Root;
+
+const pinnedViewsCountMax = 8;
+/** The roots that can have a view, the oldest first. */
+const pinnedRoots = new WeakMap<Connection, Root[]>();
 const cache = new PartCache(cachedPartsBytesMax);
 /** The least recently used first. */
-const views = new Map<Connection, Kept>();
+const views = new Map<ViewKey, Kept>();
 let totalBytes = 0;
 let totalDocumentsCount = 0;
 
@@ -34,28 +41,30 @@ let totalDocumentsCount = 0;
  * Outside a transaction, the view is usable until the next rebuild of the copy is committed.
  */
 export function viewOf(connection: Connection, state: State = readState(connection)): Viewed {
-  // If the update fails, the next call creates a new view.
-  const known = take(connection);
-  const reader = known?.reader ?? new RowReader(connection);
-  if (known?.view.canAdvanceTo(state.root) === true) {
-    known.view.advanceTo(state.root);
-    return keep(connection, { ...known, state });
-  }
-  known?.recent.clear();
-  const view = new ShardView(reader, cache, state.root, known?.view);
-  return keep(connection, { state, view, reader, recent: new RecentSegments(view) });
+  return update(connection, connection, state);
 }
 
-/** Must follow the growth of the recent segments. */
-export function measureView(connection: Connection): void {
-  const known = take(connection);
-  if (known !== undefined) keep(connection, known);
+/** Runs work in a transaction, on the present state or a pinned one. It may index recent rows. */
+export function withView<Result>(
+  connection: Connection,
+  pinned: Root | undefined,
+  work: (viewed: Viewed) => Result,
+): Result {
+  return connection.transaction("DEFERRED", () => {
+    const state = readState(connection);
+    const root = pinned ?? state.root;
+    const key = isSameRoot(root, state.root) ? connection : keyOfPinned(connection, root);
+    try {
+      return work(update(key, connection, { ...state, root }));
+    } finally {
+      const grown = take(key);
+      if (grown !== undefined) keep(key, grown);
+    }
+  });
 }
 
 export function forgetView(connection: Connection): void {
-  const known = take(connection);
-  known?.recent.clear();
-  known?.view.close();
+  for (const key of [connection, ...(pinnedRoots.get(connection) ?? [])]) forget(key);
 }
 
 export function sizeCacheForSearches(): void {
@@ -68,22 +77,56 @@ export function shrinkCache(): void {
   cache.shrinkTo(cachedPartsBytesMax / 8);
 }
 
-function take(connection: Connection): Kept | undefined {
-  const known = views.get(connection);
-  views.delete(connection);
+function isSameRoot(one: Root, other: Root): boolean {
+  return one.layout?.key === other.layout?.key && one.recentEnd === other.recentEnd;
+}
+
+/** Each message has a new object for the same root. */
+function keyOfPinned(connection: Connection, root: Root): ViewKey {
+  const roots = pinnedRoots.get(connection) ?? [];
+  const known = roots.find((one) => isSameRoot(one, root));
+  if (known !== undefined) return known;
+  roots.push(root);
+  for (const oldest of roots.splice(0, roots.length - pinnedViewsCountMax)) forget(oldest);
+  pinnedRoots.set(connection, roots);
+  return root;
+}
+
+function update(key: ViewKey, connection: Connection, state: State): Viewed {
+  // If the update fails, the next call creates a new view.
+  const known = take(key);
+  const reader = known?.reader ?? new RowReader(connection);
+  if (known?.view.canAdvanceTo(state.root) === true) {
+    known.view.advanceTo(state.root);
+    return keep(key, { ...known, state });
+  }
+  known?.recent.clear();
+  const view = new ShardView(reader, cache, state.root, known?.view);
+  return keep(key, { state, view, reader, recent: new RecentSegments(view) });
+}
+
+function forget(key: ViewKey): void {
+  const known = take(key);
+  known?.recent.clear();
+  known?.view.close();
+}
+
+function take(key: ViewKey): Kept | undefined {
+  const known = views.get(key);
+  views.delete(key);
   totalBytes -= known?.bytes ?? 0;
   totalDocumentsCount -= known?.state.root.documentsCount ?? 0;
   return known;
 }
 
-function keep(connection: Connection, { state, view, recent, reader }: Omit<Kept, "bytes">): Kept {
+function keep(key: ViewKey, { state, view, recent, reader }: Omit<Kept, "bytes">): Kept {
   const kept = { state, view, recent, reader, bytes: view.memoryBytes + recent.memoryBytes };
   totalBytes += kept.bytes;
   totalDocumentsCount += state.root.documentsCount;
   for (const oldest of views.keys()) {
     if (totalBytes <= viewsBytesMax) break;
-    forgetView(oldest);
+    forget(oldest);
   }
-  views.set(connection, kept);
+  views.set(key, kept);
   return kept;
 }

@@ -1,6 +1,7 @@
 /** Applies a batch or the result of a rebuild, each in one transaction. */
 import type { StoreBatch } from "../../node-library/engine.js";
 import { writeDocuments } from "../../search/blocks/batches.js";
+import type { Root } from "../../search/blocks/layout.js";
 import { type Rebuilt, writeRebuilt } from "../../search/blocks/rebuilds.js";
 import type { BlockSizes } from "../../search/limits.js";
 import type { Connection } from "../database/connection.js";
@@ -29,10 +30,10 @@ export function applyBatch(connection: Connection, batch: StoreBatch, sizes: Blo
   });
 }
 
-export function applyRebuilt(connection: Connection, rebuilt: Rebuilt): State {
+export function applyRebuilt(connection: Connection, rebuilt: Rebuilt, pinned?: Root): State {
   return connection.transaction("IMMEDIATE", () => {
     const { state: before, view } = viewOf(connection);
-    const writer = new RowWriter(connection, before);
+    const writer = new RowWriter(connection, before, pinned);
     const root = writeRebuilt(view, writer, rebuilt);
     const state = { ...before, root, nextChunk: writer.nextChunk };
     writeState(connection, state);

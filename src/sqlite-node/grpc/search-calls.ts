@@ -18,7 +18,7 @@ import { encodeRequest, type Hit, type ShardRequest } from "../../search/queries
 import { unsupported } from "../requests/errors.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { requestOf, sortOfTexts } from "../requests/options.js";
-import { searchShard } from "../requests/searches.js";
+import { searchShard } from "../requests/shard-requests.js";
 import { runSliced } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { structOfSource } from "./struct-writer.js";

@@ -7,7 +7,6 @@ import { RestError } from "../../rest/errors.js";
 import { filtered } from "../../rest/filter-path.js";
 import { type Query, queryOf } from "../../rest/parameters.js";
 import { bodyBytesMax, largeTextLength, requestBytes, responseMsMax } from "../limits.js";
-import { preview } from "../../search/request-error.js";
 import { unsupported } from "../requests/errors.js";
 import { readText } from "./bodies.js";
 import { creatorFor } from "./forwarding.js";
@@ -18,12 +17,11 @@ import { onResponseEnd } from "./response-end.js";
 import { payloadOf } from "./responses.js";
 import type { Route } from "./route.js";
 import { routes, unsupportedPaths } from "./routes.js";
+import { requireAnyCopy } from "./search-options.js";
 
 /** Parameters of OpenSearch for features that are missing. Other unknown ones may be misspelt. */
 const unsupportedParameters: ReadonlyMap<string, string> = new Map([
   ["routing", "documents are placed by their IDs"],
-  ["scroll", "page through the hits with [sort] and [search_after]"],
-  ["q", "send a [query] in the body"],
   ["pipeline", "change the documents before you send them"],
   ["version", "use [if_seq_no] and [if_primary_term]"],
   ["version_type", "use [if_seq_no] and [if_primary_term]"],
@@ -54,13 +52,19 @@ async function respond(
   const { method, routeOptions, raw, params } = request;
   const startMs = deps.clock.monotonicMs();
   const tookMs = (): number => Math.round(deps.clock.monotonicMs() - startMs);
-  await deps.access.require(credentialsOf(raw), `${method} ${routeOptions.url}`, route.permission);
+  const caller = await deps.access.require(
+    credentialsOf(raw),
+    `${method} ${routeOptions.url}`,
+    route.permission,
+  );
   const query = parametersOf(route, request);
   const { index = "", id = "" } = params as Readonly<Record<string, string>>;
   const lease = deps.budget.lease();
   const { hold } = lease;
   const isOver = Promise.withResolvers<undefined>();
+  const disconnected = new AbortController();
   onResponseEnd(raw, reply.raw, () => {
+    if (!reply.raw.writableFinished) disconnected.abort();
     isOver.resolve(undefined);
   });
   try {
@@ -68,11 +72,15 @@ async function respond(
     const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? bodyBytesMax, hold });
     if (body.length > largeTextLength) await largeTurn();
     const create = creatorFor(raw, deps);
-    const response = await route.respond({ index, id, query, body, create, hold, tookMs }, deps);
+    const { signal } = disconnected;
+    const response = await route.respond(
+      { index, id, query, body, caller, signal, create, hold, tookMs },
+      deps,
+    );
     const payload = await payloadOf(response, query, { clock: deps.clock, lease });
     if (response.location !== undefined) reply.header("location", response.location);
     reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
-    // The work of a request continues if its client disconnects, so its memory counts until here.
+    // A write continues if its client disconnects, so its memory counts until here.
     const isLarge = typeof payload !== "string" || payload.length > largeTextLength;
     const timer = isLarge ? deps.clock.after(responseMsMax, () => raw.socket.destroy()) : undefined;
     const release = (): void => {
@@ -99,11 +107,4 @@ function parametersOf({ parameters }: Route, { query: given, url }: FastifyReque
   // An invalid filter must be rejected before the request has an effect.
   filtered({}, query);
   return query;
-}
-
-/** Reads use the primary, which meets each preference that does not exclude shards or copies. */
-function requireAnyCopy(preference = ""): void {
-  if (/^(?!_)|^_(?:local|primary|primary_first|replica_first)$|^_prefer_nodes:/.test(preference))
-    return;
-  throw unsupported(`the preference [${preview(preference)}]`);
 }

@@ -1,21 +1,12 @@
 /** Converts errors into the responses that OpenSearch clients read. */
 import type { FastifyInstance } from "fastify";
 
-import {
-  errorBody,
-  type ErrorBody,
-  type ErrorCause,
-  RestError,
-  shortened,
-} from "../../rest/errors.js";
+import { errorBody, type ErrorBody, RestError, shortened } from "../../rest/errors.js";
 import { AssertionError } from "../../base/assert.js";
 import type { Logger } from "../../base/log.js";
 import { restErrorOf } from "../requests/errors.js";
 
-/** Returns an error in the form that is part of a larger response. */
-export function causeOf({ type, message: reason, details }: RestError): ErrorCause {
-  return shortened({ type, reason, ...details });
-}
+export { causeOf } from "../requests/search-failures.js";
 
 export function errorBodyOf({ statusCode, type, message: reason, details }: RestError): ErrorBody {
   return shortened(errorBody(statusCode, { type, reason }, details));

@@ -58,7 +58,7 @@ export async function payloadOf(
   return chunks.length === 1 ? String(chunks[0]) : Readable.from(chunks, { objectMode: false });
 }
 
-function* piecesOf({ text, items = [] }: Content): Generator<string> {
+export function* piecesOf({ text, items = [] }: Content): Generator<string> {
   const at = text.lastIndexOf("]");
   let separator = "";
   yield text.slice(0, at);

@@ -3,12 +3,16 @@ import type { HTTPMethods } from "fastify";
 
 import type { Query } from "../../rest/parameters.js";
 import type { NodePermission } from "../../node-library/network/call-access.js";
+import type { Caller } from "../../security/access/callers.js";
+import type { Mappings } from "../cluster/mappings.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import type { Hold } from "../requests/memory-budget.js";
 import type { SearchDeps } from "../requests/searches.js";
 import type { WriteDeps } from "../requests/writes.js";
 
-export type RouteDeps = WriteDeps & SearchDeps;
+export interface RouteDeps extends WriteDeps, SearchDeps {
+  readonly mappings: Mappings;
+}
 
 export interface RouteRequest {
   /** From the path, or empty. */
@@ -17,6 +21,9 @@ export interface RouteRequest {
   readonly query: Query;
   /** Uncompressed UTF-8. Empty if the request has none. */
   readonly body: Buffer;
+  readonly caller: Caller;
+  /** Aborted if the client disconnects before it has the response. */
+  readonly signal: AbortSignal;
   readonly create: CreateIndex;
   /** Counts memory as used until the client has read the response. */
   readonly hold: Hold;

@@ -1,21 +1,31 @@
 /** The routes that a node serves itself, and the paths for documents that it rejects. */
 import { bulkRoute } from "./bulk-route.js";
+import { countRoutes } from "./count-routes.js";
+import { multiSearchRoute } from "./multi-search-route.js";
 import { readRoutes } from "./read-routes.js";
+import { refreshRoutes } from "./refresh-routes.js";
 import type { Route } from "./route.js";
-import { searchRoutes } from "./search-routes.js";
+import { scrollRoutes } from "./scroll-routes.js";
+import { searchRoute } from "./search-route.js";
 import { writeRoutes } from "./write-routes.js";
 
-export const routes: readonly Route[] = [...writeRoutes, bulkRoute, ...readRoutes, ...searchRoutes];
+export const routes: readonly Route[] = [
+  ...writeRoutes,
+  bulkRoute,
+  ...readRoutes,
+  searchRoute,
+  multiSearchRoute,
+  ...countRoutes,
+  ...scrollRoutes,
+  ...refreshRoutes,
+];
 
-const paging = "page through the hits with [sort] and [search_after]";
 const separately = "search for the documents, and send the changes to [_bulk]";
 
 /** Each path is also rejected below the name of an index, and with further segments. */
 export const unsupportedPaths: readonly (readonly [path: string, advice: string])[] = [
-  ["_search/scroll", paging],
-  ["_search/point_in_time", paging],
   ["_search/template", "send the query to [_search]"],
-  ["_msearch", "send each search to [_search]"],
+  ["_msearch/template", "send the queries to [_msearch]"],
   ["_delete_by_query", separately],
   ["_update_by_query", separately],
   ["_reindex", separately],
@@ -23,7 +33,6 @@ export const unsupportedPaths: readonly (readonly [path: string, advice: string]
   ["_source", "use [_doc]"],
   ["_field_caps", "use [_mapping]"],
   ["_search_shards", "use [_cat/shards]"],
-  ["_validate", "send the query to [_count]"],
   ...["_analyze", "_explain", "_termvectors", "_mtermvectors", "_rank_eval"].map(
     (path) => [path, "it stores documents, and has only basic searches"] as const,
   ),

@@ -1,4 +1,5 @@
 /** Runs a search on the primaries of some indices, and merges their hits. */
+import { randomInt } from "node:crypto";
 import { setImmediate as nextIteration } from "node:timers/promises";
 
 import { illegalArgument, RestError } from "../../rest/errors.js";
@@ -8,41 +9,38 @@ import { forEachLimited } from "../../host/for-each-limited.js";
 import { callGraceMs } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
-import type { RequestLimits } from "../../node-library/routing/shard-calls.js";
 import {
-  itemBytes,
   largeTextLength,
-  responseBytesMax,
   searchedShardsCountMax,
   searchMsMax,
   searchWaitMs,
   sentQueryBytesMax,
   shardBytes,
-  textBytesPerCharacter,
 } from "../limits.js";
 import { hitsMax } from "../../search/limits.js";
-import { decodeResult, encodeRequest, withIndex } from "../../search/queries/messages.js";
-import type { Hit, ShardRequest, ShardResult, SortOrder } from "../../search/queries/messages.js";
-import { errorOfFailure } from "./errors.js";
-import { commonOrder, compareHits, inOrder } from "./hit-order.js";
+import { encodeRequest, type ShardRequest, withMembers } from "../../search/queries/messages.js";
+import { encodeCommand, type PointName } from "../points/commands.js";
+import { BestHits, type FoundHit } from "./best-hits.js";
 import type { SearchedIndex } from "./index-names.js";
 import type { Hold } from "./memory-budget.js";
-import { largeTurn } from "./sliced.js";
+import { needsFormat2, searchShard, sendCommand } from "./shard-requests.js";
+import type { Shard, ShardHits } from "./shard-requests.js";
 import { SortFields } from "./sort-fields.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
 }
 
-export interface Shard {
-  readonly index: IndexView;
-  readonly number: number;
+export interface SearchedShard extends Shard {
+  /** These replace the members of the request. */
+  readonly members: Partial<ShardRequest>;
+  readonly point?: PointName;
 }
 
-export interface FoundHit extends Hit {
-  readonly indexName: string;
-  /** Position of its shard in the search, which orders equal hits. */
-  readonly shardRank: number;
+export interface SearchScope {
+  readonly hold: Hold;
+  /** Cancels the search, also on the shards. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface ShardFailure extends Shard {
@@ -54,47 +52,42 @@ export interface Found {
   /** The other fields lack the documents of these shards. */
   readonly failures: readonly ShardFailure[];
   readonly total: number;
+  readonly shardTotals: readonly number[];
   readonly hits: readonly FoundHit[];
 }
 
-const statusesOfErrors = new Map([
-  ["timeout_exception", 504],
-  ["no_shard_available_action_exception", 503],
-]);
-
-type ShardHits = Extract<ShardResult, { kind: "hits" }>;
+export function shardsOf(
+  indices: readonly (SearchedIndex & Pick<ShardRequest, "boost">)[],
+): SearchedShard[] {
+  return indices.flatMap(({ index, ...members }) =>
+    Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, members })),
+  );
+}
 
 /** @throws RestError if the hits cannot be merged, or the node has no memory for them. */
-export async function search(
+export async function searchShards(
   deps: SearchDeps,
-  indices: readonly SearchedIndex[],
+  shards: readonly SearchedShard[],
   request: ShardRequest,
-  hold: Hold,
+  { hold, signal }: SearchScope,
 ): Promise<Found> {
-  const shards = indices.flatMap(({ index, filters }) =>
-    Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
-  );
-  const common = encodeRequest({ ...request, nowMs: Date.now(), acceptsRawSources: true });
   const startMs = deps.clock.monotonicMs();
-  const endMs = startMs + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
+  const { send, cancel, bytes } = senderOf(deps, request, { hold, signal });
   const best = new BestHits(request.size, hold);
-  const fittingCount = Math.ceil(sentQueryBytesMax / common.length);
+  const fittingCount = Math.ceil(sentQueryBytesMax / bytes);
   const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
-  hold(countMax * common.length + shards.length * shardBytes);
+  hold(countMax * bytes + shards.length * shardBytes);
   const { timeoutMs } = request;
-  const runMs = timeoutMs === undefined ? undefined : timeoutMs + callGraceMs;
-  const scope = new RequestScope();
   const failures = new Array<ShardFailure | undefined>(shards.length);
   const sortFields = new SortFields();
-  let total = 0;
-  const searchOne = async ([shardRank, shard]: [number, Shard & SearchedIndex]): Promise<
+  const shardTotals = shards.map(() => 0);
+  const searchOne = async ([shardRank, shard]: [number, SearchedShard]): Promise<
     RestError | undefined
   > => {
-    if (common.length > largeTextLength) await nextIteration();
-    const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
-    const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
     const result =
-      windowErrorOf(shard.index, request.size) ?? (await searchShard(deps, shard, query, limits));
+      windowErrorOf(shard.index, request.size) ??
+      formatErrorOf(shard, request) ??
+      (await send(shard));
     // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
     hold(0);
     if (result instanceof RestError) {
@@ -104,20 +97,26 @@ export async function search(
     }
     const error = sortFields.add(shard.index.name, result.order ?? []);
     if (error === undefined) {
-      total += result.total;
+      shardTotals[shardRank] = result.total;
       best.add(result, { indexName: shard.index.name, shardRank });
     } else failures[shardRank] = { ...shard, error };
     return undefined;
   };
   const hasTime = (): boolean => deps.clock.monotonicMs() - startMs < (timeoutMs ?? searchMsMax);
-  await forEachShard(shards.entries(), { countMax, hasTime }, searchOne).catch((error: unknown) => {
+  signal?.addEventListener("abort", cancel);
+  try {
+    await forEachShard(shards.entries(), { countMax, hasTime }, searchOne);
+  } catch (error) {
     // The calls that still run must not keep hits whose memory is no longer counted.
     best.hits = [];
+    cancel();
     throw error;
-  });
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+  }
   const areAfterMissing = sortFields.correctionOf(request);
   if (areAfterMissing !== undefined)
-    return search(deps, indices, { ...request, areAfterMissing }, hold);
+    return searchShards(deps, shards, { ...request, areAfterMissing }, { hold, signal });
   const failed = failures.filter((one) => one !== undefined);
   // A shard that has failed may have the field.
   const error = failed.length === 0 ? sortFields.error : undefined;
@@ -125,8 +124,50 @@ export async function search(
   return {
     shardsCount: shards.length,
     failures: failed,
-    total,
+    total: shardTotals.reduce((sum, total) => sum + total, 0),
+    shardTotals,
     hits: best.inOrder(sortFields.order),
+  };
+}
+
+interface Sender {
+  /** The size of the request. */
+  readonly bytes: number;
+  readonly send: (shard: SearchedShard) => Promise<ShardHits | RestError>;
+  readonly cancel: () => void;
+}
+
+function senderOf(deps: SearchDeps, request: ShardRequest, { hold, signal }: SearchScope): Sender {
+  const searchId = randomInt(2 ** 47);
+  const common = encodeRequest({
+    nowMs: Date.now(),
+    ...request,
+    searchId,
+    acceptsRawSources: true,
+  });
+  const { timeoutMs } = request;
+  const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, timeoutMs ?? Infinity);
+  const runMs = timeoutMs === undefined ? undefined : timeoutMs + callGraceMs;
+  const scope = new RequestScope();
+  const running = new Set<Shard>();
+  return {
+    bytes: common.length,
+    async send(shard) {
+      if (common.length > largeTextLength) await nextIteration();
+      if (signal?.aborted === true)
+        throw new RestError(400, "task_cancelled_exception", "the search was cancelled");
+      const { index, members, point } = shard;
+      const plain = withMembers(common, { ...members, indexName: index.name });
+      const query = point === undefined ? plain : encodeCommand({ is: "search", ...point }, plain);
+      const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
+      running.add(shard);
+      return searchShard(deps, shard, query, limits).finally(() => running.delete(shard));
+    },
+    cancel() {
+      for (const shard of running)
+        sendCommand(deps, shard, { is: "cancel", searchId }).catch(() => undefined);
+      running.clear();
+    },
   };
 }
 
@@ -154,26 +195,6 @@ async function forEachShard<Item>(
   }
 }
 
-export async function searchShard(
-  { router }: Pick<SearchDeps, "router">,
-  { index, number }: Shard,
-  query: Uint8Array,
-  { hold, ...limits }: RequestLimits & { readonly hold: Hold },
-): Promise<ShardHits | RestError> {
-  const name = { indexName: index.name, indexUuid: index.uuid, shard: number, ...limits };
-  const response = await router.searchShard(name, query);
-  if (response.result !== "found") return errorOfFailure(response, index);
-  const { length } = response.bytes;
-  if (length > largeTextLength) {
-    hold(length);
-    await largeTurn();
-    hold(-length);
-  }
-  const result = decodeResult(response.bytes);
-  if (result.kind === "hits") return result;
-  return new RestError(statusesOfErrors.get(result.type) ?? 400, result.type, result.reason);
-}
-
 function windowErrorOf({ settings }: IndexView, size: number): RestError | undefined {
   const max = Math.min(Number(settings.custom["index.max_result_window"] ?? hitsMax), hitsMax);
   if (!(size > max)) return undefined;
@@ -183,52 +204,22 @@ function windowErrorOf({ settings }: IndexView, size: number): RestError | undef
   );
 }
 
-/** Keeps only the hits that can still be in the response. */
-class BestHits {
-  hits: FoundHit[] = [];
-  readonly #countMax: number;
-  readonly #hold: Hold;
-  #order: readonly SortOrder[] = [];
-  #heldBytes = 0;
-
-  constructor(countMax: number, hold: Hold) {
-    this.#hold = hold;
-    this.#countMax = countMax;
-  }
-
-  /** A shard that has a sorted field decides the missing value, even if it has no hits. */
-  inOrder(order: readonly SortOrder[]): readonly FoundHit[] {
-    return inOrder(this.hits, this.#order, order);
-  }
-
-  add(
-    { hits, order: own = [] }: ShardHits,
-    { indexName, shardRank }: Pick<FoundHit, "indexName" | "shardRank">,
-  ): void {
-    if (hits.length === 0) return;
-    const order = commonOrder(this.#order, own);
-    const added = inOrder(hits, own, order).map((hit) =>
-      Object.assign(hit, { indexName, shardRank }),
-    );
-    const all = [...inOrder(this.hits, this.#order, order), ...added];
-    // The sort is stable, so equal hits of one shard keep their order.
-    if (this.hits.length > 0)
-      all.sort((one, other) => compareHits(one, other, order) || one.shardRank - other.shardRank);
-    this.#order = order;
-    this.hits = all.slice(0, this.#countMax);
-    const length = this.hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
-    if (length > responseBytesMax) {
-      throw illegalArgument(
-        `the hits have more than ${responseBytesMax} bytes; use a lower [size]`,
-      );
-    }
-    const bytes = textBytesPerCharacter * length + itemBytes * this.hits.length;
-    this.#hold(bytes - this.#heldBytes);
-    this.#heldBytes = bytes;
-  }
-}
-
-function lengthOf({ source = "", sort }: Hit): number {
-  const texts = sort.filter((value) => typeof value === "string");
-  return texts.reduce((sum, { length }) => sum + length, source.length);
+/** A node of release 0.6 would ignore these members. */
+function formatErrorOf(
+  { index, members }: SearchedShard,
+  request: ShardRequest,
+): RestError | undefined {
+  if (index.format > 1) return undefined;
+  const features = {
+    aggs: request.aggregations,
+    post_filter: request.postFilter,
+    min_score: request.scoreMin,
+    indices_boost: members.boost,
+    fields: request.details?.fields,
+    docvalue_fields: request.details?.docvalueFields,
+    stored_fields: request.details?.storedFields,
+    highlight: request.details?.highlight,
+  };
+  const [name] = Object.entries(features).find(([, value]) => value !== undefined) ?? [];
+  return name === undefined ? undefined : needsFormat2(`[${name}]`, index);
 }

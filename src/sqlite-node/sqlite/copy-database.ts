@@ -17,9 +17,11 @@ import { monotonicMs } from "../database/deadline.js";
 import { errorOf } from "../database/failures.js";
 import { formatOf } from "../database/files.js";
 import type { Goal } from "../format-2/rebuilding.js";
+import type { FrozenCopy, PointTotals } from "../points/held-points.js";
 import { Maintenance, type SharedMaintenance } from "./maintenance.js";
 import { packed, withOwnMemory } from "./packed-documents.js";
 import type { ParsedRules } from "./parsed-rules.js";
+import { PinnedRoots } from "./pinned-roots.js";
 import type { Stored } from "./operations.js";
 import type { ThreadPool } from "./thread-pool.js";
 import type { WalBudget, WalOwner } from "./wal-budget.js";
@@ -54,6 +56,7 @@ export interface DatabaseDeps {
   readonly onRebuildError: (error: unknown) => void;
   readonly onDamage: OnDamage | undefined;
   readonly wals: WalBudget;
+  readonly pointTotals: PointTotals;
   /** By path: the databases that are open, or being opened. */
   readonly databases: Map<string, CopyDatabase>;
 }
@@ -73,6 +76,7 @@ export class CopyDatabase implements WalOwner {
   /** The running searches and steps of a check. Each prevents a reset of the write-ahead log. */
   readonly #readers = new Set<Promise<unknown>>();
   readonly #calls = new Set<Promise<unknown>>();
+  readonly #pinned = new PinnedRoots();
   #walReset: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #idleTimer: NodeJS.Timeout;
@@ -87,7 +91,9 @@ export class CopyDatabase implements WalOwner {
   static async open(path: string, deps: DatabaseDeps): Promise<CopyDatabase> {
     const database = new CopyDatabase(path, deps);
     try {
-      database.#note(await database.inWriter("open", deps.blockSizes));
+      const stored = await database.inWriter("open", deps.blockSizes);
+      database.#pinned.hasUnusedRows = stored.hasUnusedRows === true;
+      database.#note(stored);
     } catch (error) {
       await database.close();
       throw error;
@@ -103,15 +109,16 @@ export class CopyDatabase implements WalOwner {
     this.#databases = deps.databases.set(path, this);
     this.#threads = deps.threads;
     this.#times = deps.times;
+    const onError = (error: unknown): void => {
+      if (error instanceof DamagedStoreError) deps.onDamage?.(error);
+      else if (!this.#closing.signal.aborted) deps.onRebuildError(error);
+    };
     this.maintenance = new Maintenance({
       shared: deps.maintenance,
       rules: () => deps.rulesOf(deps.index()),
       rebuild: (goal, rules) => this.#rebuild(goal, rules),
       shrink: () => this.#shrink(),
-      onError: (error) => {
-        if (error instanceof DamagedStoreError) deps.onDamage?.(error);
-        else if (!this.#closing.signal.aborted) deps.onRebuildError(error);
-      },
+      onError,
     });
     this.#idleTimer = setInterval(() => {
       if (this.#isIdle && this.#calls.size === 0) this.#release();
@@ -119,6 +126,7 @@ export class CopyDatabase implements WalOwner {
     }, deps.times.idleMs).unref();
     this.#quietTimer = setInterval(() => {
       if (this.format > 1) this.maintenance.tick();
+      if (this.#pinned.hasUnusedRows) this.#removeUnusedRows().catch(onError);
     }, deps.times.quietMs).unref();
   }
 
@@ -165,6 +173,23 @@ export class CopyDatabase implements WalOwner {
     );
   }
 
+  /** Only for format 2. The result keeps these rules, so that its hits keep their order. */
+  async freeze({ text }: ParsedRules): Promise<FrozenCopy> {
+    const pinned = await this.#pinned.pinPresent(() => this.inWriter("root"));
+    return {
+      search: (query) => {
+        const untilMs = monotonicMs() + this.#times.searchMsMax;
+        const options = { untilMs, sizes: this.blockSizes, includesUnindexed: false, pinned };
+        return this.#pinned.using(pinned, () =>
+          this.#reading(() => this.#call(this.#threads.searcher, "search", query, text, options)),
+        );
+      },
+      release: () => {
+        this.#pinned.unpin(pinned);
+      },
+    };
+  }
+
   newFields({ text }: ParsedRules): Promise<NewField[]> {
     return this.#reading(() =>
       this.#call(this.#threads.searcher, "newFields", text, this.blockSizes),
@@ -199,8 +224,20 @@ export class CopyDatabase implements WalOwner {
     const built = await this.#call(this.#threads.builder, "build", goal, text, this.blockSizes);
     if (built === undefined) return undefined;
     await this.#wals.beforeWrite(this);
-    this.#note(await this.inWriter("applyRebuilt", built.rebuilt, this.blockSizes));
+    await this.#pinned.rebuilding(async (pinned) => {
+      this.#note(await this.inWriter("applyRebuilt", built.rebuilt, this.blockSizes, pinned));
+    });
     return built.firstNumber;
+  }
+
+  async #removeUnusedRows(): Promise<void> {
+    await this.#pinned.removeUnused(async (roots) => {
+      await this.#wals.beforeWrite(this);
+      const stored = await this.inWriter("removeUnusedRows", roots);
+      if (stored !== undefined) this.#note(stored);
+      return stored !== undefined;
+    });
+    this.maintenance.noteFreedPages();
   }
 
   async #shrink(): Promise<void> {

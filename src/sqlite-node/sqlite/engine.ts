@@ -75,6 +75,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   };
   const shared = {
     databases,
+    pointTotals: { count: 0, notesBytes: 0 },
     wals: new WalBudget(walLimits),
     maintenance: new SharedMaintenance(),
   };

@@ -1,5 +1,6 @@
 /** The functions that both disk formats have. */
 import type { LogRecord, StoreBatch, StoredDocument } from "../../node-library/engine.js";
+import type { Root } from "../../search/blocks/layout.js";
 import { documentsFromNumber } from "../../search/blocks/lookups.js";
 import type { NumberedDocument } from "../../search/blocks/page.js";
 import type { BlockSizes } from "../../search/limits.js";
@@ -41,6 +42,8 @@ export interface SearchOptions {
   readonly sizes: BlockSizes;
   /** If true, a search in format 1 also finds unindexed documents. Only the writer can run it. */
   readonly includesUnindexed: boolean;
+  /** Only in format 2: an earlier state to search. */
+  readonly pinned?: Root;
 }
 
 export interface Format {

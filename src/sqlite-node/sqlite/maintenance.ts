@@ -100,6 +100,10 @@ export class Maintenance {
     this.#mayShrink ||= dropLogThrough !== undefined;
   }
 
+  noteFreedPages(): void {
+    this.#mayShrink = true;
+  }
+
   noteSearch(rules: ParsedRules): void {
     this.#searchedAtMs = performance.now();
     this.#noteRules(rules);

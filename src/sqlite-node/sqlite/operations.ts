@@ -9,6 +9,7 @@ import type {
   StoreBatch,
 } from "../../node-library/engine.js";
 import type { StoredDocument, StoredPage, StoreSizes } from "../../node-library/engine.js";
+import type { Root } from "../../search/blocks/layout.js";
 import { bytesOf } from "../../search/blocks/page.js";
 import type { Rebuilt } from "../../search/blocks/rebuilds.js";
 import type { BlockSizes } from "../../search/limits.js";
@@ -30,6 +31,7 @@ import { indexAll } from "../format-1/writing.js";
 import { newFields } from "../format-2/reading.js";
 import { type Backlog, build, type Built, type Goal } from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
+import { hasUnusedRows, removeUnusedRows } from "../format-2/unused-rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
 import { rebuildReserveBytes } from "../limits.js";
 import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
@@ -50,7 +52,7 @@ export type PackedBatch = Omit<StoreBatch, "documents"> & { readonly documents: 
 export interface Operations {
   /** Uses only the folder of the path. */
   findFormat(path: string): number | undefined;
-  open(path: string, sizes: BlockSizes): Stored;
+  open(path: string, sizes: BlockSizes): Stored & { readonly hasUnusedRows?: boolean };
   apply(path: string, batch: PackedBatch, sizes: BlockSizes): Stored;
   /** Empties the write-ahead log. No other connection may be reading. */
   resetWal(path: string): Stored;
@@ -76,7 +78,10 @@ export interface Operations {
   // Only for format 2.
   newFields(path: string, rulesText: string, sizes: BlockSizes): NewField[];
   build(path: string, goal: Goal, rulesText: string, sizes: BlockSizes): Built | undefined;
-  applyRebuilt(path: string, rebuilt: Rebuilt, sizes: BlockSizes): Stored;
+  applyRebuilt(path: string, rebuilt: Rebuilt, sizes: BlockSizes, pinned?: Root): Stored;
+  root(path: string): Root;
+  /** Returns undefined if there are none. */
+  removeUnusedRows(path: string, pinned: readonly Root[]): Stored | undefined;
   shrink(path: string): boolean;
 }
 
@@ -178,7 +183,8 @@ export const operations: Operations = {
     // A killed process can leave a batch that is written but not synced. A checkpoint syncs it.
     connection.row("PRAGMA wal_checkpoint(PASSIVE)");
     if (formatOf(path) === 1) return noted(path, formatAt(path).summaryOf(connection));
-    return noted(path, withBacklog(connection, readState(connection), sizes));
+    const stored = noted(path, withBacklog(connection, readState(connection), sizes));
+    return { ...stored, hasUnusedRows: hasUnusedRows(connection) };
   },
   apply(path, { documents, ...others }, sizes) {
     const batch = { ...others, documents: unpacked(documents) };
@@ -215,10 +221,16 @@ export const operations: Operations = {
     newFields(connectionTo(path), ParsedRules.ofText(text).mapping, sizes),
   build: (path, goal, text, sizes) =>
     build(connectionTo(path), goal, ParsedRules.ofText(text).mapping, sizes),
-  applyRebuilt(path, rebuilt, sizes) {
+  applyRebuilt(path, rebuilt, sizes, pinned) {
     requireSpaceFor(path, rebuilt);
     const connection = connectionTo(path);
-    return noted(path, withBacklog(connection, applyRebuilt(connection, rebuilt), sizes));
+    return noted(path, withBacklog(connection, applyRebuilt(connection, rebuilt, pinned), sizes));
+  },
+  root: (path) => readState(connectionTo(path)).root,
+  removeUnusedRows(path, pinned) {
+    const connection = connectionTo(path);
+    if (!removeUnusedRows(connection, pinned)) return undefined;
+    return noted(path, formatAt(path).summaryOf(connection));
   },
   shrink: (path) => shrinkQuietCopy(connectionTo(path)),
 };

@@ -2,8 +2,9 @@
  * One shard copy. It has one database, which a conversion replaces. Invariant: as soon as the
  * folder has a database of format 2, that one has all batches, and the old one gets no more.
  */
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { ended, Mutex } from "../../node-library/async.js";
+import { ended, Mutex, nodeClock } from "../../node-library/async.js";
 import { DamagedStoreError } from "../../node-library/engine.js";
 import type {
   IndexIdentity,
@@ -13,8 +14,11 @@ import type {
   StoreBatch,
 } from "../../node-library/engine.js";
 import type { StoredDocument, StoredPage, StoreSizes } from "../../node-library/engine.js";
+import { cancelSearch } from "../database/cancellation.js";
 import { errorOf } from "../database/failures.js";
 import { conversionName, databaseNameOf } from "../database/files.js";
+import { type Command, decodeCommand, encodeReply } from "../points/commands.js";
+import { HeldPoints } from "../points/held-points.js";
 import { Conversion, requireSpace } from "./conversion.js";
 import { CopyDatabase, type DatabaseDeps } from "./copy-database.js";
 
@@ -28,6 +32,7 @@ export class SqliteStore implements ShardStore {
   readonly #folder: string;
   readonly #deps: DatabaseDeps;
   readonly #turns = new Mutex();
+  readonly #points: HeldPoints;
   #database: CopyDatabase;
   #converting: Promise<void> | undefined;
   /** True while the next start could find either database. Neither may get a batch meanwhile. */
@@ -44,6 +49,15 @@ export class SqliteStore implements ShardStore {
     this.#folder = folder;
     this.#deps = deps;
     this.#database = database;
+    this.#points = new HeldPoints({
+      clock: nodeClock,
+      totals: deps.pointTotals,
+      newId: () => randomBytes(12).toString("base64url"),
+      freeze: async () => {
+        if (this.format === 1) throw new Error("the files of this copy must be converted first");
+        return this.#database.freeze(await deps.rulesOf(deps.index()));
+      },
+    });
   }
 
   get sizes(): StoreSizes {
@@ -97,6 +111,8 @@ export class SqliteStore implements ShardStore {
   }
 
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
+    const decoded = decodeCommand(query);
+    if (decoded !== undefined) return this.#run(decoded.command, decoded.payload);
     const rules = await this.#deps.rulesOf(index);
     const database = this.#database;
     return database.search(query, rules).catch((error: unknown) => {
@@ -129,10 +145,17 @@ export class SqliteStore implements ShardStore {
   }
 
   async close(): Promise<void> {
+    this.#points.close();
     // The next step of a conversion then fails.
     await this.#turns.run(() => this.#database.close());
     if (this.#converting !== undefined) await ended(this.#converting);
     await this.#oldFilesRemoved;
+  }
+
+  async #run(command: Command, payload: Buffer): Promise<Uint8Array> {
+    if (command.is !== "cancel") return this.#points.run(command, payload);
+    cancelSearch(command.searchId);
+    return encodeReply({ kind: "done" });
   }
 
   async #convert(): Promise<void> {

@@ -5,7 +5,12 @@ import {
   type ShardRequest,
 } from "../../../src/search/queries/messages.js";
 import type { SearchedIndex } from "../../../src/sqlite-node/requests/index-names.js";
-import { type Found, search, type SearchDeps } from "../../../src/sqlite-node/requests/searches.js";
+import {
+  type Found,
+  searchShards,
+  shardsOf,
+  type SearchDeps,
+} from "../../../src/sqlite-node/requests/searches.js";
 import type { LocalShard } from "../../support/node/local-shard.js";
 import { declaring, openShard, withValues } from "./opened-shard.js";
 
@@ -20,11 +25,11 @@ function searchIn(lists: readonly LocalShard[][], request: Partial<ShardRequest>
     index: { name: String(at), shardsCount: length, settings: { custom: {} } },
     filters: [],
   }));
-  return search(
+  return searchShards(
     deps as SearchDeps,
-    indices as SearchedIndex[],
+    shardsOf(indices as SearchedIndex[]),
     { size: 10, includesSources: false, ...request },
-    () => undefined,
+    { hold: () => undefined },
   );
 }
 

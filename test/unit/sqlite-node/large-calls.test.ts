@@ -8,7 +8,7 @@ import { decodeBulkRequest } from "../../../src/sqlite-node/grpc/write-requests.
 import { bulkItemsMax } from "../../../src/sqlite-node/limits.js";
 import { encodeResult, type Hit } from "../../../src/search/queries/messages.js";
 import { MemoryBudget } from "../../../src/sqlite-node/requests/memory-budget.js";
-import { type Found, search } from "../../../src/sqlite-node/requests/searches.js";
+import { type Found, searchShards, shardsOf } from "../../../src/sqlite-node/requests/searches.js";
 
 const index = { name: "books", uuid: "u", shardsCount: 1, version: 0, settings: { custom: {} } };
 const find = (): Promise<object> => Promise.resolve(index);
@@ -33,11 +33,11 @@ function searchBusyNode(countMax: number, timeoutMs?: number): Promise<Found> {
     nowMs += 100;
     return resultWith(1);
   };
-  return search(
+  return searchShards(
     { router: { searchShard }, clock: { monotonicMs: () => nowMs } } as never,
-    [{ index: { ...index, shardsCount: 12 }, filters: [] }] as never,
+    shardsOf([{ index: { ...index, shardsCount: 12 }, filters: [] }] as never),
     { size: 20, includesSources: true, timeoutMs },
-    new MemoryBudget().lease().hold,
+    { hold: new MemoryBudget().lease().hold },
   );
 }
 

@@ -25,6 +25,8 @@ it("_mget waits for an unavailable shard once per request, not once per batch of
   const request: RouteRequest = {
     ...{ index: index.name, id: "", query: {}, body: Buffer.from(JSON.stringify({ ids })) },
     ...{ create: () => Promise.resolve(), hold: () => undefined, tookMs: () => 0 },
+    caller: { name: "", via: "plain", roles: [] },
+    signal: new AbortController().signal,
   };
   const route = readRoutes.find(({ paths }) => paths.includes("/_mget"));
   const { text } = await assertDefined(route, "the route exists").respond(request, deps);

@@ -1,0 +1,195 @@
+/** Scrolls and points in time on real stores with tiny blocks, while writes and rebuilds continue. */
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+
+import { afterAll, expect, it, vi } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { createRandom, type Random } from "../../../src/base/random.js";
+import type { ShardRequest } from "../../../src/search/queries/messages.js";
+import { databaseNameOf } from "../../../src/sqlite-node/database/files.js";
+import { copyPointsCountMax } from "../../../src/sqlite-node/limits.js";
+import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
+import type { SearchedIndex } from "../../../src/sqlite-node/requests/index-names.js";
+import { type Found, searchShards, shardsOf } from "../../../src/sqlite-node/requests/searches.js";
+import type { NoteDeps } from "../../../src/sqlite-node/scrolls/notes.js";
+import { searchPoints } from "../../../src/sqlite-node/scrolls/point-search.js";
+import { closePoints, openPoints } from "../../../src/sqlite-node/scrolls/points.js";
+import { Scroll } from "../../../src/sqlite-node/scrolls/scroll.js";
+import { firstPage, nextPage } from "../../../src/sqlite-node/scrolls/stored-scroll.js";
+import { testEngine, TestShard } from "../../support/node/test-shard.js";
+import { tinyBlocks } from "../../support/node/tiny-blocks.js";
+import { scratchDirectory } from "../../support/storage/scratch.js";
+
+const engine = testEngine({ blockSizes: tinyBlocks, quietMs: 20 });
+const reader = { owner: "ann", keepAliveMs: 60_000, hold: (): void => undefined };
+const all = { size: 1000, includesSources: true };
+const missing = { statusCode: 404 };
+
+afterAll(() => engine.stop());
+
+function clusterOf(
+  shards: readonly TestShard[],
+  beforeSearch?: () => Promise<void>,
+): { deps: NoteDeps; indices: SearchedIndex[] } {
+  const index = { name: "test", format: 2, shardsCount: shards.length, settings: { custom: {} } };
+  const searchShard = async ({ shard }: { shard: number }, query: Uint8Array): Promise<object> => {
+    const { store, index: identity } = assertDefined(shards[shard], "the shard exists");
+    if (decodeCommand(query) === undefined) await beforeSearch?.();
+    return { result: "found", bytes: await store.search(query, identity) };
+  };
+  const deps: unknown = {
+    router: { searchShard },
+    clock: { monotonicMs: () => 0 },
+    names: { forRead: () => Promise.resolve(index) },
+  };
+  const indices: unknown = [{ index, filters: [] }];
+  return { deps: deps as NoteDeps, indices: indices as SearchedIndex[] };
+}
+
+async function change(shards: readonly TestShard[], random: Random, length: number): Promise<void> {
+  const sourceOf = (): object => ({
+    text: `${"a ".repeat(random.below(3))}b`,
+    ...(random.below(4) > 0 && { number: random.below(4) }),
+  });
+  for (const [at, shard] of shards.entries()) {
+    const writes = Array.from({ length }, (): [string, object | undefined] => [
+      `${at}.${random.below(20)}`,
+      random.below(5) === 0 ? undefined : sourceOf(),
+    ]);
+    await shard.put(Object.fromEntries(writes));
+  }
+}
+
+async function filledShards(length: number, random = createRandom(1)): Promise<TestShard[]> {
+  const shards = await Promise.all(Array.from({ length }, () => TestShard.open(engine)));
+  for (const count of [20, 5, 2]) await change(shards, random, count);
+  return shards;
+}
+
+function linesOf({ hits }: Found): string[] {
+  return hits.map(({ id, sequence, source }) => `${id} ${sequence} ${source}`);
+}
+
+const requests: readonly Partial<ShardRequest>[] = [
+  {},
+  { sort: ["_doc"] },
+  { query: { match: { text: "a" } } },
+  { query: { match: { text: "a b" } }, sort: [{ number: "desc" }, "_score"] },
+  { postFilter: { term: { number: 1 } }, sort: ["text.keyword"] },
+];
+
+it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", async (count) => {
+  const random = createRandom(count);
+  const shards = await filledShards(count, random);
+  const { deps, indices } = clusterOf(shards);
+  const runs = new Set<{ scroll: Scroll; expected: string[]; lines: string[] }>();
+  for (let step = 0; step < requests.length || runs.size > 0; step++) {
+    if (step < requests.length) {
+      const whole = { ...all, ...requests[step] };
+      const request = { ...whole, size: 1 + random.below(4 * count) };
+      const present = linesOf(await searchShards(deps, shardsOf(indices), whole, reader));
+      const scroll = await Scroll.open(deps, indices, { ...reader, request });
+      const expected = linesOf(await searchPoints(deps, scroll.shards, whole, reader));
+      expect(expected.toSorted()).toEqual(present.toSorted());
+      runs.add({ scroll, expected, lines: [] });
+    }
+    await change(shards, random, 1 + random.below(8));
+    for (const run of runs) {
+      const { scroll, expected, lines } = run;
+      const page = await scroll.next(reader.hold);
+      expect(page.total).toBe(expected.length);
+      expect(page.hits).toHaveLength(Math.min(scroll.request.size, page.total - lines.length));
+      lines.push(...linesOf(page));
+      if (page.hits.length > 0) continue;
+      if (scroll.request.sort === requests[1]?.sort)
+        for (const list of [lines, expected]) list.sort();
+      expect(lines).toEqual(expected);
+      await scroll.close();
+      runs.delete(run);
+    }
+  }
+  for (const { store } of shards) await store.check();
+});
+
+it.each(["asc", "desc"])("_shard_doc in the order %s pages through equal values", async (order) => {
+  const { deps, indices } = clusterOf(await filledShards(3));
+  const shards = await openPoints(deps, indices, reader);
+  const request = { ...all, sort: ["number", { _shard_doc: order }] };
+  const { hits } = await searchPoints(deps, shards, request, reader);
+  expect(hits.length).toBeGreaterThan(20);
+  for (const [at, { sort }] of hits.entries()) {
+    const next = await searchPoints(
+      deps,
+      shards,
+      { ...request, size: 1, searchAfter: sort },
+      reader,
+    );
+    expect(next.hits[0]).toEqual(hits[at + 1]);
+  }
+});
+
+it.each(["deletion", "restart"])("a %s frees the rows that a point has kept", async (end) => {
+  const folder = scratchDirectory();
+  const shards = [await TestShard.open(engine, folder)];
+  const settle = async (seed: number): Promise<void> => {
+    await change(shards, createRandom(seed), 200);
+    await shards[0]?.store.settled();
+  };
+  const keys = (): unknown[] => {
+    using database = new DatabaseSync(join(folder, databaseNameOf(2)));
+    return database
+      .prepare("SELECT key FROM chunks")
+      .all()
+      .map(({ key }) => key);
+  };
+  await settle(1);
+  const { deps, indices } = clusterOf(shards);
+  const [points, before] = [await openPoints(deps, indices, reader), keys()];
+  await settle(2);
+  expect(keys()).toEqual(expect.arrayContaining(before));
+  if (end === "deletion") await closePoints(deps, points);
+  else {
+    await shards[0]?.store.close();
+    shards[0] = await TestShard.open(engine, folder);
+  }
+  await vi.waitUntil(() => !keys().some((key) => before.includes(key)), 20_000);
+  await shards[0]?.store.check();
+  await expect(searchPoints(deps, points, all, reader)).rejects.toMatchObject(missing);
+});
+
+it("a later ID repeats its page, the first ID continues, and mixing them fails", async () => {
+  const { deps, indices } = clusterOf(await filledShards(2));
+  const request = { ...all, size: 1 };
+  const lines = linesOf(await searchShards(deps, shardsOf(indices), all, reader));
+  const pages = [await firstPage<unknown>(deps, indices, { ...reader, request, format: {} })];
+  for (const at of [0, 1, 1, 3, 0]) pages.push(await nextPage(deps, pages[at]?.id ?? "", reader));
+  expect(pages.flatMap(({ found }) => linesOf(found))).toEqual(
+    [0, 1, 2, 2, 3, 4].map((at) => lines[at]),
+  );
+  await expect(nextPage(deps, pages[5]?.id ?? "", reader)).rejects.toThrow("skipped a page");
+  const other = { ...reader, owner: "bob" };
+  await expect(nextPage(deps, pages[0]?.id ?? "", other)).rejects.toMatchObject(missing);
+});
+
+it("a copy limits its points, and has space again after one has expired", async () => {
+  const { deps, indices } = clusterOf(await filledShards(1));
+  const open = (): ReturnType<typeof openPoints> => openPoints(deps, indices, reader);
+  const [first = []] = await Promise.all(Array.from({ length: copyPointsCountMax }, open));
+  await expect(open()).rejects.toMatchObject({ statusCode: 429 });
+  const expiring = first.map((one) => ({ ...one, point: { ...one.point, keepAliveMs: 0 } }));
+  await searchPoints(deps, expiring, all, reader);
+  await vi.waitFor(open, 20_000);
+  await expect(searchPoints(deps, first, all, reader)).rejects.toMatchObject(missing);
+});
+
+it("a cancelled search ends in its thread", async () => {
+  const client = new AbortController();
+  const { deps, indices } = clusterOf(await filledShards(1), () => {
+    client.abort();
+    return Promise.resolve();
+  });
+  const scope = { ...reader, signal: client.signal };
+  const found = await searchShards(deps, shardsOf(indices), all, scope);
+  expect(found).toMatchObject({ hits: [], failures: [{ error: { type: "timeout_exception" } }] });
+});
