@@ -29,6 +29,8 @@ export interface Analyzer {
   readonly repeatsGrams?: boolean;
   /** True if a column keeps only the first occurrence of a word in a document. */
   readonly countsOnce?: boolean;
+  /** True if the tokenizer is `standard`. */
+  readonly hasStandardWords?: boolean;
 }
 
 export interface Normalizer {
@@ -91,7 +93,9 @@ export class Analyzers {
         const makesGrams = chain.some((part) => part.makesGrams);
         const repeatsGrams = chain.slice(1).some((filter) => filter.makesGrams);
         const signature = signatureOf(chain);
-        return { signature, analyze: splitOf(chain), positionGap, makesGrams, repeatsGrams };
+        const hasStandardWords = chain[0].id.startsWith("standard ");
+        const analyze = splitOf(chain);
+        return { signature, analyze, positionGap, makesGrams, repeatsGrams, hasStandardWords };
       }),
     );
   }

@@ -1,0 +1,73 @@
+/** Prints dates and numbers with the `format` of a request. Each function throws a RequestError. */
+import { MasterError } from "../../base/errors.js";
+import { DateError } from "../../dates/date-error.js";
+import { dateFormatOf, defaultDateFormat } from "../../dates/date-format.js";
+import { alternativesOf, epochUnitsMs, patternOf } from "../../dates/date-formats.js";
+import { type PatternPart, patternParts } from "../../dates/date-patterns.js";
+import { printDate } from "../../dates/date-printing.js";
+import { ZonedTime } from "../../dates/zoned-time.js";
+import { type Rule, textOf } from "../fields/rule.js";
+import { invalidValue, preview } from "../request-error.js";
+
+type Printer = (value: number | bigint) => string;
+
+const msNanos = 1_000_000n;
+const secondNanos = 1000n * msNanos;
+
+/** Without `given`, the format is that of the mapping. */
+export function datePrinterOf({ kind, json }: Rule, given: string | undefined): Printer {
+  const format = given ?? textOf(json["print_format"] ?? json["format"]) ?? defaultDateFormat;
+  if (dateFormatOf(format) === undefined) {
+    throw invalidValue(`Invalid format: [${preview(format)}]; use one such as [yyyy-MM-dd]`);
+  }
+  const [first = ""] = alternativesOf(format);
+  const nanosOf = (value: number | bigint): bigint =>
+    BigInt(value) * (kind === "date" ? msNanos : 1n);
+  const unitMs = epochUnitsMs.get(first);
+  if (unitMs !== undefined) return (value) => epochText(nanosOf(value), BigInt(unitMs) * msNanos);
+  const parts = patternParts(patternOf(first));
+  const hasAllDigits = /nanos$/i.test(first);
+  return (value) => patternText(nanosOf(value), parts, hasAllDigits);
+}
+
+function epochText(nanos: bigint, unitNanos: bigint): string {
+  if (nanos < 0) return `-${epochText(-nanos, unitNanos)}`;
+  const fraction = String(unitNanos + (nanos % unitNanos)).slice(1);
+  return `${nanos / unitNanos}.${fraction}`.replace(/\.?0*$/, "");
+}
+
+function patternText(nanos: bigint, parts: readonly PatternPart[], hasAllDigits: boolean): string {
+  const fraction = ((nanos % secondNanos) + secondNanos) % secondNanos;
+  const digits = String(fraction).padStart(9, "0");
+  const shownCount = hasAllDigits ? digits.replace(/0+$/, "").length : 0;
+  const filled = parts.map((part): PatternPart => {
+    if (part.kind !== "field" || part.letter !== "S") return part;
+    return { kind: "literal", text: digits.slice(0, Math.max(part.count, shownCount)) };
+  });
+  try {
+    return printDate(
+      ZonedTime.atLocal(Number(nanos / msNanos), () => 0),
+      filled,
+    );
+  } catch (error) {
+    const isExpected = error instanceof DateError || error instanceof MasterError;
+    throw isExpected ? invalidValue(error.message) : error;
+  }
+}
+
+export function decimalPrinterOf(format: string): Printer {
+  const match = /^(?=.)(#,(?=[#0]{3}(?:\.|$)))?#*(0{0,20})(?:\.(0{0,20})(#{0,20}))?$/.exec(format);
+  if (match === null) {
+    throw invalidValue(`the format [${preview(format)}] is not supported; use one such as [0.00]`);
+  }
+  const [, grouping, whole = "", required = "", optional = ""] = match;
+  const numbers = new Intl.NumberFormat("en", {
+    useGrouping: grouping !== undefined,
+    minimumIntegerDigits: Math.max(1, whole.length),
+    minimumFractionDigits: required.length,
+    maximumFractionDigits: required.length + optional.length,
+    roundingMode: "halfEven",
+  });
+  if (whole !== "" || required === "") return (value) => numbers.format(value);
+  return (value) => numbers.format(value).replace(/^(-?)0\./, "$1.");
+}
