@@ -2,6 +2,7 @@
 import type { Run } from "../compare.js";
 import { Lifetime } from "../lifetime.js";
 import type { Part } from "../report.js";
+import { benchDashboard } from "./dashboard.js";
 import { logLines, packageTexts } from "./large-corpora.js";
 import { benchLargeShard } from "./large-shard.js";
 import { benchPauses } from "./pauses.js";
@@ -11,6 +12,7 @@ const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   replicated: benchReplicated,
   logs: (run) => benchLargeShard(run, logLines),
   text: (run) => benchLargeShard(run, packageTexts()),
+  dashboard: benchDashboard,
   pauses: benchPauses,
 };
 

@@ -73,7 +73,7 @@ export function packageTexts(): Corpus {
 }
 
 /** One document for each second. */
-function timeMsOf(number: number): number {
+export function timeMsOf(number: number): number {
   return Date.UTC(2026, 0, 1) + 1000 * Math.floor(number);
 }
 

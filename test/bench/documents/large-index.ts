@@ -91,8 +91,8 @@ export class LargeIndex {
       const count = hasArrivals ? (durationMs / arrivals.intervalMs) * arrivals.count : 0;
       const bodies = this.#bodiesOf(this.#nextNumbers(count), 0, arrivals.count);
       // The first search can fill a cache, such as OpenSearch's for sorting by ID.
-      await this.#inTurns(async (system) => (await this.#find(system, body)).length);
-      const timesMs = await this.#inTurns(async (system) => {
+      await this.inTurns(async (system) => (await this.#find(system, body)).length);
+      const timesMs = await this.inTurns(async (system) => {
         const [medianMs] = await Promise.all([
           this.#repeat(system, body, durationMs),
           this.#trickle(system, bodies),
@@ -109,7 +109,7 @@ export class LargeIndex {
   }
 
   diskMib(): Promise<Values> {
-    return this.#inTurns(async (system) => {
+    return this.inTurns(async (system) => {
       // OpenSearch removes its log of operations after a flush.
       await callHttp("POST", `${this.#urlIn(system)}/_flush`);
       await untilIdle(system, patienceMs);
@@ -165,7 +165,7 @@ export class LargeIndex {
   }
 
   #timeWork(work: (system: System) => Promise<unknown>): Promise<Values> {
-    return this.#inTurns(async (system) => {
+    return this.inTurns(async (system) => {
       const startMs = performance.now();
       await work(system);
       await callHttp("POST", `${this.#urlIn(system)}/_refresh`);
@@ -222,7 +222,8 @@ export class LargeIndex {
     );
   }
 
-  async #inTurns(measure: (system: System) => Promise<number>): Promise<Values> {
+  /** Measures one system after the other. The order changes with each call. */
+  async inTurns(measure: (system: System) => Promise<number>): Promise<Values> {
     const sides = [...this.#systems.entries()];
     const values: number[] = [];
     for (const [at, system] of this.#turnsCount++ % 2 === 0 ? sides : sides.toReversed()) {
