@@ -2,6 +2,8 @@
 # Downloads OpenSearch's clients for Python, Go and Java, and the tools Curator and elasticdump, which
 # the tests `e2e/opensearch-*` use. Programs whose programming language is not installed are skipped,
 # and their tests say what is missing.
+#
+# With `--programs`, it downloads the programs of `e2e/programs` instead: about 700 MB on disk.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/quidditch-clients
@@ -20,24 +22,49 @@ install() { # install NAME PROGRAM MANIFEST COMMAND...
 }
 
 # npm installs into the folder that has the manifests.
-install_elasticdump() {
-  local project=$cache/elasticdump/project
-  cp -R elasticdump "$project" && npm ci --prefix "$project" --ignore-scripts --no-audit --no-fund
+npm_project() { # NAME FOLDER
+  local project=$cache/$1/project
+  cp -R "$2" "$project" && npm ci --prefix "$project" --ignore-scripts --no-audit --no-fund
 }
 
+install_python() { # NAME MANIFEST FLAG...
+  install "$1" python3 "$2" \
+    python3 -m pip install --no-deps --target "$cache/$1" --requirement "$2" "${@:3}"
+}
+
+# The packages are only unpacked, because they exclude each other and would start services.
+unpack_syslog() (
+  mapfile -t packages < programs/syslog.txt
+  cd "$cache/syslog" && apt-get download "${packages[@]}" || exit 1
+  for file in *.deb; do dpkg-deb --extract "$file" . || exit 1; done
+)
+
+started=()
+start() {
+  "$@" &
+  started+=($!)
+}
+
+case $* in
+  "")
+    # Curator has a separate folder, because it needs an older client. It needs boto3 only for AWS.
+    start install_python curator curator.txt --no-compile
+    start install_python python requirements.txt
+    start install java mvn pom.xml \
+      mvn --quiet --batch-mode dependency:copy-dependencies "-DoutputDirectory=$cache/java"
+    start install go go go.mod go build -o /dev/null .
+    ;;
+  --programs)
+    start install_python libraries programs/libraries.txt --no-compile
+    start install_python benchmark programs/benchmark.txt --no-compile
+    start install loggers npm programs/loggers/package-lock.json \
+      npm_project loggers programs/loggers
+    start install syslog apt-get programs/syslog.txt unpack_syslog
+    ;;
+  *) echo "usage: install.sh [--programs]" >&2 && exit 64 ;;
+esac
+start install elasticdump npm elasticdump/package-lock.json npm_project elasticdump elasticdump
+
 failed=0
-# Curator has a separate folder, because it needs an older client. It needs boto3 only for AWS.
-install curator python3 curator.txt \
-  python3 -m pip install --no-deps --no-compile --target "$cache/curator" --requirement curator.txt &
-curator=$!
-install elasticdump npm elasticdump/package-lock.json install_elasticdump &
-elasticdump=$!
-install python python3 requirements.txt \
-  python3 -m pip install --no-deps --target "$cache/python" --requirement requirements.txt &
-python=$!
-install java mvn pom.xml \
-  mvn --quiet --batch-mode dependency:copy-dependencies "-DoutputDirectory=$cache/java" &
-java=$!
-install go go go.mod go build -o /dev/null . || failed=1
-for job in "$curator" "$elasticdump" "$python" "$java"; do wait "$job" || failed=1; done
+for job in "${started[@]}"; do wait "$job" || failed=1; done
 exit "$failed"
