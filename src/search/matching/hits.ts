@@ -1,4 +1,5 @@
 /** Reads the documents that a search has selected. */
+import { Buffer } from "node:buffer";
 import { assertDefined } from "../../base/assert.js";
 import { parsedSourceOf, sourceTextOf } from "../blocks/body.js";
 import { numberOfKey } from "../fields/keys.js";
@@ -10,6 +11,8 @@ import { type SortKey, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
 import type { Candidate } from "./top-hits.js";
 
+type FoundDocument = Pick<Hit, "id" | "sequence"> & { readonly body: Uint8Array };
+
 export interface HitOptions {
   readonly mapping: Mapping;
   /** The keys of the request. */
@@ -17,13 +20,15 @@ export interface HitOptions {
   /** The position of the score among the keys of a candidate. If it is -1, each hit has `score`. */
   readonly scoreAt: number;
   readonly score: number | null;
+  /** Returns further members of a hit. */
+  readonly detailsOf?: ((hit: Candidate, document: FoundDocument) => object) | undefined;
 }
 
 /** @throws RequestError if the hits are too large */
 export function hitsOf(
   candidates: readonly Candidate[],
   { includesSources, hitsBytesMax = Infinity }: ShardRequest,
-  { mapping, keys, scoreAt, score: sharedScore }: HitOptions,
+  { mapping, keys, scoreAt, score: sharedScore, detailsOf }: HitOptions,
 ): Hit[] {
   const parts = [...new Set(candidates.map(({ part }) => part))];
   const ignoring = new Set(parts.filter(({ fields }) => fields.mayIgnoreValues()));
@@ -35,6 +40,8 @@ export function hitsOf(
     part.checkTime();
     const { id, sequence, term, version, body: stored } = part.marked.segment.documentAt(slot);
     const body = assertDefined(stored, "a search finds no marker");
+    const details = detailsOf && textOfDetails(detailsOf(candidate, { id, sequence, body }));
+    if (details !== undefined) sourcesBytes += Buffer.byteLength(details);
     if (includesSources) sourcesBytes += body.length;
     if (sourcesBytes > hitsBytesMax) break;
     const sort = keys.map((key, at) => sortValueOf(key, candidate.keyAt(at)));
@@ -43,9 +50,14 @@ export function hitsOf(
     const score =
       scoreAt < 0 ? sharedScore : shortFloatOf(Number(numberOfKey(candidate.keyAt(scoreAt) ?? "")));
     const source = includesSources ? sourceTextOf(body) : undefined;
-    const hit = { id, sequence, term, version, score, sort, source };
+    const hit = { id, sequence, term, version, score, sort, source, details };
     const ignored = ignoring.has(part) ? ignoredIn(parsedSourceOf(body)) : [];
     hits.push(ignored.length === 0 ? hit : { ...hit, ignored });
   }
   return hits;
+}
+
+function textOfDetails(details: object): string | undefined {
+  const text = JSON.stringify(details);
+  return text === "{}" ? undefined : text;
 }

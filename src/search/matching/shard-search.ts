@@ -1,6 +1,7 @@
 /** Runs a search on the segments of one copy. */
 import type { MarkedSegment } from "../blocks/marked-segment.js";
 import { SegmentFields } from "../blocks/segment-fields.js";
+import { detailsFinderOf } from "../details/hit-details.js";
 import { type Key, keyOfNumber, onlyKey } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
@@ -10,16 +11,18 @@ import type { ShardRequest, ShardResult, SortOrder } from "../queries/messages.j
 import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
 import { afterKeysOf, type SortKey, sortKeysOf, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
+import { listOf } from "../queries/syntax.js";
 import type { QueryContext } from "../queries/targets.js";
 import { boolPlan } from "./combined-plans.js";
-import { hitsOf } from "./hits.js";
+import { type HitOptions, hitsOf } from "./hits.js";
 import { valuesFilter } from "./key-filters.js";
+import { matchedNamesOf } from "./matched-names.js";
 import { present, scoresOf, withScoreMin } from "./matches.js";
 import { constantPlan, type Part, type Plan } from "./plan.js";
 import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
 import { allSlots, type Slots } from "./slots.js";
-import { TopHits } from "./top-hits.js";
+import { type Candidate, TopHits } from "./top-hits.js";
 
 const sampledShare = 1 / 8;
 
@@ -86,11 +89,12 @@ function findHits(search: Search, request: ShardRequest): Extract<ShardResult, {
   const isAll = matchesAll(clause, request);
   const count = collect(parts, plan, top, isAll ? 0 : totalMax);
   const score = isScored ? shortFloatOf(Math.fround(plan.score ?? 0)) : null;
+  const detailsOf = detailsFinderFor(search, request, top.best);
   const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
   return {
     kind: "hits",
     total: Math.min(isAll ? documentsCount : count, totalMax),
-    hits: hitsOf(top.best, request, { mapping, keys, scoreAt, score }),
+    hits: hitsOf(top.best, request, { mapping, keys, scoreAt, score, detailsOf }),
     ...(size + keys.length > 0 && { order: keys.map((key) => orderOf(key, shard)) }),
   };
 }
@@ -143,6 +147,23 @@ function collect(parts: readonly Part[], plan: Plan, top: TopHits, totalMax: num
 function piecesOf(slots: Slots, needsSample: boolean): Slots[] {
   const count = needsSample ? Math.ceil(slots.length * sampledShare) : slots.length;
   return count === slots.length ? [slots] : [slots.subarray(0, count), slots.subarray(count)];
+}
+
+function detailsFinderFor(
+  { clause, context, parts, shard }: Search,
+  { details, postFilter, scoresNames }: ShardRequest,
+  hits: readonly Candidate[],
+): HitOptions["detailsOf"] {
+  const filters = listOf(postFilter).map((one) => parseQuery(one, new ColumnQueries(context)));
+  const names = matchedNamesOf(hits, [clause, ...filters], parts);
+  const find = details && detailsFinderOf(details, clause, context, shard.checkTime);
+  if (find === undefined && names.size === 0) return undefined;
+  return (hit, document) => {
+    const scored = names.get(hit);
+    const matched =
+      scoresNames === true ? scored && Object.fromEntries(scored) : scored?.map(([name]) => name);
+    return { ...find?.(document), matched_queries: matched };
+  };
 }
 
 function matchesAll(clause: Clause, { postFilter, scoreMin }: ShardRequest): boolean {

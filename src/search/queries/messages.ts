@@ -76,7 +76,7 @@ export interface Hit {
   /** The declared fields with a value that does not fit. */
   readonly ignored?: readonly string[];
   /** A JSON object with at least one of `fields`, `highlight` and `matched_queries`. */
-  readonly details?: string;
+  readonly details?: string | undefined;
 }
 
 /** The meaning of one position in {@link Hit.sort}. */
