@@ -1,4 +1,5 @@
 /** Limits of changes by query, and of their tasks. */
+import { sourceBytesMax } from "../limits.js";
 
 /** Per node, including the tasks whose clients wait for the response. */
 export const runningTasksCountMax = 32;
@@ -13,8 +14,8 @@ export const taskPollMs = 200;
 export const defaultTaskWaitMs = 30_000;
 
 export const defaultBatchDocumentsCount = 1000;
-/** Size of the sources that one batch reads from all shards together. */
-export const batchBytesTarget: number = 8 * 2 ** 20;
+/** Size of the sources that a batch reads from one shard. The largest document must fit. */
+export const shardPageBytesMax: number = 2 * sourceBytesMax;
 /** Time in which a batch must be written, unless the request has `scroll`. */
 export const defaultKeepAliveMs = 300_000;
 export const reportedFailuresCountMax = 100;
