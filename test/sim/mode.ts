@@ -39,6 +39,8 @@ export interface Drawn {
     readonly drill?: string | undefined;
     /** The way in which the cluster gets disk format 2. */
     readonly formatStory?: string;
+    /** Name of a phase that only some seeds add to their run. */
+    readonly lastPhase?: string | undefined;
   };
   readonly plan: Plan<string>;
 }

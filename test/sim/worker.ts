@@ -44,7 +44,7 @@ function* seedsForMutant({
 
 function draws({ config, plan }: Drawn, name: string): boolean {
   return (
-    [config.drill, config.formatStory].includes(name) ||
+    [config.drill, config.formatStory, config.lastPhase].includes(name) ||
     plan.faults.some(({ kind }) => kind === name)
   );
 }

@@ -6,6 +6,7 @@ import { kubernetesMutants } from "./kubernetes-mutants.js";
 import { lostMastersMutants } from "./lost-masters-mutants.js";
 import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
+import { queryMutants } from "./query-mutants.js";
 import { raftMutants } from "./raft-mutants.js";
 import { recoveryMutants } from "./recovery-mutants.js";
 import { replicationMutants } from "./replication-mutants.js";
@@ -26,6 +27,7 @@ export const allMutants: readonly Mutant[] = [
   ...systemMutants,
   ...replicationMutants,
   ...formatMutants,
+  ...queryMutants,
   ...recoveryMutants,
   ...timelineMutants,
 ];

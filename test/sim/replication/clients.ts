@@ -194,6 +194,12 @@ export function idsIn(history: History): string[] {
   return [...new Set(history.map(({ input }) => input.id))];
 }
 
-function stampOf({ term, sequence }: { readonly term: number; readonly sequence: number }): string {
+export function stampOf({
+  term,
+  sequence,
+}: {
+  readonly term: number;
+  readonly sequence: number;
+}): string {
   return `${term}/${sequence}`;
 }

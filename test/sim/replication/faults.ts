@@ -215,7 +215,9 @@ function mayDestroy(scene: Scene): boolean {
     const damagedCount = stores.filter(({ isDamaged }) => isDamaged).length;
     return isUp && copies.every(({ readable }) => readable) && damagedCount === 0;
   });
-  if (!isCalm || !isWhole || !scene.cluster.isComplete(indexName)) return false;
+  const indices = scene.state.indices.sortedValues();
+  const isComplete = indices.every(({ name }) => scene.cluster.isComplete(name));
+  if (!isCalm || !isWhole || !isComplete) return false;
   scene.coverage.count("copy destroyed");
   scene.quietUntilMs = scene.nowMs + 12_000;
   return true;

@@ -9,6 +9,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
 import type { Drawn, Outcome, SimMode } from "../mode.js";
+import type { Fault } from "../plan.js";
 import { exponential, pick, streamOf } from "../seeded.js";
 import {
   Client,
@@ -29,9 +30,12 @@ import { drills, ownReplicaDrills, snapshotDrills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
-import { drawFormatStory, Formats, requiredOfFormats } from "./formats.js";
+import { drawFormatStory, Formats, type FormatStory, requiredOfFormats } from "./formats.js";
+import { destination } from "./queries/observed-change.js";
+import { QueryClients, requiredOfQueries } from "./queries/query-clients.js";
 
 const clientsCount = 4;
+const queryStormMs = 45_000;
 const settleMsMax = 600_000;
 const disasterMsMax = 6_000_000;
 
@@ -59,6 +63,7 @@ export const documentsMode: SimMode = {
     "write with a new ID",
     ...requiredOfDisasters,
     ...requiredOfFormats,
+    ...requiredOfQueries,
   ],
   largeSeedsCount: 200,
 };
@@ -68,8 +73,9 @@ function draw(seed: number): Drawn & { readonly config: DocumentsConfig } {
   const faults = [...plan.faults, ...drawDisaster(seed, config.stormMs)];
   const drill = config.isCalm ? undefined : pick(streamOf(seed, "drill"), Object.keys(drills));
   const formatStory = drawFormatStory(seed, config.isCalm);
+  const lastPhase = seed % 4 === 1 ? "queries" : undefined;
   return {
-    config: { ...config, drill, ...(formatStory && { formatStory }) },
+    config: { ...config, drill, lastPhase, ...(formatStory && { formatStory }) },
     plan: { ...plan, faults },
   };
 }
@@ -77,33 +83,11 @@ function draw(seed: number): Drawn & { readonly config: DocumentsConfig } {
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
   const { config, plan } = draw(seed);
   const steps = plan.faults.filter(({ no }) => !dropped.has(no));
-  const { scene, formats } = await openScene(seed, config);
+  const { scene, formats } = await openScene(seed, config, drawFormatStory(seed, config.isCalm));
   const { findings } = scene;
   const history: History = [];
-  const clients = Array.from({ length: clientsCount }, (_, number) =>
-    clientOf(scene, seed, { number, random: streamOf(seed, `client ${number}`), history }),
-  );
-  const startMs = scene.nowMs;
-  let requestsCount = 0;
-  const request = (work: () => Promise<unknown>): void => {
-    requestsCount += 1;
-    scene.run("client", () => work().finally(() => (requestsCount -= 1)));
-  };
-  const burst = (): void => {
-    for (const client of clients) request(() => client.act());
-  };
-  const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
-  for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
-  if (formats !== undefined) request(() => formats.runInStorm());
-  for (const fault of steps.filter((step) => !isDisasterStep(step))) {
-    const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
-    if (await scene.pass(waitMs)) break;
-    runFault(scene, fault.kind, async () =>
-      faultActions[fault.kind]?.(scene, fault, { burst, write }),
-    );
-  }
-  scene.quietUntilMs = Infinity;
-  await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
+  const clients = clientsOf(scene, seed, history);
+  await runStorm(scene, clients, steps, formats);
   await finish(scene, clients, history);
   if (formats !== undefined) {
     scene.run("the upgrade", () => formats.upgradeAll());
@@ -126,7 +110,76 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.run("the disaster", () => disaster.finally(() => (hasEnded = true)));
   await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
   await formats?.checkHealing();
+  const outcome = scene.outcome(history.length);
+  if (findings.isFailed() || config.lastPhase === undefined) return outcome;
+  return joined(outcome, await simulateQueries(seed, config, steps));
+}
+
+/** Repeats the first faults in a new cluster, whose clients also scroll and change by query. */
+async function simulateQueries(
+  seed: number,
+  drawn: DocumentsConfig,
+  steps: readonly Fault<string>[],
+): Promise<Outcome> {
+  const shardsCount = pick(streamOf(seed, "shards for queries"), [1, 2, 3]);
+  const config = { ...drawn, shardsCount, stormMs: queryStormMs, requestEveryMs: 700 };
+  const { scene } = await openScene(seed, config);
+  await scene.cluster.createIndex(destination, 2, 1);
+  await until(scene, "the destination starts", () => scene.cluster.isComplete(destination));
+  const history: History = [];
+  const clients = clientsOf(scene, seed, history);
+  const queries = new QueryClients(scene, seed, history);
+  const faults = steps.filter(({ atMs }) => atMs < queryStormMs);
+  await runStorm(scene, clients, faults, queries);
+  await finish(scene, clients, history);
+  let hasEnded = false;
+  scene.run("the last queries", () => queries.checkAfterStorm().finally(() => (hasEnded = true)));
+  await until(scene, "each kind of query succeeds", () => hasEnded);
+  checkHistory(scene.findings, history);
   return scene.outcome(history.length);
+}
+
+function joined(first: Outcome, second: Outcome): Outcome {
+  const counts = new Map(first.counts);
+  for (const [name, count] of second.counts) counts.set(name, count + (counts.get(name) ?? 0));
+  return {
+    violation: second.violation,
+    traceHash: first.traceHash.slice(0, 8) + second.traceHash.slice(8),
+    simulatedMs: first.simulatedMs + second.simulatedMs,
+    eventsCount: first.eventsCount + second.eventsCount,
+    counts,
+    timeline: [...first.timeline, "0.000 a new cluster starts for queries", ...second.timeline],
+  };
+}
+
+async function runStorm(
+  scene: Scene,
+  clients: readonly Client[],
+  steps: readonly Fault<string>[],
+  others: Formats | QueryClients | undefined,
+): Promise<void> {
+  const { config } = scene;
+  const startMs = scene.nowMs;
+  let requestsCount = 0;
+  const request = (work: () => Promise<unknown>): void => {
+    requestsCount += 1;
+    scene.run("client", () => work().finally(() => (requestsCount -= 1)));
+  };
+  const burst = (): void => {
+    for (const client of clients) request(() => client.act());
+  };
+  const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
+  for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
+  if (others !== undefined) request(() => others.runInStorm());
+  for (const fault of steps.filter((step) => !isDisasterStep(step))) {
+    const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
+    if (await scene.pass(waitMs)) break;
+    runFault(scene, fault.kind, async () =>
+      faultActions[fault.kind]?.(scene, fault, { burst, write }),
+    );
+  }
+  scene.quietUntilMs = Infinity;
+  await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
 }
 
 async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {
@@ -145,6 +198,12 @@ async function runDrill(scene: Scene, name: string, random: Random): Promise<voi
 /** In the other runs, the clients read like nodes without a replica. */
 function sendsOwnReplica(seed: number): boolean {
   return seed % 5 >= 3;
+}
+
+function clientsOf(scene: Scene, seed: number, history: History): Client[] {
+  return Array.from({ length: clientsCount }, (_, number) =>
+    clientOf(scene, seed, { number, random: streamOf(seed, `client ${number}`), history }),
+  );
 }
 
 function clientOf(
@@ -175,12 +234,12 @@ async function runUntil(scene: Scene, client: Client, endMs: number): Promise<vo
 async function openScene(
   seed: number,
   config: DocumentsConfig,
+  story?: FormatStory,
 ): Promise<{ readonly scene: Scene; readonly formats: Formats | undefined }> {
   const cluster = await openCluster(seed);
   const { clock, plane } = cluster;
   cluster.networkConditions = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
   const scene = new Scene(cluster, config);
-  const story = drawFormatStory(seed, config.isCalm);
   const formats = story && new Formats(scene, story, seed);
   plane.watch(undefined, {
     onDelta: ({ changes }) => {
@@ -224,12 +283,10 @@ async function finish(scene: Scene, [client]: readonly Client[], history: Histor
   let difference: string | undefined = "no check has ended";
   scene.run("the final check", async () => {
     for (;;) {
-      const { uuid: indexUuid } = scene.index;
-      const shards = scene.index.shards.map(({ number }) => ({
-        indexName,
-        indexUuid,
-        shard: number,
-      }));
+      const shards = [indexName, destination].flatMap((name) => {
+        const { uuid: indexUuid = "", shards: all = [] } = scene.state.indices.get(name) ?? {};
+        return all.map(({ number }) => ({ indexName: name, indexUuid, shard: number }));
+      });
       await scene.propose({ kind: "shard.retry", shards });
       await scene.wait(5000);
       const ids = [...new Set([...documentIds, ...idsIn(history)])];

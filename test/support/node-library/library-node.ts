@@ -107,6 +107,7 @@ export class LibraryNode {
   #runningNode: ReplicatingNode | undefined;
   #stopGracefully: (() => Promise<void>) | undefined;
   #startsCount = 0;
+  #pointsCount = 0;
   #hangEndMs = 0;
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
@@ -198,6 +199,7 @@ export class LibraryNode {
     };
     const view = new SimulatedView();
     const format2 = this.format2 && this.#format2Deps(this.format2, view, clock);
+    const points = { clock, newId: (): string => `${address}/${(this.#pointsCount += 1)}` };
     const node = await ReplicatingNode.open({
       options: { nodeId, dataDir: dataDirectory, maxShards: 0 }, // 0 means no limit.
       tuning,
@@ -207,7 +209,7 @@ export class LibraryNode {
       logger: logger.child({ node: nodeId }),
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: {
-        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes, format2 }),
+        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes, format2, points }),
         ...(this.preparerOf && { preparerOf: this.preparerOf }),
       },
       view,

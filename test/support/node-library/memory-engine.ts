@@ -22,6 +22,8 @@ import {
 } from "../../../src/node-library/engine.js";
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
 import { compareIds } from "../../../src/node-library/replication/shard-log.js";
+import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
+import { type MemoryPointsDeps, memoryPointsOf } from "./memory-points.js";
 
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
@@ -47,6 +49,8 @@ export interface Format2Deps {
 
 export interface MemoryEngineDeps {
   readonly format2?: Format2Deps | undefined;
+  /** If given, the stores serve the commands for points in time. */
+  readonly points?: MemoryPointsDeps;
   readonly files: NodeFiles;
   /** All stores that the simulated machine has ever had. The index is the number of the store. */
   readonly stores: MemoryStore[];
@@ -128,6 +132,9 @@ function asShardStore(
     await wait?.("read");
     return value;
   };
+  const readAll = (): Promise<StoredDocument[]> =>
+    readFromDisk(() => [...store.documents.values()]);
+  const points = deps.points && memoryPointsOf(deps.points, readAll);
   return {
     get sizes() {
       // The constant 1 is the size of an empty store.
@@ -169,11 +176,15 @@ function asShardStore(
       }),
     findRequests: (ids) =>
       readFromDisk(() => store.log.filter(({ requestId }) => ids.includes(requestId))),
-    search: (query) =>
-      readFromDisk(() => {
+    search: (query) => {
+      const sent = decodeCommand(query);
+      if (points && sent && sent.command.is !== "cancel")
+        return points.run(sent.command, sent.payload);
+      return readFromDisk(() => {
         if (query.length === 0) throw new Error("the query is empty");
         return Buffer.from(JSON.stringify(documentLinesOf(store.documents.values())));
-      }),
+      });
+    },
     get format() {
       return store.format ?? 1;
     },
@@ -202,6 +213,7 @@ function asShardStore(
       }),
     close: () => {
       isClosed = true;
+      points?.close();
       return Promise.resolve();
     },
   };

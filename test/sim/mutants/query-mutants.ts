@@ -1,0 +1,73 @@
+/** Bugs in scrolls and changes by query, which the mode `documents` must find. */
+import type { Mutant } from "./mutant.js";
+
+const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
+  {
+    name: "scroll-ignores-failed-shards",
+    file: "sqlite-node/scrolls/scroll.ts",
+    find: "if (found.failures.length > 0) throw searchFailed(found);",
+    replace: "",
+  },
+  {
+    name: "scroll-skips-a-repeated-page",
+    file: "sqlite-node/scrolls/stored-scroll.ts",
+    find: "isRepeated ? before : after",
+    replace: "after",
+    foundBy: "scroll",
+  },
+  {
+    name: "scroll-reads-the-present-state",
+    file: "sqlite-node/points/held-points.ts",
+    find: "this.#use(command).frozen",
+    replace: "(await this.#deps.freeze())",
+  },
+  {
+    name: "point-is-not-linearizable",
+    file: "sqlite-node/requests/shard-requests.ts",
+    find: "is_linearizable: true",
+    replace: "is_linearizable: false",
+    foundBy: "linearizability",
+  },
+  {
+    name: "delete-by-query-is-unconditional",
+    file: "sqlite-node/changes/change-writes.ts",
+    find: "index, id, expected }",
+    replace: "index, id }",
+    foundBy: "linearizability",
+  },
+  {
+    name: "update-by-query-is-unconditional",
+    file: "sqlite-node/changes/change-writes.ts",
+    find: "Buffer.from(text), expected }",
+    replace: "Buffer.from(text) }",
+    foundBy: "linearizability",
+  },
+  {
+    name: "change-ignores-unknown-outcomes",
+    file: "sqlite-node/changes/change-progress.ts",
+    find: "if (isConflict && this.#skipsConflicts)",
+    replace: 'if (isConflict ? this.#skipsConflicts : error.message.includes("may have been"))',
+    foundBy: "unknown outcome",
+  },
+  {
+    name: "change-ignores-a-failed-page",
+    file: "sqlite-node/changes/query-change.ts",
+    find: "this.#progress.addError(itemError(error));",
+    replace: "",
+    foundBy: "completeness",
+  },
+  {
+    name: "reindex-shortens-sources",
+    file: "sqlite-node/changes/change-writes.ts",
+    find: "Buffer.from(selected)",
+    replace: "Buffer.from(selected.slice(0, 6))",
+    foundBy: "reindex",
+  },
+];
+
+export const queryMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  mode: "documents",
+  needs: "queries",
+  seedsMax: 200,
+}));

@@ -1,0 +1,49 @@
+/** The parts of a node that scrolls and changes by query need, over the simulated network. */
+import type { IndexView } from "../../../../src/node-library/routing/cluster-view.js";
+import { Router } from "../../../../src/node-library/routing/router.js";
+import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
+import { IndexNames } from "../../../../src/sqlite-node/requests/index-names.js";
+import { MemoryBudget } from "../../../../src/sqlite-node/requests/memory-budget.js";
+import type { IndexRecord } from "../../../../src/state/model/model.js";
+import { linksOver, routingIn } from "../../../support/node-library/simulated-links.js";
+import type { Scene } from "../scene.js";
+
+/** The faults of the network treat it like the client with the same number. */
+export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: number): ChangeDeps {
+  const { cluster, config } = scene;
+  const { clock } = cluster;
+  let known = { state: scene.state, atMs: -Infinity };
+  const routing = routingIn(() => {
+    const { state, nowMs } = scene;
+    if (nowMs - known.atMs >= routingAgeMsMax) known = { state, atMs: nowMs };
+    return known.state;
+  });
+  const links = linksOver(cluster.networkOf(`c${number}`), clock);
+  const stopping = new AbortController().signal;
+  const routerDeps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
+  const router = new Router(routerDeps, `q${number}`, config.tuning.batchBytesTarget);
+  // No index is created or deleted in the storm, so the names need no updates.
+  const view: Partial<ChangeDeps["view"]> = {
+    indices: new Map(scene.state.indices.sortedValues().map((one) => [one.name, viewOf(one)])),
+    activeNodeIds: () => [],
+  };
+  const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
+  const node = { view, barrier } as Pick<ChangeDeps, "view" | "barrier">;
+  return { ...node, router, clock, names: new IndexNames(node), budget: new MemoryBudget() };
+}
+
+export function viewOf({ name, uuid, shards }: IndexRecord): IndexView {
+  return {
+    name,
+    uuid,
+    version: 0,
+    declaredVersion: 0,
+    format: 2,
+    createdFormat: 2,
+    state: "open",
+    shardsCount: shards.length,
+    replicasCount: 1,
+    settings: { custom: {} },
+    aliases: new Map(),
+  };
+}
