@@ -6,7 +6,11 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { routes as masterRoutes } from "../../src/api/http/routes.js";
 import { wire } from "../../src/net/protocol/load.js";
-import { replicationService, stateService } from "../../src/node-library/replication/messages.js";
+import {
+  replicationService,
+  stateService,
+  taskService,
+} from "../../src/node-library/replication/messages.js";
 import { type Role, roles } from "../../src/security/tls/identity.js";
 import { routes } from "../../src/sqlite-node/http/routes.js";
 import type { StartedNode } from "../support/node/node-cluster.js";
@@ -44,8 +48,8 @@ const forwardedLines = [...new Map(masterRoutes.map((one) => [one.permission, on
   ({ methods, paths }) => `${methods[0]} ${paths[0]?.replaceAll(/:\w+/g, "x")}`,
 );
 
-const methods = [wire.DataService, replicationService, stateService].flatMap(({ service }) =>
-  Object.values<unknown>(service),
+const methods = [wire.DataService, replicationService, stateService, taskService].flatMap(
+  ({ service }) => Object.values<unknown>(service),
 ) as MethodDefinition<object, object>[];
 
 function nameOf({ path }: Pick<MethodDefinition<object, object>, "path">): string {

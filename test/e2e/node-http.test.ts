@@ -169,7 +169,7 @@ describe("an unsupported OpenSearch feature", () => {
     ["a scroll search", "POST /_search?scroll=1m", undefined, 400, "search_after"],
     ["custom routing", "PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
     ["a scripted update", "POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
-    ["_delete_by_query", "POST /a/_delete_by_query", {}, 501, "[_bulk]"],
+    ["_rethrottle", "POST /_reindex/n1:1/_rethrottle", {}, 501, "cancel the task"],
     ["clearing a scroll", "DELETE /_search/scroll/x", undefined, 501, "search_after"],
   ];
 

@@ -4,13 +4,14 @@ import type { HTTPMethods } from "fastify";
 import type { Query } from "../../rest/parameters.js";
 import type { NodePermission } from "../../node-library/network/call-access.js";
 import type { Caller } from "../../security/access/callers.js";
+import type { ChangeDeps } from "../changes/query-change.js";
+import type { Tasks } from "../changes/tasks.js";
 import type { Mappings } from "../cluster/mappings.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import type { Hold } from "../requests/memory-budget.js";
-import type { SearchDeps } from "../requests/searches.js";
-import type { WriteDeps } from "../requests/writes.js";
 
-export interface RouteDeps extends WriteDeps, SearchDeps {
+export interface RouteDeps extends ChangeDeps {
+  readonly tasks: Tasks;
   readonly mappings: Mappings;
 }
 

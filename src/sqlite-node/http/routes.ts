@@ -1,5 +1,6 @@
 /** The routes that a node serves itself, and the paths for documents that it rejects. */
 import { bulkRoute } from "./bulk-route.js";
+import { changeRoutes } from "./change-routes.js";
 import { countRoutes } from "./count-routes.js";
 import { multiSearchRoute } from "./multi-search-route.js";
 import { readRoutes } from "./read-routes.js";
@@ -12,6 +13,7 @@ import { writeRoutes } from "./write-routes.js";
 export const routes: readonly Route[] = [
   ...writeRoutes,
   bulkRoute,
+  ...changeRoutes,
   ...readRoutes,
   searchRoute,
   multiSearchRoute,
@@ -20,15 +22,13 @@ export const routes: readonly Route[] = [
   ...refreshRoutes,
 ];
 
-const separately = "search for the documents, and send the changes to [_bulk]";
-
 /** Each path is also rejected below the name of an index, and with further segments. */
 export const unsupportedPaths: readonly (readonly [path: string, advice: string])[] = [
   ["_search/template", "send the query to [_search]"],
   ["_msearch/template", "send the queries to [_msearch]"],
-  ["_delete_by_query", separately],
-  ["_update_by_query", separately],
-  ["_reindex", separately],
+  ...["_delete_by_query", "_update_by_query", "_reindex"].map(
+    (path) => [`${path}/:task/_rethrottle`, "cancel the task, and start a new one"] as const,
+  ),
   ["_bulk/stream", "use [_bulk]"],
   ["_source", "use [_doc]"],
   ["_field_caps", "use [_mapping]"],

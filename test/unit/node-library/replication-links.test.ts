@@ -68,6 +68,17 @@ describe("a call to another data node", () => {
     expect(reasons).toEqual([]);
   });
 
+  it("finds no tasks and no problem on a node without TaskService", async () => {
+    const address = `127.0.0.1:${await portOfNode(() => Promise.resolve())}`;
+    const problems = new ConnectionProblems(nodeClock);
+    const links = new GrpcReplicationLinks("n1", undefined, problems);
+    const request = { node_id: "n2", number: 0, actions: [], cancels: false };
+    const limits = { deadlineMs: 20_000, signal: new AbortController().signal };
+    expect(await links.selectTasks(address, request, limits)).toEqual([]);
+    links.close();
+    expect(problems.all).toEqual([]);
+  });
+
   it("reaches a node without TLS if the security settings allow plain text", async () => {
     const security: OutgoingSecurity = {
       credentials: credentials.createInsecure(),

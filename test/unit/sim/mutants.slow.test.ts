@@ -30,6 +30,7 @@ describe("mutation testing of the simulator", () => {
       const names = drawn.flatMap(({ config, plan }) => [
         config.drill,
         config.formatStory,
+        config.lastPhase,
         ...plan.faults.map(({ kind }) => kind),
       ]);
       expect(names).toContain(needs);
