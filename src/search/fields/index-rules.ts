@@ -14,7 +14,14 @@ export interface IndexRules {
 
 export const emptyRules: IndexRules = { mapping: {}, settings: {}, format: 2, createdFormat: 2 };
 
+const querySettings = [
+  "index.query.default_field",
+  "index.query_string.lenient",
+  "index.max_regex_length",
+];
+
 export function isRuleSetting(name: string): boolean {
+  if (querySettings.includes(name)) return true;
   return /^index\.(analysis\.|mapping\.(coerce|ignore_malformed)$)/.test(name);
 }
 

@@ -47,6 +47,10 @@ export class Mapping {
     this.#add("", mapping, "true");
   }
 
+  get analyzers(): Analyzers {
+    return this.#context.analyzers;
+  }
+
   get isConverted(): boolean {
     return this.#context.isConverted;
   }
@@ -69,6 +73,12 @@ export class Mapping {
     const around = this.fieldAt(parent);
     if (around.is === "object" && around.dynamic.startsWith("false")) return { is: "stored" };
     return hasMembers(around) ? { is: "unmapped", parent } : around;
+  }
+
+  /** Returns the names of all fields with values, including multi-fields and aliases. */
+  valueNames(): string[] {
+    const fields = [...this.#fields].filter(([, field]) => field.is === "value");
+    return [...fields, ...this.#multiFields].map(([name]) => name);
   }
 
   multiField(name: string): Rule | undefined {

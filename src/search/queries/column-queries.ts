@@ -9,30 +9,35 @@ import type { Scalar } from "../fields/scalars.js";
 import { clausesMax, queryValuesMax } from "../limits.js";
 import { invalidValue } from "../request-error.js";
 import { bestOf, boolOf, none } from "./clause.js";
-import type { Bounds, FieldQueries, MatchOptions, RangeOptions } from "./clause.js";
+import type { Bounds, FieldQueries, Format2Queries, MatchOptions, RangeOptions } from "./clause.js";
+import { format2QueriesOf } from "./format-2-queries.js";
 import { mayFit, MisfitError } from "./key-ranges.js";
-import type { Clause, Leaf } from "./leaves.js";
+import { childrenOf, type Clause, type Leaf } from "./leaves.js";
+import { queryExpansionsMax } from "./limits.js";
 import { RuleClauses } from "./rule-clauses.js";
 import { dateMathError, isDateMath, tooManyClauses } from "./syntax.js";
 import { type QueryContext, realNameOf, type Target, targetOf } from "./targets.js";
 
 export class ColumnQueries implements FieldQueries<Leaf> {
+  readonly format2: Format2Queries<Leaf>;
   readonly #context: QueryContext;
   #valuesCount = 0;
   #wordsCount = 0;
+  #expansionsCount = 0;
 
   constructor(context: QueryContext) {
     this.#context = context;
+    this.format2 = format2QueriesOf(context, {
+      clausesOf: (name) => {
+        const target = this.#targetOf(name);
+        return target && this.#clausesOf(target);
+      },
+      onField: (name, build) => this.#counted(this.#onField(name, build)),
+    });
   }
 
   match(name: string, text: Scalar, options: MatchOptions): Clause {
-    return this.#onField(name, (clauses) => {
-      const clause = clauses.match(text, options);
-      this.#countValues(extraKeysCountOf(clause));
-      this.#wordsCount += wordsCountOf(clause);
-      if (this.#wordsCount > clausesMax) throw tooManyClauses();
-      return clause;
-    });
+    return this.#counted(this.#onField(name, (clauses) => clauses.match(text, options)));
   }
 
   terms(name: string, values: readonly Scalar[]): Clause {
@@ -49,7 +54,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   }
 
   scoresTerms(name: string): boolean {
-    return targetOf(name, this.#context)?.rule.kind === "boolean";
+    return this.#targetOf(name)?.rule.kind === "boolean";
   }
 
   prefix(name: string, start: string): Clause {
@@ -57,7 +62,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   }
 
   range(name: string, bounds: Bounds, options: RangeOptions): Clause {
-    const target = targetOf(name, this.#context);
+    const target = this.#targetOf(name);
     if (target === undefined) return none;
     const { rule, fallbacks } = target;
     const hasMath = bounds.some(([, bound]) => isDateMath(bound));
@@ -85,13 +90,14 @@ export class ColumnQueries implements FieldQueries<Leaf> {
 
   exists(given: string): Clause {
     const { mapping } = this.#context;
+    if (given === "_index") return { is: "all" };
     const name = realNameOf(given, mapping);
     if (name === undefined) return none;
     const field = mapping.fieldAt(name);
     if (field.is === "value" && field.rule.name === name && field.rule.kind === "other") {
       return { is: "present", column: field.rule };
     }
-    const target = targetOf(name, this.#context);
+    const target = this.#targetOf(name);
     const implied = mapping.implied.filter((rule) => isWithin(rule.name, name));
     if (implied.some(({ type }) => type === "constant_keyword")) return { is: "all" };
     if (target?.keyStart !== undefined) {
@@ -102,6 +108,29 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     if (target?.rule.isGuessed === false) return { is: "present", column: target.rule };
     const names = [name, ...implied.flatMap((alias) => realNameOf(alias.name, mapping) ?? [])];
     return bestOf(names.map((one): Clause => ({ is: "exists", name: one })));
+  }
+
+  #targetOf(name: string): Target | undefined {
+    const { mapping, indexName: value } = this.#context;
+    if (name !== "_index" || value === undefined) return targetOf(name, this.#context);
+    return { rule: mapping.guessedRule(name, { type: "constant_keyword", value }), fallbacks: [] };
+  }
+
+  #counted(clause: Clause): Clause {
+    for (const child of childrenOf(clause)) this.#counted(child);
+    if (clause.is === "phrasePrefix") this.#counted(clause.phrase);
+    if (clause.is !== "words") this.#countValues(Number("column" in clause));
+    for (const { keys } of clause.is === "words" ? clause.words : []) {
+      // N-grams can share their position.
+      this.#countValues(keys.length - 1);
+      if (++this.#wordsCount > clausesMax) throw tooManyClauses();
+    }
+    if ("expansionsMax" in clause) this.#expansionsCount += clause.expansionsMax;
+    if (this.#expansionsCount <= queryExpansionsMax) return clause;
+    throw invalidValue(
+      `the query can expand to more than ${queryExpansionsMax} words; ` +
+        "search fewer fields, or use a lower [max_expansions]",
+    );
   }
 
   #countValues(count: number): void {
@@ -116,7 +145,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   }
 
   #onField(name: string, build: (clauses: RuleClauses) => Clause): Clause {
-    const target = targetOf(name, this.#context);
+    const target = this.#targetOf(name);
     if (target === undefined) return none;
     const { rule, fallbacks } = target;
     if (!rule.isGuessed) return build(this.#clausesOf(target));
@@ -165,20 +194,4 @@ function ifFitting(build: () => Clause): Clause | undefined {
     if (error instanceof MisfitError) return undefined;
     throw error;
   }
-}
-
-/** Counts the n-grams that share their position with an earlier one. */
-function extraKeysCountOf(clause: Clause): number {
-  if (clause.is === "bool")
-    return [...clause.must, ...clause.should].reduce((sum, one) => sum + extraKeysCountOf(one), 0);
-  if ("clause" in clause) return extraKeysCountOf(clause.clause);
-  return clause.is === "words"
-    ? clause.words.reduce((sum, { keys }) => sum + keys.length - 1, 0)
-    : 0;
-}
-
-function wordsCountOf(clause: Clause): number {
-  if (clause.is === "bool") return clause.must.length + clause.should.length;
-  if ("clause" in clause) return wordsCountOf(clause.clause);
-  return clause.is === "words" ? clause.words.length : 0;
 }

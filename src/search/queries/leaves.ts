@@ -20,7 +20,7 @@ export interface WordsLeaf {
   readonly hasRepeats: boolean;
   /** Maximum distance by which the words of a phrase can be out of place. Default: 0. */
   readonly slop?: number | undefined;
-  readonly peers?: Peers;
+  readonly peers?: Peers | undefined;
 }
 
 /** For `cross_fields`: a word counts as about equally frequent in all these columns. */
@@ -30,7 +30,7 @@ export interface KeywordLeaf {
   readonly is: "keyword";
   readonly column: ColumnName;
   readonly key: Key;
-  readonly peers?: Peers;
+  readonly peers?: Peers | undefined;
 }
 
 /** Stands for keys that only the dictionaries of a shard can list. */
@@ -86,7 +86,7 @@ export type Leaf =
 
 export type Clause = Query<Leaf>;
 
-function childrenOf(clause: Clause): readonly Clause[] {
+export function childrenOf(clause: Clause): readonly Clause[] {
   if (clause.is === "bool") {
     return [...clause.must, ...clause.mustNot, ...clause.should, ...clause.filter];
   }

@@ -1,21 +1,20 @@
 /** Builds the clauses for one column, according to the type of its field. */
-import { type Key, keyOfText, type KeyRange, keysWithStart } from "../fields/keys.js";
+import { globOf } from "../../base/glob.js";
+import { type Key, keyOfText, type KeyRange, keysWithStart, textOfKey } from "../fields/keys.js";
 import { type Rule, textOf } from "../fields/rule.js";
 import type { Scalar } from "../fields/scalars.js";
-import { clausesMax } from "../limits.js";
+import { clausesMax, keywordBytesMax } from "../limits.js";
+import { similarWordsOf } from "../patterns/similar-words.js";
+import { invalidValue, preview } from "../request-error.js";
 import type { Analyzer } from "../words/analyzers.js";
-import {
-  atLeast,
-  boolOf,
-  type Bounds,
-  type MatchOptions,
-  none,
-  type RangeOptions,
-} from "./clause.js";
+import { atLeast, boolOf, type Bounds, none, noWords } from "./clause.js";
+import type { Fuzziness, MatchOptions, Normalization } from "./clause.js";
+import type { RangeOptions, TermPattern } from "./clause.js";
 import { keysOfBounds, keysOfTerm, MisfitError, plainKeyOf } from "./key-ranges.js";
-import type { Clause, Word } from "./leaves.js";
-import { fieldError, shouldCountOf, tooManyClauses } from "./syntax.js";
+import type { Clause, Peers, Word, WordsLeaf } from "./leaves.js";
+import { fieldError, shouldCountOf, tooManyClauses, UnsuitedFieldError } from "./syntax.js";
 import type { QueryContext } from "./targets.js";
+import { normalizedPattern, type TermPatterns } from "./term-patterns.js";
 
 export class RuleClauses {
   readonly rule: Rule;
@@ -29,41 +28,59 @@ export class RuleClauses {
   }
 
   /** Only a single term has a score. */
-  terms(terms: readonly Scalar[]): Clause {
+  terms(terms: readonly Scalar[], peers?: Peers): Clause {
     const { rule } = this;
+    if (rule.name === "_index") {
+      return this.#constant((name) => terms.some((term) => globOf(String(term))(name)));
+    }
     const ranges = terms.map((term) => keysOfTerm(rule, this.#stored(term), this.#context));
     const key = ranges.length === 1 ? ranges[0]?.from : undefined;
     if (key === undefined) return this.#keys(ranges);
-    if (rule.kind === "text") return this.#words([{ keys: [key], position: 0 }]);
+    if (rule.kind === "text") return this.word({ keys: [key], position: 0 }, peers);
     const isScored = rule.type === "keyword" || rule.type === "boolean" || rule.kind === "flat";
     if (!isScored) return this.#scored(this.#keys(ranges));
-    return this.#scored({ is: "keyword", column: rule, key: this.#keyStart + key });
+    return this.#scored({ is: "keyword", column: rule, key: this.#keyStart + key, peers });
   }
 
-  match(text: Scalar, options: MatchOptions): Clause {
-    const { analyzers, name, type } = this.rule;
-    const isPhrase = options.mode === "phrase";
-    if (analyzers === undefined) {
-      if (isPhrase || this.#option("split_queries_on_whitespace") !== "true")
-        return this.terms([text]);
-      const parts = String(text)
-        .split(/\s+/, clausesMax + 2)
-        .filter((part) => part !== "");
-      return combined(
-        parts.map((part) => this.terms([part])),
-        options,
+  match(text: Scalar, options: MatchOptions, peers?: Peers): Clause {
+    const analyzer = this.analyzerFor(options);
+    if (analyzer === undefined) return this.#matchWhole(text, options, peers);
+    const words = wordsOf(String(text), analyzer);
+    if (options.mode === "phrase") return this.#phrase(words, options);
+    const clauses = words.map((word, at) => {
+      // As in OpenSearch, n-grams at one position are not fuzzy.
+      const own = word.keys.length > 1 ? { ...options, fuzziness: undefined } : options;
+      const inexact = word.keys.flatMap(
+        (key) => this.#inexact(textOfKey(key), own, at === words.length - 1) ?? [],
       );
-    }
-    const words = wordsOf(String(text), isPhrase ? analyzers.phrase : analyzers.search);
-    if (!isPhrase || words.length < 2)
-      return combined(
-        words.map((word) => this.#words([word])),
-        options,
-      );
-    if (type === "text" && /^(docs|freqs)$/.test(this.#option("index_options") ?? "")) {
-      throw fieldError(`a phrase needs positions, which [index_options] omits for [${name}]`);
-    }
-    return this.#words(words);
+      return inexact.length > 1 ? atLeast(1, inexact) : (inexact[0] ?? this.word(word));
+    });
+    return combined(clauses, options);
+  }
+
+  word(word: Word, peers?: Peers): Clause {
+    if (this.rule.kind !== "text") return this.terms(word.keys.map(textOfKey), peers);
+    return this.#scored({ ...this.#wordsLeaf([word]), peers });
+  }
+
+  /** Returns undefined if a text is compared as a whole. */
+  analyzerFor({ analyzer: name, mode }: Partial<MatchOptions>): Analyzer | undefined {
+    if (name === undefined) return this.rule.analyzers?.[mode === "phrase" ? "phrase" : "search"];
+    const analyzer = this.#context.mapping.analyzers.analyzer(name);
+    if (!("problem" in analyzer)) return analyzer;
+    throw fieldError(
+      `analyzer [${preview(name)}] not found: searches do not support ${preview(analyzer.problem)}`,
+    );
+  }
+
+  /** Converts the characters of a text like those of the stored keys, without splitting it. */
+  normalized(text: string, normalization?: Normalization): string {
+    const analyzer = normalization && this.analyzerFor(normalization);
+    if (analyzer === undefined || this.rule.kind !== "text")
+      return this.rule.normalizer?.normalize(text) ?? text;
+    if (analyzer.signature !== this.#context.mapping.legacySignature)
+      return text.toLowerCase();
+    return String(this.#stored(text.toLowerCase()));
   }
 
   range(bounds: Bounds, options: RangeOptions): Clause {
@@ -73,19 +90,124 @@ export class RuleClauses {
   }
 
   prefix(start: string): Clause {
+    this.#requireStrings("prefix");
+    return this.#keys([keysWithStart(plainKeyOf(this.rule, this.#stored(start)))]);
+  }
+
+  pattern(given: TermPattern, patterns: TermPatterns, normalization?: Normalization): Clause {
+    if (given.type === "term" && !this.#hasStrings()) return this.terms([given.text]);
+    this.#requireStrings(given.type);
+    requireShort(given.type, given.text);
+    const pattern = normalizedPattern(given, (text) => this.normalized(text, normalization));
+    if (pattern.type === "prefix" && pattern.ignoresCase !== true) return this.prefix(pattern.text);
+    const { start, matches, digest } = patterns.compile(pattern);
+    if (this.rule.type === "constant_keyword") return this.#constant(matches);
+    const keyStart = this.#keyStart;
+    return {
+      is: "pattern",
+      column: this.rule,
+      digest: digest + keyStart,
+      range: keysWithStart(keyStart + keyOfText(start)),
+      accepts: (key) => key.startsWith(keyStart) && matches(textOfKey(key.slice(keyStart.length))),
+    };
+  }
+
+  /** The text must be normalized. */
+  fuzzy(text: string, { editLengths, expansionsMax, ...options }: Fuzziness): Clause {
+    this.#requireStrings("fuzzy");
+    requireShort("fuzzy", text);
+    const { length } = Array.from(text);
+    const editsMax = editLengths.filter((min) => length >= min).length;
+    if (editsMax === 0) return this.terms([text]);
+    const similar = similarWordsOf(text, { ...options, editsMax });
+    if (this.rule.type === "constant_keyword")
+      return this.#constant((value) => similar.similarityOf(value) !== undefined);
+    const keyStart = this.#keyStart;
+    const similarityOf = (key: Key): number | undefined =>
+      similar.similarityOf(textOfKey(key.slice(keyStart.length)));
+    return this.#scored({
+      is: "fuzzy",
+      column: this.rule,
+      range: keysWithStart(keyStart + keyOfText(similar.start)),
+      accepts: (key) => key.startsWith(keyStart) && similarityOf(key) !== undefined,
+      similarityOf,
+      expansionsMax,
+      usesLengths: this.#option("norms") !== "false",
+    });
+  }
+
+  #matchWhole(text: Scalar, options: MatchOptions, peers: Peers | undefined): Clause {
+    const isPhrase = options.mode === "phrase";
+    if (isPhrase && options.completionsMax !== undefined) this.#requirePositions();
+    const isSplit = !isPhrase && this.#option("split_queries_on_whitespace") === "true";
+    const parts = isSplit
+      ? String(text)
+          .split(/\s+/, clausesMax + 2)
+          .filter((part) => part !== "")
+      : [text];
+    if (parts.length > clausesMax) throw tooManyClauses();
+    const clauses = parts.map(
+      (part, at) =>
+        this.#inexact(String(part), options, at === parts.length - 1) ?? this.terms([part], peers),
+    );
+    return combined(clauses, options);
+  }
+
+  /** Returns undefined for a word that must match exactly. */
+  #inexact(word: string, options: MatchOptions, isLast: boolean): Clause | undefined {
+    if (isLast && options.completionsMax !== undefined) return this.prefix(word);
+    return options.fuzziness && this.fuzzy(this.normalized(word), options.fuzziness);
+  }
+
+  #phrase(words: readonly Word[], { slop, completionsMax }: MatchOptions): Clause {
+    const last = words.at(-1);
+    if (last === undefined) return noWords;
+    if (words.length === 1 && completionsMax === undefined) return this.word(last);
+    if (words.length > 1 || this.rule.kind !== "text") this.#requirePositions();
+    const phrase = { ...this.#wordsLeaf(words), slop: words.length > 1 ? slop : 0 };
+    if (completionsMax === undefined) return this.#scored(phrase);
+    return this.#scored({
+      is: "phrasePrefix",
+      column: this.rule,
+      accepts: (key) => last.keys.some((start) => key.startsWith(start)),
+      phrase,
+      expansionsMax: completionsMax,
+    });
+  }
+
+  #requirePositions(): void {
     const { kind, name, type } = this.rule;
-    if (kind === "text" || kind === "keyword" || kind === "flat") {
-      return this.#keys([keysWithStart(plainKeyOf(this.rule, this.#stored(start)))]);
+    if (kind !== "text") throw this.#misfit("this phrase needs a text field");
+    if (type === "text" && /^(docs|freqs)$/.test(this.#option("index_options") ?? "")) {
+      throw new UnsuitedFieldError(
+        `a phrase needs positions, which [index_options] omits for [${name}]`,
+      );
     }
-    const error = fieldError(`[prefix] needs a keyword or text field, but [${name}] is [${type}]`);
-    throw new MisfitError(error.type, error.message);
+  }
+
+  #hasStrings(): boolean {
+    return ["text", "keyword", "flat"].includes(this.rule.kind);
+  }
+
+  #requireStrings(query: string): void {
+    if (!this.#hasStrings()) throw this.#misfit(`[${query}] needs a keyword or text field`);
+  }
+
+  #misfit(need: string): MisfitError {
+    const { name, type } = this.rule;
+    return new MisfitError("query_shard_exception", `${need}, but [${name}] is [${type}]`);
+  }
+
+  /** For a field that has the same value in all documents. */
+  #constant(matches: (value: string) => boolean): Clause {
+    return matches(textOf(this.rule.json["value"]) ?? "") ? { is: "all" } : none;
   }
 
   #keys(given: readonly KeyRange[]): Clause {
     const { rule } = this;
     const includes = (key: Key): boolean => given.some(({ from, to }) => key >= from && key < to);
     if (rule.type === "constant_keyword") {
-      return includes(keyOfText(textOf(rule.json["value"]) ?? "")) ? { is: "all" } : none;
+      return this.#constant((value) => includes(keyOfText(value)));
     }
     if (rule.kind === "boolean") {
       // As in OpenSearch, a query for one of the two values has the score of that term.
@@ -101,10 +223,10 @@ export class RuleClauses {
     return ranges.length === 0 ? none : { is: "keys", column: rule, ranges };
   }
 
-  #words(words: readonly Word[]): Clause {
+  #wordsLeaf(words: readonly Word[]): WordsLeaf {
     const usesLengths = this.#option("norms") !== "false";
     const hasRepeats = words.length > 1 && this.rule.analyzers?.index.repeatsGrams === true;
-    return this.#scored({ is: "words", column: this.rule, words, usesLengths, hasRepeats });
+    return { is: "words", column: this.rule, words, usesLengths, hasRepeats };
   }
 
   #scored(leaf: Clause): Clause {
@@ -137,7 +259,12 @@ export class RuleClauses {
   }
 }
 
-function wordsOf(text: string, analyzer: Analyzer): Word[] {
+function requireShort(query: string, { length }: string): void {
+  if (length <= keywordBytesMax) return;
+  throw invalidValue(`[${query}] has more than ${keywordBytesMax} characters; shorten its value`);
+}
+
+export function wordsOf(text: string, analyzer: Analyzer): Word[] {
   const words: { keys: Key[]; position: number }[] = [];
   let count = 0;
   analyzer.analyze(text, (word, position) => {
@@ -149,11 +276,12 @@ function wordsOf(text: string, analyzer: Analyzer): Word[] {
   return words;
 }
 
-function combined(
+/** Joins the clauses for the words of one text. */
+export function combined(
   clauses: readonly Clause[],
   { mode, minimumShouldMatch: given }: MatchOptions,
 ): Clause {
-  if (clauses.length < 2) return clauses[0] ?? none;
+  if (clauses.length < 2) return clauses[0] ?? noWords;
   const count = given === undefined ? 0 : shouldCountOf(given, mode === "any" ? clauses.length : 0);
   if (mode === "any") return atLeast(Math.max(1, count), clauses);
   return count > 0 ? none : boolOf({ must: clauses });

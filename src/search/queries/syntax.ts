@@ -26,21 +26,18 @@ export function asContent<Result>(parse: () => Result): Result {
   }
 }
 
-const matchDefaults = {
-  prefix_length: 0,
-  max_expansions: 50,
-  fuzzy_transpositions: true,
-  lenient: false,
-  zero_terms_query: "none",
-  auto_generate_synonyms_phrase_query: true,
-};
+const matchDefaults = { auto_generate_synonyms_phrase_query: true };
+const patternDefaults = { rewrite: "constant_score" };
+const regexpDefaults = { ...patternDefaults, max_determinized_states: 10_000 };
 
 const defaultsOfQueries: Readonly<Record<string, JsonObject>> = {
   match: matchDefaults,
-  match_phrase: { slop: 0, zero_terms_query: "none" },
-  multi_match: { ...matchDefaults, slop: 0 },
-  term: { case_insensitive: false },
-  prefix: { case_insensitive: false },
+  multi_match: matchDefaults,
+  query_string: { ...matchDefaults, ...regexpDefaults, enable_position_increments: true },
+  simple_query_string: matchDefaults,
+  prefix: patternDefaults,
+  wildcard: patternDefaults,
+  regexp: regexpDefaults,
   bool: {
     adjust_pure_negative: true,
     minimum_should_match: null,
@@ -116,6 +113,13 @@ export function shouldCountOf(value: unknown, clausesCount: number): number {
 
 export function fieldError(reason: string): RequestError {
   return new RequestError("query_shard_exception", reason);
+}
+
+/** The options of a field rule out a query. A lenient query skips the field. */
+export class UnsuitedFieldError extends RequestError {
+  constructor(reason: string) {
+    super("query_shard_exception", reason);
+  }
 }
 
 const probableMath = /^now$|^\s*(now|Now|NOW)\s*(\/|[-+]\s*(\d|[a-zA-Z]?$))|\d[Zz]?\|\|[-+/]/;

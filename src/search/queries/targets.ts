@@ -26,7 +26,14 @@ export interface Target {
   readonly keyStart?: Key;
 }
 
-const metadataNames = ["_id", "_index", "_routing", "_seq_no", "_version", "_source"];
+export const metadataNames: readonly string[] = [
+  "_id",
+  "_index",
+  "_routing",
+  "_seq_no",
+  "_version",
+  "_source",
+];
 
 /** Returns undefined if the name has no values. @throws RequestError if it is unsupported */
 export function targetOf(given: string, context: QueryContext): Target | undefined {

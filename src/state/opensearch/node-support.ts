@@ -40,14 +40,15 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
     obeyed: `analysis.* blocks.delete blocks.read blocks.read_only blocks.read_only_allow_delete
       blocks.write hidden mapping.coerce mapping.depth.limit mapping.field_name_length.limit
       mapping.ignore_malformed mapping.nested_fields.limit mapping.total_fields.limit
-      max_result_window number_of_shards`,
+      max_regex_length max_result_window number_of_shards query.default_field
+      query_string.lenient`,
     neutral: `allocation.* analyze.max_token_count auto_expand_replicas check_pending_flush.enabled
       codec codec.compression_level composite_index composite_index.* compound_format compression.*
       data_path fielddata.cache flush_after_merge force_memory_term_dictionary format
       highlight.max_analyzed_offset indexing.slowlog.* load_fixed_bitset_filters_eagerly
       mapper.dynamic mapping.nested_objects.limit max_adjacency_matrix_filters
       max_docvalue_fields_search max_inner_result_window max_ngram_diff max_refresh_listeners
-      max_regex_length max_rescore_window max_script_fields max_shingle_diff max_slices_per_pit
+      max_rescore_window max_script_fields max_shingle_diff max_slices_per_pit
       max_slices_per_scroll max_terms_count merge.* merge_on_flush.* number_of_replicas
       number_of_routing_shards optimize_auto_generated_id optimize_doc_id_lookup.* priority
       queries.cache.enabled query.derived_field.enabled query.max_nested_depth recovery.type
@@ -56,9 +57,8 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
       search.idle.after search.slowlog.* shard.check_on_startup soft_deletes.* store.* tiering.*
       translog.* unassigned.* unreferenced_file_cleanup.enabled use_compound_file warmer.enabled`,
     rejected: "default_pipeline final_pipeline search.default_pipeline",
-    ignored: `append_only.enabled blocks.metadata gc_deletes query.default_field
-      query.parse.allow_unmapped_fields query_string.lenient similarity.* sort.*
-      write.wait_for_active_shards`,
+    ignored: `append_only.enabled blocks.metadata gc_deletes query.parse.allow_unmapped_fields
+      similarity.* sort.* write.wait_for_active_shards`,
   },
 };
 
