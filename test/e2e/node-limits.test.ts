@@ -59,12 +59,12 @@ describe("an unsupported or oversized request", () => {
     ],
     ["explain=true in a search", "[explain]", "POST /a/_search", { explain: true }],
     [
-      "the unsupported option 'lenient' in a match query",
-      "[lenient]",
+      "the unsupported option 'cutoff_frequency' in a match query",
+      "[cutoff_frequency]",
       "POST /a/_search",
-      match({ lenient: true }),
+      match({ cutoff_frequency: 1 }),
     ],
-    ["a fuzzy match query", "[fuzziness]", "POST /none*/_search", match({ fuzziness: 1 })],
+    ["an invalid fuzziness", "[fuzziness]", "POST /none*/_search", match({ fuzziness: "x" })],
     [
       "both from and search_after",
       "[from]",

@@ -23,6 +23,7 @@ import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
 import { allSlots, type Slots } from "./slots.js";
 import { type Candidate, TopHits } from "./top-hits.js";
+import { unmappedPathsOf } from "./unmapped-paths.js";
 
 const sampledShare = 1 / 8;
 
@@ -49,7 +50,8 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const { query = { match_all: {} }, filters = [] } = request;
   const parts = shard.segments.map((marked) => partOf(marked, shard));
   const hasValues = (name: ColumnName): boolean => parts.some((part) => hasValuesIn(part, name));
-  const context = { mapping, nowMs, hasValues };
+  const unmappedPaths = (): string[] => unmappedPathsOf(parts, mapping);
+  const context = { mapping, nowMs, hasValues, unmappedPaths, indexName: request.indexName };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   return findHits({ shard, parts, context, clause }, request);
 }

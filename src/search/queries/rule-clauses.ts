@@ -79,7 +79,7 @@ export class RuleClauses {
     if (analyzer === undefined || this.rule.kind !== "text")
       return this.rule.normalizer?.normalize(text) ?? text;
     if (analyzer.signature !== this.#context.mapping.legacySignature)
-      return text.toLowerCase();
+      return analyzer.normalize?.(text) ?? text;
     return String(this.#stored(text.toLowerCase()));
   }
 

@@ -1,17 +1,9 @@
 /** Finds the errors of a search that do not depend on an index. */
 import { RequestError } from "../request-error.js";
-import { type FieldQueries, none } from "./clause.js";
 import type { ShardRequest } from "./messages.js";
+import { noFields } from "./no-fields.js";
 import { parseQuery } from "./parse-query.js";
 import { sortOptionsOf } from "./sort-syntax.js";
-
-const noFields: FieldQueries<never> = {
-  match: () => none,
-  terms: () => none,
-  range: () => none,
-  prefix: () => none,
-  exists: () => none,
-};
 
 export function syntaxErrorOf({ query, postFilter, sort }: ShardRequest): RequestError | undefined {
   try {

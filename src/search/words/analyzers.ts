@@ -21,6 +21,8 @@ export interface Analyzer {
    * words. Never throws.
    */
   analyze(text: string, onWord: OnWord): number;
+  /** Applies only the steps that change single characters. Patterns in queries need that. */
+  readonly normalize?: (text: string) => string;
   /** Number of unused positions between the values of an array. */
   readonly positionGap: number;
   /** True if the words can be much larger than the text. */
@@ -94,8 +96,8 @@ export class Analyzers {
         const repeatsGrams = chain.slice(1).some((filter) => filter.makesGrams);
         const signature = signatureOf(chain);
         const hasStandardWords = chain[0].id.startsWith("standard ");
-        const analyze = splitOf(chain);
-        return { signature, analyze, positionGap, makesGrams, repeatsGrams, hasStandardWords };
+        const steps = { analyze: splitOf(chain), normalize: normalizationOf(chain) };
+        return { signature, ...steps, positionGap, makesGrams, repeatsGrams, hasStandardWords };
       }),
     );
   }
@@ -173,6 +175,11 @@ function cached<T>(
   if (cache.size >= cachedCountMax) cache.clear();
   if (name.length <= cachedNameLengthMax) cache.set(name, result);
   return result;
+}
+
+function normalizationOf([tokenizer, ...filters]: Chain): (text: string) => string {
+  const steps = tokenizer.id === "lowercase" ? [lowerCaseFilter, ...filters] : filters;
+  return (text) => steps.reduce((result, step) => step.normalize?.(result) ?? result, text);
 }
 
 function splitOf([tokenizer, ...filters]: Chain): Split {

@@ -115,9 +115,7 @@ describe.each([1, 2])("a search in format %i", (format) => {
     const shard = await TestShard.open(engine, undefined, format);
     shard.mapping = { properties };
     const cases: [unknown, string][] = [
-      [{ wildcard: { tag: "a*" } }, "query [wildcard] is not supported"],
-      [{ match: { tag: { query: "a", fuzziness: 1 } } }, "does not support [fuzziness]"],
-      [{ multi_match: { query: "a" } }, "needs a list of [fields]"],
+      [{ span_term: { tag: "a" } }, "query [span_term] is not supported"],
       [{ term: { place: "a" } }, "the type [geo_point]"],
       [{ match: { french: "a" } }, format === 1 ? "a custom [analyzer]" : "the analyzer [french]"],
       [nested(21), "more than 20 levels"],
@@ -127,6 +125,9 @@ describe.each([1, 2])("a search in format %i", (format) => {
     ];
     if (format === 1)
       cases.push(
+        [{ wildcard: { tag: "a*" } }, "query [wildcard] is not supported"],
+        [{ match: { tag: { query: "a", fuzziness: 1 } } }, "does not support [fuzziness]"],
+        [{ multi_match: { query: "a" } }, "quidditch-admin upgrade finish"],
         [{ match: { all: "a" } }, "[copy_to]"],
         [{ range: { day: { gt: "now-1d" } } }, "date math is not supported"],
       );
