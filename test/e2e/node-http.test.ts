@@ -79,6 +79,33 @@ describe("a document", () => {
   });
 });
 
+describe("concurrent updates of a new document", () => {
+  interface Updated {
+    readonly _version: number;
+    readonly get?: { readonly _source: object };
+  }
+
+  it.each([
+    ["upsert", {}],
+    ["_source", { _source: true }],
+    ["detect_noop", { _source: true, detect_noop: false }],
+  ])("create it once and lose no field, with %s", async (id, options) => {
+    const docs = Array.from({ length: 12 }, (_, at) => ({ [`f${at}`]: at }));
+    const responses = await Promise.all(
+      docs.map((doc, at) => {
+        const update = { doc, upsert: doc, ...options };
+        return send<Updated>(cluster.node(at % 3), `POST /raced/_update/${id}`, update);
+      }),
+    );
+    expect(responses.map(({ status }) => status).filter((one) => one !== 200)).toEqual([201]);
+    expect(responses.map(({ body }) => Object.keys(body.get?._source ?? {}).length)).toEqual(
+      responses.map(({ body }) => ("_source" in options ? body._version : 0)),
+    );
+    const { body } = await send(cluster.node(), `GET /raced/_source/${id}`);
+    expect(body).toEqual(Object.assign({}, ...docs));
+  });
+});
+
 describe("a bulk request", () => {
   const text = jsonLines([{ index: { _id: "1" } }, { name: "Zoë" }, { create: {} }, { n: 1 }]);
   const forms: readonly (readonly [string, Uint8Array])[] = [
@@ -165,12 +192,19 @@ describe("a search", () => {
 
 describe("an unsupported OpenSearch feature", () => {
   const requests: readonly (readonly [string, string, object | undefined, number, string])[] = [
-    ["an aggregation", "POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
-    ["a scroll search", "POST /_search?scroll=1m", undefined, 400, "search_after"],
+    ["a suggester", "POST /_search", { suggest: {} }, 400, "[suggest] is not supported"],
+    ["a pipeline", "PUT /a/_doc/1?pipeline=p", {}, 400, "[pipeline] is not supported"],
     ["custom routing", "PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
     ["a scripted update", "POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
     ["_rethrottle", "POST /_reindex/n1:1/_rethrottle", {}, 501, "cancel the task"],
-    ["clearing a scroll", "DELETE /_search/scroll/x", undefined, 501, "search_after"],
+    ["a search template", "POST /a/_search/template", {}, 501, "[_search]"],
+    [
+      "a character filter",
+      "POST /_analyze",
+      { text: "a", char_filter: ["x"] },
+      400,
+      "[char_filter]",
+    ],
   ];
 
   it.each(requests)("gets an explanatory error: %s", async (...row) => {

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { differencesOf, recordedParts } from "../opensearch/documents/transcript.js";
+import { differencesOf, allRecordedParts } from "../opensearch/documents/transcript.js";
 import { recordingUrl, transcriptOf } from "../opensearch/documents/transcript.js";
 import { NodeCluster } from "../support/node/node-cluster.js";
 
@@ -15,8 +15,13 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-const namedParts = recordedParts.map((part) => ({
-  name: part === "listed" ? "a fixed list of unusual requests" : `random requests (seed ${part})`,
+const names = {
+  listed: "a fixed list of unusual requests",
+  details: "requests for fields, highlights and upserts",
+};
+
+const namedParts = allRecordedParts.map((part) => ({
+  name: typeof part === "string" ? names[part] : `random requests (seed ${part})`,
   part,
 }));
 

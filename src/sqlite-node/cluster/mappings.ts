@@ -4,6 +4,7 @@
  * So writes and searches continue while the masters are down.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
+import { MasterError } from "../../base/errors.js";
 import { parseJson } from "../../base/exact-number.js";
 import { pause } from "../../host/pause.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
@@ -11,7 +12,9 @@ import { ended, nodeClock, within } from "../../node-library/async.js";
 import { textOf } from "../../node-library/call-error.js";
 import type { IndexIdentity } from "../../node-library/engine.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { indexLimits } from "../../search/details/limits.js";
 import { type IndexRules, isRuleSetting } from "../../search/fields/index-rules.js";
+import { Mapping } from "../../search/fields/mapping.js";
 import { guessesWaitMs, mappingsIntervalMs, masterCallMs } from "../limits.js";
 
 type Node = Pick<AssembledNode, "view" | "barrier" | "masters" | "copies" | "stopping">;
@@ -34,6 +37,7 @@ export class Mappings {
   /** By JSON text, so that the indices of one template share their mapping. */
   readonly #shared = new Map<string, WeakRef<IndexRules>>();
   readonly #formatChecks = new WeakMap<IndexView, Promise<unknown>>();
+  readonly #parsed = new WeakMap<IndexRules, Mapping>();
 
   constructor(node: Node) {
     this.#node = node;
@@ -55,6 +59,16 @@ export class Mappings {
     const { usable } = entry;
     if (usable?.version === index.version) return usable.rules;
     return (await entry.briefly) ?? (await this.#older(entry, index)) ?? entry.mapping;
+  }
+
+  /** For an index without a copy on this node, a master must respond. @throws MasterError */
+  async parsed(index: IndexIdentity): Promise<Mapping> {
+    const rules = await this.of(index).catch((error: unknown) => {
+      throw new MasterError("no_leader", `${textOf(error)}; repeat the request`);
+    });
+    const mapping = this.#parsed.get(rules) ?? new Mapping(rules);
+    this.#parsed.set(rules, mapping);
+    return mapping;
   }
 
   /** Runs until the node stops. */
@@ -153,7 +167,9 @@ export class Mappings {
 
   #share(text: string, { settings: { custom }, format, createdFormat }: IndexView): IndexRules {
     const settings = Object.fromEntries(
-      Object.entries(custom).filter(([name]) => isRuleSetting(name)),
+      Object.entries(custom).filter(
+        ([name]) => isRuleSetting(name) || Object.hasOwn(indexLimits, name),
+      ),
     );
     const others = { settings, format, createdFormat };
     const key = JSON.stringify(others) + text;

@@ -5,6 +5,7 @@
 import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { commentEnd } from "../../base/json-values.js";
 import type { Steps } from "../../base/steps.js";
 import {
   actionBytesMax,
@@ -27,25 +28,48 @@ import {
   requireKeys,
   requireShortIndex,
   scalarTextOf,
+  switchOf,
 } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
 import { withItems } from "./responses.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
-import { writeOptionsOf, writeParameters } from "./write-format.js";
+import {
+  filterOfBody,
+  filterOfQuery,
+  type SourceFilter,
+  sourceParameters,
+} from "./source-filter.js";
+import {
+  type Change,
+  conditionOf,
+  requireNoPipeline,
+  requireShortId,
+  updateOf,
+} from "./write-format.js";
+import { writeOptionsOf, writeParameters, writtenText } from "./write-format.js";
 
 export const bulkRoute: Route = {
   methods: ["POST", "PUT"],
   paths: ["/_bulk", "/:index/_bulk"],
   permission: "write_documents",
-  parameters: writeParameters,
+  parameters: [...writeParameters, ...sourceParameters],
   bodyBytesMax: bulkBytesMax,
   respond: bulk,
 };
 
 const verbs = ["create", "delete", "index", "update"] as const;
-const optionKeys = ["_index", "_id", "if_seq_no", "if_primary_term", "retry_on_conflict"];
+const optionKeys = [
+  "_index",
+  "_id",
+  "if_seq_no",
+  "if_primary_term",
+  "retry_on_conflict",
+  "require_alias",
+  "pipeline",
+  "_source",
+];
 const lineFeed = 0x0a;
+const openingBrace = 0x7b;
 const carriageReturn = 0x0d;
 /** Each item of a response is longer. */
 const itemLengthMin = 64;
@@ -60,6 +84,13 @@ interface Action {
   readonly options: JsonObject;
 }
 
+/** The options in the URL, which an action line can override. */
+interface Defaults {
+  readonly index: string;
+  readonly requiresAlias: boolean;
+  readonly filter: SourceFilter | undefined;
+}
+
 async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const options = writeOptionsOf(request);
   const items = await runSliced(
@@ -71,7 +102,7 @@ async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteRespon
   function* texts(): Generator<string> {
     for (const [at, item] of items.entries()) {
       const result = assertDefined(results[at], "each item has a result");
-      yield `{"${item.verb}":${JSON.stringify(itemFields(item, result, request))}}`;
+      yield `{"${item.verb}":${itemText(item, result, request)}}`;
     }
   }
   const hasErrors = results.some((result) => "error" in result);
@@ -84,27 +115,25 @@ async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteRespon
     : withItems(text, texts());
 }
 
-function itemFields(
+function itemText(
   { id, hasNewId }: Item,
   result: Written | NotWritten,
   { query }: RouteRequest,
-): object {
-  if (!("error" in result)) {
-    return Object.assign(fieldsOf(id, result, { query, isBulk: true }), {
-      status: statusOf(result),
-    });
-  }
+): string {
+  if (!("error" in result)) return writtenText(id, result, { query, isBulk: true });
   const { indexName, error, isUnrouted = false } = result;
-  return {
+  return JSON.stringify({
     _index: indexName,
     _id: isUnrouted && hasNewId ? null : id,
     status: error.statusCode,
     error: causeOf(error),
-  };
+  });
 }
 
 function* itemsOf(request: RouteRequest): Steps<Item[]> {
-  const { index } = request;
+  const { index, query } = request;
+  const requiresAlias = switchOf("require_alias", query["require_alias"]) === true;
+  const defaults = { index, requiresAlias, filter: filterOfQuery(query) };
   requireShortIndex(index);
   const body = requiredBody(request);
   if (body.at(-1) !== lineFeed) {
@@ -122,7 +151,7 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
     }
     // The item has a copy of its names, and an update has one of its source.
     request.hold(itemBytes + bytes.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
-    if (items.push(yield* itemOf(action, source, index)) > bulkItemsMax) {
+    if (items.push(yield* itemOf(action, source, defaults)) > bulkItemsMax) {
       const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
       throw new RestError(413, "parse_exception", text);
     }
@@ -141,12 +170,23 @@ function* linesOf(body: Buffer): Generator<{ bytes: Buffer; number: number }, un
   return undefined;
 }
 
-/** Returns undefined for an empty line. */
+/** True if the line has only white space and comments. */
+function isBlank(line: Buffer): boolean {
+  if (line[0] === openingBrace) return false;
+  const text = line.toString();
+  let at: number | undefined = 0;
+  while (at !== undefined && at < text.length) {
+    at = text.charCodeAt(at) <= 0x20 ? at + 1 : commentEnd(text, at);
+  }
+  return at !== undefined;
+}
+
+/** Returns undefined for a blank line. */
 function actionOf(line: Buffer, number: number): Action | undefined {
   const malformed = (problem: string): RestError =>
     illegalArgument(`Malformed action/metadata line [${number}], ${problem}`);
   if (line.length > actionBytesMax) throw malformed(`it has more than ${actionBytesMax} bytes`);
-  if (line.every((byte) => byte <= 0x20)) return undefined;
+  if (isBlank(line)) return undefined;
   let members: [string, unknown][];
   try {
     members = Object.entries(objectOf(line));
@@ -155,15 +195,19 @@ function actionOf(line: Buffer, number: number): Action | undefined {
     const inLine = malformed(message);
     throw type.startsWith("json") ? new RestError(400, type, inLine.message) : inLine;
   }
+  if (members.length === 0) throw malformed("expected FIELD_NAME but found [END_OBJECT]");
   const [name, given] = members[0] ?? [];
   const verb = verbs.find((one) => one === name);
-  if (verb === undefined || members.length > 1 || !isJsonObject(given)) {
+  // Some loggers add their own keys, which OpenSearch ignores. A second action must not get lost.
+  const hasSecond = members.some(([key], at) => at > 0 && verbs.some((one) => one === key));
+  if (verb === undefined || hasSecond || !isJsonObject(given)) {
     throw malformed(`expected one of [${verbs.join(", ")}], with an object as its value`);
   }
   const options = Object.values(given).includes(null)
     ? Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null))
     : given;
   requireKeys(options, optionKeys, malformed);
+  requireNoPipeline(options);
   const isName = (value: unknown): boolean =>
     value === undefined || scalarTextOf(value) !== undefined;
   if (isName(options["_id"]) && isName(options["_index"])) return { verb, options };
@@ -173,9 +217,9 @@ function actionOf(line: Buffer, number: number): Action | undefined {
 function* itemOf(
   { verb, options }: Action,
   source: Buffer | undefined,
-  pathIndex: string,
+  defaults: Defaults,
 ): Steps<Item> {
-  const index = scalarTextOf(options["_index"]) ?? pathIndex;
+  const index = scalarTextOf(options["_index"]) ?? defaults.index;
   const givenId = scalarTextOf(options["_id"]);
   if (index === "") throw invalidRequest("index is missing");
   if ((verb === "update" || verb === "delete") && (givenId ?? "") === "") {
@@ -187,20 +231,30 @@ function* itemOf(
     index,
     id: givenId ?? newDocumentId(),
     hasNewId: givenId === undefined,
+    requiresAlias: switchOf("require_alias", options["require_alias"]) ?? defaults.requiresAlias,
   };
-  const condition = conditionOf(verb, options, countInBodyOf);
+  const condition = conditionOf(item, options, countInBodyOf);
   if (source === undefined) return { ...item, ...condition };
   try {
+    if (item.id === "") throw illegalArgument("if _id is specified it must not be empty");
     requireShortId(item.id);
     if (verb !== "update") return Object.assign(item, condition, { source });
-    if (source.length > bodyBytesMax) {
-      throw illegalArgument(
-        `the update has ${source.length} bytes, and the maximum is ${bodyBytesMax}`,
-      );
-    }
-    const update = yield* updateOf(source);
-    return { ...item, ...update, ...conditionOf(update.action, options, countInBodyOf) };
+    return { ...item, ...(yield* updateIn(source, options, defaults)) };
   } catch (error) {
     return { ...item, error: itemError(error) };
   }
+}
+
+function* updateIn(
+  line: Buffer,
+  options: JsonObject,
+  { filter }: Defaults,
+): Steps<Change & Pick<Write, "expected">> {
+  if (line.length > bodyBytesMax) {
+    throw illegalArgument(
+      `the update has ${line.length} bytes, and the maximum is ${bodyBytesMax}`,
+    );
+  }
+  const update = yield* updateOf(line, filterOfBody(options["_source"]) ?? filter);
+  return { ...update, ...conditionOf(update, options, countInBodyOf) };
 }

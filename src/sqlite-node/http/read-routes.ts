@@ -2,14 +2,15 @@
 import { illegalArgument, invalidRequest, parseError, RestError } from "../../rest/errors.js";
 import type { Query } from "../../rest/parameters.js";
 import { assertDefined } from "../../base/assert.js";
-import { isJsonObject } from "../../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Steps } from "../../base/steps.js";
 import type { Failure, ReadResult } from "../../node-library/documents.js";
 import { requestMsMax } from "../../node-library/replication/limits.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
-import { sourceOf, textOf } from "../../search/blocks/body.js";
+import { sourceTextOf } from "../../search/blocks/body.js";
+import type { Mapping } from "../../search/fields/mapping.js";
 import {
   itemBytes,
   largeTextLength,
@@ -48,6 +49,7 @@ import {
   sourceParameters,
   wholeSource,
 } from "./source-filter.js";
+import { storedFieldsOf, storedNamesOf } from "./stored-fields.js";
 
 /** Each read is current and uses the primary, so the last three have nothing to change. */
 const parameters = [...sourceParameters, "realtime", "refresh", "preference"];
@@ -57,14 +59,21 @@ export const readRoutes: readonly Route[] = [
     methods: ["GET"],
     paths: ["/:index/_doc/:id"],
     permission: "read_documents",
-    parameters,
+    parameters: [...parameters, "stored_fields"],
     respond: get,
+  },
+  {
+    methods: ["GET"],
+    paths: ["/:index/_source/:id"],
+    permission: "read_documents",
+    parameters,
+    respond: getSource,
   },
   {
     methods: ["GET", "POST"],
     paths: ["/_mget", "/:index/_mget"],
     permission: "read_documents",
-    parameters,
+    parameters: [...parameters, "stored_fields"],
     respond: multiGet,
   },
 ];
@@ -77,27 +86,61 @@ const itemDefaults = {
   version_type: "internal",
 };
 
-interface Wanted {
+interface Selection {
+  readonly filter: SourceFilter;
+  readonly storedNames: readonly string[];
+}
+
+interface ReadIndex {
+  readonly index: IndexView;
+  /** Present if a document needs stored fields. */
+  readonly mapping?: Mapping;
+}
+
+interface Wanted extends Selection {
   /** An index or an alias. */
   readonly name: string;
   readonly id: string;
-  readonly filter: SourceFilter;
 }
 
-async function get(
-  { index: name, id, query, hold }: RouteRequest,
-  deps: RouteDeps,
-): Promise<RouteResponse> {
-  const filter = commonFilterOf(query);
+async function get(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const wanted = { name: request.index, id: request.id, ...selectionParser(request.query)({}) };
+  const target = await readIndexOf(wanted.name, [wanted], deps);
+  const result = await readOne(target.index, request, deps);
+  const status = result.result === "found" ? 200 : 404;
+  const steps = documentText(target, wanted, result);
+  return { status, text: await runSliced(steps, deps.clock, isLargeWork(wanted, result)) };
+}
+
+async function getSource(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const selection = selectionParser(request.query)({});
+  if (selection.filter === false) throw invalidRequest("fetching source can not be disabled");
+  const index = await deps.names.forRead(request.index);
+  const result = await readOne(index, request, deps);
+  if (result.result !== "found") {
+    const reason = `Document not found [${index.name}]/[${request.id}]`;
+    throw new RestError(404, "resource_not_found_exception", reason);
+  }
+  const steps = selection.filter(sourceTextOf(result.body));
+  return { text: await runSliced(steps, deps.clock, isLargeWork(selection, result)) };
+}
+
+async function readIndexOf(name: string, all: Wanted[], deps: RouteDeps): Promise<ReadIndex> {
   const index = await deps.names.forRead(name);
-  const [first] = await deps.router.read(index.name, [id], { onBytes: hold });
+  if (all.every(({ storedNames }) => storedNames.length === 0)) return { index };
+  return { index, mapping: await deps.mappings.parsed(index) };
+}
+
+async function readOne(
+  index: IndexView,
+  { id, hold }: RouteRequest,
+  { router }: RouteDeps,
+): Promise<ReadResult> {
+  const [first] = await router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
-  const status = result.result === "found" ? 200 : 404;
-  const wanted = { name, id, filter };
   if (result.result === "found") hold(result.body.length);
-  const steps = documentText(index, wanted, result);
-  return { status, text: await runSliced(steps, deps.clock, isLargeWork(wanted, result)) };
+  return result;
 }
 
 async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
@@ -109,7 +152,7 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
   const groups = [...Map.groupBy(all, (wanted) => wanted.name)];
   // The unknown names share their calls to the masters.
   const indices = await Promise.all(
-    groups.map(([name]) => deps.names.forRead(name).catch(itemError)),
+    groups.map(([name, group]) => readIndexOf(name, group, deps).catch(itemError)),
   );
   const waits = { scope: new RequestScope(), leftMs: requestMsMax };
   let length = 0;
@@ -133,14 +176,22 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
   );
 }
 
-function isLargeWork({ filter }: Wanted, result: ReadResult | undefined): boolean {
-  return filter !== false && result?.result === "found" && result.body.length > largeTextLength;
+function isLargeWork({ filter, storedNames }: Selection, result: ReadResult | undefined): boolean {
+  const usesSource = filter !== false || storedNames.length > 0;
+  return usesSource && result?.result === "found" && result.body.length > largeTextLength;
 }
 
-/** Also validates the other parameters. */
-function commonFilterOf(query: Query): SourceFilter {
+/** The options of a document override those in the URL. Also validates the other parameters. */
+function selectionParser(query: Query): (document: JsonObject) => Selection {
   for (const name of ["realtime", "refresh"]) switchOf(name, query[name]);
-  return filterOfQuery(query) ?? wholeSource;
+  const commonFilter = filterOfQuery(query);
+  const commonNames = storedNamesOf(query["stored_fields"]?.split(","));
+  return (document) => {
+    const names = storedNamesOf(document["stored_fields"]) ?? commonNames;
+    const filter = filterOfBody(document["_source"], parseError) ?? commonFilter;
+    const hasSource = names?.includes("_source") ?? true;
+    return { filter: filter ?? (hasSource && wholeSource), storedNames: names ?? [] };
+  };
 }
 
 interface Reading {
@@ -153,11 +204,12 @@ interface Reading {
 
 async function readPart(
   { router, clock }: RouteDeps,
-  index: IndexView | RestError,
+  target: ReadIndex | RestError,
   part: readonly Wanted[],
   { failures, waits, hold }: Reading,
 ): Promise<string[]> {
-  if (index instanceof RestError) return part.map((one) => errorText(one, index));
+  if (target instanceof RestError) return part.map((one) => errorText(one, target));
+  const { index } = target;
   const { shardsCount } = index;
   const ids = part.map(({ id }) => id).filter((id) => !failures.has(shardOf(id, shardsCount)));
   let readBytes = 0;
@@ -170,7 +222,7 @@ async function readPart(
   const read = ids.length === 0 ? [] : await router.read(index.name, ids, limits);
   if (read.some((one) => "reason" in one)) waits.leftMs -= clock.monotonicMs() - startMs;
   const results = new Map(ids.map((id, at) => [id, read[at]]));
-  function* textsOf(of: IndexView): Steps<string[]> {
+  function* textsOf(of: ReadIndex): Steps<string[]> {
     const texts: string[] = [];
     for (const wanted of part) {
       const shard = shardOf(wanted.id, shardsCount);
@@ -178,31 +230,39 @@ async function readPart(
       const result = assertDefined(known, "each read has a result");
       if ("reason" in result) {
         failures.set(shard, result);
-        texts.push(errorText(wanted, errorOfFailure(result, of)));
-      } else if (wanted.id === "")
-        texts.push(errorText(wanted, illegalArgument("the ID is empty")));
-      else texts.push(yield* documentText(of, wanted, result));
+        texts.push(errorText(wanted, errorOfFailure(result, index)));
+      } else texts.push(yield* itemText(of, wanted, result));
       hold(textBytesPerCharacter * (texts.at(-1)?.length ?? 0));
     }
     return texts;
   }
   const isLarge = part.some((wanted) => isLargeWork(wanted, results.get(wanted.id)));
-  const texts = await runSliced(textsOf(index), clock, isLarge);
+  const texts = await runSliced(textsOf(target), clock, isLarge);
   hold(-readBytes);
   return texts;
 }
 
+function* itemText(target: ReadIndex, wanted: Wanted, result: ReadResult): Steps<string> {
+  if (wanted.id === "") return errorText(wanted, illegalArgument("the ID is empty"));
+  try {
+    return yield* documentText(target, wanted, result);
+  } catch (error) {
+    return errorText(wanted, itemError(error));
+  }
+}
+
 function* documentText(
-  index: IndexView,
-  { id, filter }: Wanted,
+  { index, mapping }: ReadIndex,
+  { id, filter, storedNames }: Wanted,
   result: ReadResult,
 ): Steps<string> {
   const names = { _index: index.name, _id: id };
   if (result.result !== "found") return JSON.stringify({ ...names, found: false });
   const { version, sequence, term, body } = result;
   const fields = { ...names, _version: version, _seq_no: sequence, _primary_term: term };
-  const source = filter === false ? undefined : yield* filter(textOf(sourceOf(body)));
-  return withRawMember({ ...fields, found: true }, "_source", source);
+  const source = filter === false ? undefined : yield* filter(sourceTextOf(body));
+  const stored = mapping && (yield* storedFieldsOf(sourceTextOf(body), storedNames, mapping));
+  return withRawMember({ ...fields, found: true, fields: stored }, "_source", source);
 }
 
 function errorText({ name, id }: Wanted, error: RestError): string {
@@ -228,17 +288,17 @@ function wantedOf(request: RouteRequest): Wanted[] {
   if (documents.length > multiGetItemsMax) {
     throw illegalArgument(`[_mget] gets at most ${multiGetItemsMax} documents; split the request`);
   }
-  const common = commonFilterOf(query);
+  const selectionOf = selectionParser(query);
   requireShortIndex(index);
   return documents.map((given, at) => {
     if (!isJsonObject(given)) throw illegalArgument("[docs] must contain objects");
     const document = withoutDefaults(given, itemDefaults);
-    requireKeys(document, ["_index", "_id", "_source"], parseError);
+    requireKeys(document, ["_index", "_id", "_source", "stored_fields"], parseError);
     const name = scalarTextOf(document["_index"] ?? index);
     if (name === undefined) throw parseError(`[_index] of doc ${at} must be a string`);
     const id = scalarTextOf(document["_id"]);
     if (name === "") throw invalidRequest(`index is missing for doc ${at}`);
     if (id === undefined) throw invalidRequest(`id is missing for doc ${at}`);
-    return { name, id, filter: filterOfBody(document["_source"], parseError) ?? common };
+    return { name, id, ...selectionOf(document) };
   });
 }

@@ -1,7 +1,10 @@
 /** The routes that a node serves itself, and the paths for documents that it rejects. */
+import { analyzeRoute } from "./analyze-route.js";
 import { bulkRoute } from "./bulk-route.js";
 import { changeRoutes } from "./change-routes.js";
 import { countRoutes } from "./count-routes.js";
+import { fieldCapsRoute } from "./field-caps-route.js";
+import { maintenanceRoutes } from "./maintenance-routes.js";
 import { multiSearchRoute } from "./multi-search-route.js";
 import { readRoutes } from "./read-routes.js";
 import { refreshRoutes } from "./refresh-routes.js";
@@ -15,6 +18,9 @@ export const routes: readonly Route[] = [
   bulkRoute,
   ...changeRoutes,
   ...readRoutes,
+  fieldCapsRoute,
+  analyzeRoute,
+  ...maintenanceRoutes,
   searchRoute,
   multiSearchRoute,
   ...countRoutes,
@@ -30,10 +36,8 @@ export const unsupportedPaths: readonly (readonly [path: string, advice: string]
     (path) => [`${path}/:task/_rethrottle`, "cancel the task, and start a new one"] as const,
   ),
   ["_bulk/stream", "use [_bulk]"],
-  ["_source", "use [_doc]"],
-  ["_field_caps", "use [_mapping]"],
   ["_search_shards", "use [_cat/shards]"],
-  ...["_analyze", "_explain", "_termvectors", "_mtermvectors", "_rank_eval"].map(
+  ...["_explain", "_termvectors", "_mtermvectors", "_rank_eval"].map(
     (path) => [path, "it stores documents, and has only basic searches"] as const,
   ),
 ];

@@ -62,6 +62,14 @@ function filterOf(includes: readonly string[], excludes: readonly string[]): Sou
   if (count > sourcePatternsMax) {
     throw parsingError(`[_source] has more than ${sourcePatternsMax} names; use patterns`);
   }
+  return selectorOf(includes, excludes);
+}
+
+/** Without `includes`, all fields are included. */
+export function selectorOf(
+  includes: readonly string[],
+  excludes: readonly string[],
+): Exclude<SourceFilter, false> {
   return function* (source) {
     const isIncluded = includes.length === 0 ? (): boolean => true : matcherOf(includes);
     const rules = {

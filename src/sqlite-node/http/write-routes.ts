@@ -1,14 +1,14 @@
 /** The routes that write one document. */
 import { invalidRequest } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
-import type { Operation } from "../../node-library/documents.js";
 import { largeTextLength } from "../limits.js";
 import { runSliced } from "../requests/sliced.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
-import { countOf, requiredBody, wordOf } from "../requests/options.js";
+import { countOf, requiredBody, switchOf, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
-import { writeOptionsOf, writeParameters } from "./write-format.js";
+import { filterOfQuery, sourceParameters } from "./source-filter.js";
+import { type Change, conditionOf, requireShortId, statusOf, updateOf } from "./write-format.js";
+import { writeOptionsOf, writeParameters, writtenText } from "./write-format.js";
 
 const parameters = [...writeParameters, "if_seq_no", "if_primary_term"];
 
@@ -52,12 +52,12 @@ export const writeRoutes: readonly Route[] = [
     permission: "write_documents",
     methods: ["POST"],
     paths: ["/:index/_update/:id"],
-    parameters: [...parameters, "retry_on_conflict", "_source"],
+    parameters: [...parameters, "retry_on_conflict", ...sourceParameters],
     respond: async (request, deps) => {
-      wordOf("_source", request.query["_source"], ["false"]);
+      const steps = updateOf(request.body, filterOfQuery(request.query));
       request.hold(request.body.length);
       const isLarge = request.body.length > largeTextLength;
-      return write(request, deps, await runSliced(updateOf(request.body), deps.clock, isLarge));
+      return write(request, deps, await runSliced(steps, deps.clock, isLarge));
     },
   },
   {
@@ -79,18 +79,19 @@ function actionOf<Action extends string>(
 async function write(
   request: RouteRequest,
   deps: RouteDeps,
-  operation: Pick<Operation, "action" | "source" | "hasNewId">,
+  operation: Change,
 ): Promise<RouteResponse> {
   const { index, id, query } = request;
   if (id === "") throw invalidRequest("id is missing");
   if (operation.action !== "delete") requireShortId(id);
-  const one = { ...operation, ...conditionOf(operation.action, query, countOf), index, id };
+  const requiresAlias = switchOf("require_alias", query["require_alias"]) === true;
+  const one = { ...operation, ...conditionOf(operation, query, countOf), index, id, requiresAlias };
   const [first] = await applyWrites(deps, [one], writeOptionsOf(request));
   const result = assertDefined(first, "the write has a result");
   if ("error" in result) throw result.error;
   const response = {
     status: statusOf(result),
-    text: JSON.stringify(fieldsOf(id, result, { query, isBulk: false })),
+    text: writtenText(id, result, { query, isBulk: false }),
   };
   if (result.result !== "created") return response;
   const location = `/${encodeURIComponent(result.index.name)}/_doc/${encodeURIComponent(id)}`;

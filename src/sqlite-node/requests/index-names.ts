@@ -86,6 +86,20 @@ export class IndexNames {
     return usable(index, "write");
   }
 
+  /** Like {@link forWrite}, but the name must be an alias. */
+  async forAliasWrite(given: string): Promise<IndexView> {
+    const name = withoutDateMath(given);
+    const indices = await this.#indicesOf(name);
+    if (indices.some(({ aliases }) => aliases.has(name))) return this.forWrite(name);
+    const text =
+      `no such index [${name}] and [require_alias] request flag is [true] ` +
+      `and [${name}] is not an alias`;
+    throw new RestError(404, "index_not_found_exception", text, {
+      index: name,
+      index_uuid: "_na_",
+    });
+  }
+
   /** `query` has `ignore_unavailable`, `allow_no_indices` and `expand_wildcards`. */
   async forSearch(given: string, query: Query): Promise<SearchedIndex[]> {
     const expression = withoutDateMath(given) || "_all";

@@ -3,14 +3,15 @@ import { isUtf8 } from "node:buffer";
 
 import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isJsonNumber, parseJson } from "../../base/exact-number.js";
+import { exactNumberOf, isJsonNumber, parseJson } from "../../base/exact-number.js";
 import {
   faultText,
   isEarlyEnd,
   jsonFaultSteps,
   tokensPerStepCount,
 } from "../../base/json-fault.js";
-import type { Steps } from "../../base/steps.js";
+import { jsonValueSteps } from "../../base/json-values.js";
+import { runToEnd, type Steps } from "../../base/steps.js";
 import { parseStrictJson, type StrictJson, strictJsonSteps } from "../../base/strict-json.js";
 import {
   bodyTokensMax,
@@ -20,6 +21,8 @@ import {
   tokenBytes,
 } from "../limits.js";
 import { preview } from "../../search/request-error.js";
+
+const rules = { levelsMax: sourceLevelsMax + 1, numberLengthMax: Infinity, allowsComments: true };
 
 export function parsingError(reason: string): RestError {
   return new RestError(400, "parsing_exception", reason);
@@ -31,12 +34,14 @@ export function requiredBody({ body }: { readonly body: Buffer }): Buffer {
 }
 
 /**
- * An empty body is an empty object.
+ * An empty body is an empty object. The body can have comments.
  *
  * @param errorOf Creates the error for a body that is no object, or has invalid JSON in a member.
  */
 export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError): JsonObject {
-  return objectIn(parseStrictJson(textOf(body), sourceLevelsMax + 1), errorOf);
+  const text = textOf(body);
+  const strict = parseStrictJson(text, rules.levelsMax);
+  return objectIn(strict.fault === undefined ? strict : runToEnd(withComments(text)), errorOf);
 }
 
 /** Like {@link objectOf}, for a body with a document. */
@@ -44,7 +49,15 @@ export function* objectSteps(
   body: Buffer,
   errorOf: (reason: string) => RestError,
 ): Steps<JsonObject> {
-  return objectIn(yield* strictJsonSteps(textOf(body), sourceLevelsMax + 1), errorOf);
+  const text = textOf(body);
+  const strict = yield* strictJsonSteps(text, rules.levelsMax);
+  return objectIn(strict.fault === undefined ? strict : yield* withComments(text), errorOf);
+}
+
+/** Slower than the strict parser. */
+function* withComments(text: string): Steps<StrictJson> {
+  const fault = yield* jsonFaultSteps(text, rules);
+  return fault === undefined ? { value: yield* jsonValueSteps(text, exactNumberOf) } : { fault };
 }
 
 function textOf(body: Buffer): string {
@@ -74,11 +87,6 @@ export function parsedBytesOf({ length }: Uint8Array): number {
 /** Like {@link objectOf}, for a body without documents. Millions of values would take seconds. */
 export function requestOf(body: Buffer): JsonObject {
   if (body.length <= bodyTokensMax) return objectOf(body);
-  const rules = {
-    levelsMax: sourceLevelsMax + 1,
-    numberLengthMax: Infinity,
-    allowsComments: false,
-  };
   const text = textOf(body);
   const steps = jsonFaultSteps(text, rules);
   let step = steps.next();
@@ -87,7 +95,13 @@ export function requestOf(body: Buffer): JsonObject {
       throw illegalArgument("the body has too many values; split the request");
     step = steps.next();
   }
-  return objectIn(step.value === undefined ? { value: parseJson(text) } : { fault: step.value });
+  if (step.value !== undefined) return objectIn({ fault: step.value });
+  try {
+    return objectIn({ value: parseJson(text) });
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return objectIn({ value: runToEnd(jsonValueSteps(text, exactNumberOf)) });
+  }
 }
 
 /** @param errorOf Creates the error that OpenSearch returns for an unknown key at this place. */

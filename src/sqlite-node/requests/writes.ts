@@ -5,18 +5,22 @@ import { RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
-import type { Operation, Outcome } from "../../node-library/documents.js";
+import type { Operation } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { createdIndicesCountMax } from "../limits.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
+import type { Hold } from "./memory-budget.js";
 import { forEachSliced } from "./sliced.js";
+import { isStaged, type StagedIndex, type StagedOutcome } from "./staged-writer.js";
+import { StagedWriter, type UpdateOptions } from "./staged-writer.js";
 
-export interface Write extends Operation {
+export interface Write extends Operation, UpdateOptions {
   /** An index or an alias. */
   readonly index: string;
+  readonly requiresAlias?: boolean;
   /** Set if the request is invalid for this write alone. */
   readonly error?: RestError;
 }
@@ -29,6 +33,8 @@ export interface Written {
   readonly version: number;
   /** Number of the active copies of the shard, as far as this node knows. */
   readonly copiesCount: number;
+  /** The result of `selectSource`. */
+  readonly sourceText?: string | undefined;
 }
 
 export interface NotWritten {
@@ -46,19 +52,31 @@ export interface WriteOptions {
   /** If omitted, a missing index is an error. */
   readonly create?: CreateIndex;
   readonly waitMs?: number | undefined;
+  /** Counts the memory for the documents that updates read. */
+  readonly hold?: Hold;
 }
 
 /** Returns one result for each write. Writes of one ID to one index apply in their order. */
 export async function applyWrites(
   deps: WriteDeps,
   writes: readonly Write[],
-  { create, waitMs }: WriteOptions,
+  { create, waitMs, hold }: WriteOptions,
 ): Promise<(Written | NotWritten)[]> {
-  const targets = await targetsOf(deps.names, writes, create && ((name) => create(name, waitMs)));
+  const { names, router } = deps;
+  const createIndex = create && ((name: string) => create(name, waitMs));
+  const targets = await targetsOf(
+    names,
+    writes.filter((write) => !needsAlias(write)),
+    (name, mayCreate) => names.forWrite(name, mayCreate ? createIndex : undefined),
+  );
+  const aliases = await targetsOf(names, writes.filter(needsAlias), (name) =>
+    names.forAliasWrite(name),
+  );
   const results = new Array<Written | NotWritten>(writes.length);
   const groups = new Map<string, { index: IndexView; positions: number[]; writes: Write[] }>();
   await forEachSliced(writes, (write, position) => {
-    const index = write.error ?? assertDefined(targets.get(write.index), "each name has a target");
+    const target = (needsAlias(write) ? aliases : targets).get(write.index);
+    const index = write.error ?? assertDefined(target, "each name has a target");
     if (index instanceof RestError) {
       const blocked = blockedIndexOf(index);
       results[position] =
@@ -74,7 +92,15 @@ export async function applyWrites(
   });
   const scope = new RequestScope();
   const runs = [...groups.values()].map(async (group) => {
-    const outcomes = await deps.router.write(group.index.name, group.writes, waitMs, scope);
+    const { name, shardsCount } = group.index;
+    const index: StagedIndex = {
+      shardsCount,
+      write: (operations) => router.write(name, operations, waitMs, scope),
+      read: (ids, onBytes) => router.read(name, ids, { waitMs, scope, onBytes }),
+    };
+    const outcomes = group.writes.some(isStaged)
+      ? await new StagedWriter(index, hold).apply(group.writes)
+      : await index.write(group.writes);
     await forEachSliced(group.writes, (write, at) => {
       const outcome = assertDefined(outcomes[at], "each write has an outcome");
       const isSameError = "reason" in outcome && outcome === outcomes[at - 1];
@@ -91,10 +117,15 @@ export async function applyWrites(
   return results;
 }
 
+/** As in OpenSearch, a deletion ignores `require_alias`. */
+function needsAlias({ requiresAlias, action }: Write): boolean {
+  return requiresAlias === true && action !== "delete";
+}
+
 async function targetsOf(
   names: IndexNames,
   writes: readonly Write[],
-  create: CreateIndex | undefined,
+  find: (name: string, mayCreate: boolean) => Promise<IndexView>,
 ): Promise<ReadonlyMap<string, IndexView | RestError>> {
   // As in OpenSearch, deletions alone create no index.
   const creates = new Map<string, boolean>();
@@ -106,8 +137,7 @@ async function targetsOf(
   let outage: RestError | undefined;
   await forEachLimited(creates, createdIndicesCountMax, async ([name, mayCreate]) => {
     const target =
-      (names.has(name) ? undefined : outage) ??
-      (await names.forWrite(name, mayCreate ? create : undefined).catch(itemError));
+      (names.has(name) ? undefined : outage) ?? (await find(name, mayCreate).catch(itemError));
     if (target instanceof RestError && target.statusCode >= 500) outage = target;
     targets.set(name, target);
   });
@@ -118,14 +148,14 @@ function resultOf(
   { view }: WriteDeps,
   index: IndexView,
   write: Write,
-  outcome: Outcome,
+  outcome: StagedOutcome,
 ): Written | NotWritten {
   const indexName = index.name;
   if (outcome.result === "invalid") {
     return { indexName, error: new RestError(400, outcome.type, outcome.reason) };
   }
   if ("reason" in outcome) return { indexName, error: errorOfFailure(outcome, index) };
-  const { result, sequence, term, version } = outcome;
+  const { result, sequence, term, version, sourceText } = outcome;
   const shard = shardOf(write.id, index.shardsCount);
   if (result === "missing" || result === "conflict") {
     const details = { index: indexName, shard: String(shard), index_uuid: index.uuid };
@@ -137,13 +167,16 @@ function resultOf(
   }
   const copiesCount = Math.max(1, view.activeNodeIds(indexName, shard).length);
   const name = result === "unchanged" ? "noop" : result;
-  return { index, result: name, sequence, term, version, copiesCount };
+  return { index, result: name, sequence, term, version, copiesCount, sourceText };
 }
 
 function conflictText(
-  { expected }: Write,
+  { action, expected }: Write,
   { sequence, term, version }: Pick<Written, "sequence" | "term" | "version">,
 ): string {
+  if (expected === undefined && (action === "update" || action === "upsert")) {
+    return "version conflict, other requests keep changing the document; repeat the update";
+  }
   if (expected === undefined) {
     return `version conflict, document already exists (current version [${version}])`;
   }

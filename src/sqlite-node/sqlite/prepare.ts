@@ -3,8 +3,9 @@ import { isUtf8 } from "node:buffer";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { isJsonNumber, plainNumberOf } from "../../base/exact-number.js";
 import { faultText } from "../../base/json-fault.js";
-import { objectOf } from "../../base/large-json.js";
+import { mergeSteps } from "../../base/merge-json.js";
 import { ownValue } from "../../base/own-value.js";
+import { runToEnd } from "../../base/steps.js";
 import { parseStrictJson } from "../../base/strict-json.js";
 import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
 import { bodyOf, parsedSourceOf, textOf } from "../../search/blocks/body.js";
@@ -64,7 +65,7 @@ function prepare({ source, mergeInto }: Proposal, accept: Accept): Prepared {
   const given = parseSource(source);
   if (mergeInto === undefined) return accept(given, source);
   const present = parsedSourceOf(mergeInto);
-  const merged = merge(present, given);
+  const merged = runToEnd(mergeSteps(present, given));
   if (isSame(merged, present)) return { kind: "unchanged" };
   const mergedSource = Buffer.from(JSON.stringify(merged));
   checkSize(mergedSource);
@@ -87,15 +88,6 @@ function parseSource(source: Uint8Array): JsonObject {
   throw mapperError(
     `Field [${metadata}] is a metadata field and cannot be added inside a document`,
   );
-}
-
-/** Objects are merged recursively. All other values are replaced, including arrays. */
-function merge(present: JsonObject, changes: JsonObject): JsonObject {
-  const changed = Object.entries(changes).map(([key, value]) => {
-    const old = ownValue(present, key);
-    return [key, isJsonObject(old) && isJsonObject(value) ? merge(old, value) : value] as const;
-  });
-  return objectOf([...Object.entries(present), ...changed]);
 }
 
 /** As in OpenSearch, 0.5 equals 0.50, but the integer 2 differs from 2.0. */

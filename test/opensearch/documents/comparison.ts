@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 
 import { NodeCluster } from "../../support/node/node-cluster.js";
-import { differencesOf, type Part, recordedParts, recordingUrl } from "./transcript.js";
+import { differencesOf, type Part, allRecordedParts, recordingUrl } from "./transcript.js";
 import { transcriptOf } from "./transcript.js";
 
 /** Runs the recorded parts and the given seeds. Returns the number of different responses. */
@@ -16,13 +16,13 @@ export async function compareDocuments(
   const urls = cluster.nodes.map(({ url }) => url);
   let [requestsCount, differencesCount] = [0, 0];
   try {
-    for (const part of new Set([...recordedParts, ...seeds])) {
+    for (const part of new Set([...allRecordedParts, ...seeds])) {
       const [real, ours] = await Promise.all([
         transcriptOf([realUrl], part),
         transcriptOf(urls, part),
       ]);
       const expected = real.map(({ response }) => response);
-      if (isRecorded && recordedParts.includes(part)) {
+      if (isRecorded && allRecordedParts.includes(part)) {
         writeFileSync(recordingUrl(part), `${expected.join("\n")}\n`);
       }
       const differences = differencesOf(ours, expected);

@@ -5,10 +5,12 @@ import { SequenceClient, type Exchange } from "./sequence-client.js";
 import { createIndices, deleteIndices, refresh } from "./indices.js";
 import { runSequence } from "./sequence.js";
 
-/** The requests in requests.txt, or the seed of a random sequence. */
-export type Part = "listed" | number;
+/** The requests in requests.txt or requests-details.txt, or the seed of a random sequence. */
+export type Part = "listed" | "details" | number;
 
+/** These parts also run on indices in format 1. */
 export const recordedParts: readonly Part[] = ["listed", 1, 2];
+export const allRecordedParts: readonly Part[] = [...recordedParts, "details"];
 const stepsCount = 350;
 
 export function recordingUrl(part: Part): URL {
@@ -22,9 +24,15 @@ export async function transcriptOf(
 ): Promise<Exchange[]> {
   const client = new SequenceClient(urls);
   try {
+    if (part === "details") {
+      await runListed(client, "requests-details.txt");
+      return client.exchanges;
+    }
     await createIndices(client);
     await afterCreation?.();
-    await (part === "listed" ? runListed(client) : runSequence(client, part, stepsCount));
+    await (part === "listed"
+      ? runListed(client, "requests.txt")
+      : runSequence(client, part, stepsCount));
     await deleteIndices(client);
     return client.exchanges;
   } finally {
@@ -32,8 +40,8 @@ export async function transcriptOf(
   }
 }
 
-async function runListed(client: SequenceClient): Promise<void> {
-  const text = readFileSync(new URL("./requests.txt", import.meta.url), "utf8");
+async function runListed(client: SequenceClient, name: string): Promise<void> {
+  const text = readFileSync(new URL(name, import.meta.url), "utf8");
   for (const line of text.split("\n").filter((one) => /^[A-Z]/.test(one))) {
     const [method, path, ...words] = line.replaceAll("LONG", "x".repeat(513)).split(" ");
     if (method === "REFRESH") await refresh(client);
