@@ -36,6 +36,9 @@ const flags = {
     text: "file with the secret of an access token, instead of a certificate",
     isExplainedElsewhere: true,
   },
+  url: { value: "URL", text: "HTTP address of a data node or of OpenSearch (localhost:9200)" },
+  user: { value: "NAME", text: "user for basic authentication; requires --password-file" },
+  "password-file": { value: "FILE", text: "file with the password of --user" },
   timeout: {
     value: "TIME",
     text: "maximum time for the command (10s)",

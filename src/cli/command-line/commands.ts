@@ -7,12 +7,14 @@ import { memberCommands } from "../members/member-commands.js";
 import { nodeCommands } from "../nodes/node-commands.js";
 import { shardCommands } from "../shards/shard-commands.js";
 import { toolCommands } from "../tools/tool-commands.js";
+import { transferCommands } from "../transfer/transfer-commands.js";
 
 export const commands: readonly Command[] = [
   ...memberCommands,
   ...nodeCommands,
   ...shardCommands,
   ...indexCommands,
+  ...transferCommands,
   ...clusterCommands,
   ...accessCommands,
   ...toolCommands,

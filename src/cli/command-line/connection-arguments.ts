@@ -66,7 +66,7 @@ function withoutScheme(text: string, line: CommandLine, variables: ConnectionVar
   throw line.error("--endpoint: https:// needs --ca FILE, the CA certificate of the masters");
 }
 
-function fileOf(
+export function fileOf(
   name: Exclude<keyof ConnectionVariables, "endpoint">,
   line: CommandLine,
   variables: ConnectionVariables,
@@ -75,7 +75,7 @@ function fileOf(
   return value === "" ? undefined : value;
 }
 
-function tlsOf(line: CommandLine, variables: ConnectionVariables): TlsPaths | undefined {
+export function tlsOf(line: CommandLine, variables: ConnectionVariables): TlsPaths | undefined {
   const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) =>
     fileOf(name, line, variables),
   );

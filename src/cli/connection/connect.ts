@@ -125,7 +125,7 @@ export async function unknownCaWarning(
 }
 
 /** The file holds a secret, so the error message must not quote its content. */
-async function readToken(path: string): Promise<string> {
+export async function readToken(path: string): Promise<string> {
   const secret = (await readText(path, { isSecret: true, namedBy: "--token-file" })).trim();
   if (/^qm_[A-Za-z0-9_-]+$/.test(secret)) return secret;
   const text = `${path}: must contain the secret of one token, as 'token create' prints it`;

@@ -41,6 +41,8 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "index settings a", output: /index\.number_of_replicas +1/ },
   { line: "index close a", output: /^closed index a/ },
   { line: "index open a", output: /^opened index a/ },
+  { line: "index export c none --url {http}", output: /no such index/, exit: refused },
+  { line: "index import c none --url {http}", output: /no such file/, exit: exitCode.config },
   { line: "index adopt c --shards 1", output: /no data node reports a dangling/, exit: refused },
   { line: "index adopt --all --dry-run", output: /They have no dangling index/ },
   {

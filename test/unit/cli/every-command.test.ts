@@ -104,6 +104,8 @@ const operands: Readonly<Record<string, string>> = {
   "index purge": "old",
   "index adopt": "none --shards 1",
   "index discard": "none --accept-data-loss",
+  "index export": "logs {directory}/logs --url 127.0.0.1:{silent} --ca {directory}/none",
+  "index import": "logs {directory}/logs --url 127.0.0.1:{silent} --ca {directory}/none",
   "wal inspect": "{directory}",
   "wal verify": "{directory}",
   "snapshot inspect": "{directory}/none",

@@ -1,0 +1,79 @@
+/** Reads the settings and the mapping of an index, and adapts the settings to a new index. */
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { FatalError, refusedExit } from "../../base/errors.js";
+import { knownSetting } from "../../state/opensearch/known-settings.js";
+import { isAcceptedSetting } from "../../state/settings/requested-settings.js";
+import { pathOf, type RestClient } from "./rest-client.js";
+
+export interface Definition {
+  /** By full name. */
+  readonly settings: JsonObject;
+  readonly mappings: JsonObject;
+}
+
+export interface ExistingIndex extends Definition {
+  readonly name: string;
+  readonly uuid: string;
+}
+
+/** `wanted` can be an alias of one index. */
+export async function readIndex(client: RestClient, wanted: string): Promise<ExistingIndex> {
+  const route = `GET ${pathOf(wanted)}?flat_settings=true`;
+  const found = Object.entries(await client.call<Record<string, Partial<Definition>>>(route));
+  const [name = "", { settings, mappings = {} } = {}] = found[0] ?? [];
+  if (found.length === 1 && settings !== undefined) {
+    return { name, uuid: String(settings["index.uuid"]), settings, mappings };
+  }
+  throw new FatalError(refusedExit, `${wanted} stands for ${found.length} indices; name only one`);
+}
+
+/** These describe the history or the state of one index. */
+const internalSettings =
+  /^index\.(uuid|creation_date|provided_name|version|history|resize|shrink|blocks|routing\.allocation\.initial_recovery)(\.|$)/;
+/** These name nodes, pipelines or policies of the old cluster. */
+const localSettings =
+  /^archived\.|_pipeline$|^index\.(plugins|opendistro|routing\.allocation\.(require|include|exclude))\./;
+
+export function withoutInternalSettings(settings: JsonObject): JsonObject {
+  const kept = Object.entries(settings).filter(
+    ([name]) => !internalSettings.test(name) && knownSetting("index", name)?.changes !== "private",
+  );
+  return Object.fromEntries(kept);
+}
+
+/** Returns the settings for a new index, and the names of omitted ones that a user had set. */
+export function importedSettings(definition: Definition): {
+  readonly settings: JsonObject;
+  readonly omitted: readonly string[];
+} {
+  const settings: Record<string, unknown> = {};
+  const omitted: string[] = [];
+  for (const [name, value] of Object.entries(withoutInternalSettings(definition.settings))) {
+    const isKnown =
+      knownSetting("index", name) !== undefined || isAcceptedSetting("index", name, String(value));
+    if (isKnown && !localSettings.test(name)) settings[name] = value;
+    else omitted.push(name);
+  }
+  // Guessed fields do not count when a client extends a mapping, but their copies are declared.
+  const limit = "index.mapping.total_fields.limit";
+  const count = fieldsCount(definition.mappings);
+  if (count > Number(settings[limit] ?? knownSetting("index", limit)?.fallback)) {
+    settings[limit] = count;
+  }
+  return { settings, omitted };
+}
+
+function fieldsCount({ properties, fields }: JsonObject): number {
+  const children = [properties, fields].filter(isJsonObject).flatMap((one) => Object.values(one));
+  return children.filter(isJsonObject).reduce((sum, child) => sum + 1 + fieldsCount(child), 0);
+}
+
+/** Unlike `indexSettingsOf`, this keeps lists. */
+export function withFullNames(settings: JsonObject, prefix = ""): JsonObject {
+  const entries = Object.entries(settings).flatMap(([key, value]): [string, unknown][] => {
+    const name = prefix + key;
+    if (isJsonObject(value)) return Object.entries(withFullNames(value, `${name}.`));
+    return [[/^(index|archived)\./.test(name) ? name : `index.${name}`, value]];
+  });
+  return Object.fromEntries(entries);
+}
