@@ -6,6 +6,7 @@ import type { Steps } from "../../base/steps.js";
 import { shortened } from "../../base/text.js";
 import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
 import { whyUnassigned } from "../../state/health.js";
+import { markOf, withMark } from "../../state/mappings/guess-marks.js";
 import { mappingTreeSteps, propertiesOf, typeOf } from "../../state/mappings/mapping.js";
 import type { IndexRecord, ShardRecord, UnassignedCopy } from "../../state/model/model.js";
 import type { KnownStats } from "../rest/stats.js";
@@ -58,20 +59,24 @@ export function* fieldPage(
   index: IndexRecord,
   { from, find }: ListSelection,
 ): Steps<Rows<FieldRow>> {
-  const found: (readonly [path: string, field: JsonObject])[] = [];
+  const found: (readonly [path: string, field: JsonObject, isGuessed: boolean])[] = [];
   function* collect(parent: JsonObject, prefix: string): Steps<void> {
     for (const [name, field] of childrenOf(parent)) {
       const path = `${prefix}${name}`;
-      if (path.includes(find)) found.push([path, field]);
+      // A multi-field has no mark of its own.
+      const isGuessed = markOf(parent["fields"] === undefined ? field : parent) !== undefined;
+      if (path.includes(find)) found.push([path, field, isGuessed]);
       yield;
       yield* collect(field, `${path}.`);
     }
   }
   yield* collect(yield* mappingTreeSteps(index.mappings), "");
-  return pageOf(found, from, ([name, field]) => {
-    const others = Object.entries(field).filter(([key]) => !structuralKeys.includes(key));
+  return pageOf(found, from, ([name, field, isGuessed]): FieldRow => {
+    const parameters = Object.entries(withMark(field, undefined));
+    const others = parameters.filter(([key]) => !structuralKeys.includes(key));
     const value = others.map(([key, one]) => `${key}: ${JSON.stringify(one)}`).join(", ");
-    return { name, type: typeOf(field), value: shortened(value, valueLengthMax) };
+    const row = { name, type: typeOf(field), value: shortened(value, valueLengthMax) };
+    return isGuessed ? { ...row, guess: markOf(field) === "mixed" ? "mixed" : "fits" } : row;
   });
 }
 

@@ -348,6 +348,8 @@ export interface IndexDetails extends IndexRow, Pick<Overview, "findings"> {
 /** A field of a mapping. The name is its path, and the value lists its other parameters. */
 export interface FieldRow extends NamedValue {
   readonly type: string;
+  /** Absent for a declared field. `mixed` means that a value does not fit the guessed type. */
+  readonly guess?: "fits" | "mixed";
 }
 
 export interface WaitingCopy extends Pick<

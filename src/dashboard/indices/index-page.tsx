@@ -18,7 +18,7 @@ import { Findings } from "../overview/health.js";
 import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable, ValueTable } from "../parts/table.js";
-import { Actions, Facts, ShardLink, When } from "../parts/widgets.js";
+import { Actions, Facts, ShardLink, Status, When } from "../parts/widgets.js";
 import { Copies } from "./copy.js";
 import { activeCopiesText, IndexHealth } from "./index-list.js";
 
@@ -114,8 +114,14 @@ function ShardsSection({ index: { name } }: Props): JSX.Element {
 const fieldColumns: readonly Column<FieldRow>[] = [
   { head: "Field", cell: ({ name }) => name },
   { head: "Type", cell: ({ type }) => type },
+  { head: "Origin", cell: originOf },
   { head: "Parameters", cell: ({ value }) => value || "–" },
 ];
+
+function originOf({ guess }: FieldRow): JSX.Element | string {
+  if (guess === "mixed") return <Status health="yellow" text="guessed, with mixed values" />;
+  return guess === undefined ? "declared" : "guessed";
+}
 
 function MappingSection({ index: { name } }: Props): JSX.Element {
   const [find, setFind] = useState("");

@@ -57,6 +57,16 @@ describe("the dashboard's list of the fields of an index", () => {
     return (await get<Page<FieldRow>>(`fields?index=logs${query}`)).rows;
   }
 
+  it("marks guessed fields, and those with mixed values", async () => {
+    const code = { meta: { guessed: "mixed" }, type: "long" };
+    const note = { fields: { raw: { type: "keyword" } }, meta: { guessed: "true" }, type: "text" };
+    expect(await fieldsOf(JSON.stringify({ code, note }))).toEqual([
+      { name: "code", type: "long", value: "", guess: "mixed" },
+      { name: "note", type: "text", value: "", guess: "fits" },
+      { name: "note.raw", type: "keyword", value: "", guess: "fits" },
+    ]);
+  });
+
   it("shows a nested field with its dotted path and its exact mapping parameters", async () => {
     const id = '{"null_value":1524753829371840599,"type":"long"}';
     expect(await fieldsOf(`{"constructor":{"properties":{"id":${id}}}}`)).toEqual([
