@@ -34,7 +34,7 @@ import type { ClusterMetrics } from "./metrics.js";
 /** Liveness and reports of data nodes. Only the leader knows them. */
 export type NodeReports = Pick<
   Controller,
-  "heartbeat" | "lastSeenMs" | "shardStats" | "mayRegister" | "responds"
+  "heartbeat" | "lastSeenMs" | "shardStats" | "refreshShardStats" | "mayRegister" | "responds"
 >;
 
 /**

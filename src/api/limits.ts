@@ -130,6 +130,8 @@ export const indicesPerPageCount: number = 500;
  * Number of shards at which a page of ListShardFigures ends. An index is never split across pages.
  */
 export const shardStatsPerPageCount = 2_000;
+/** A request for the statistics of at most this many shards gets them from the primaries. */
+export const freshShardsCountMax = 256;
 export const statsTtlMs: number = 5_000;
 /** Time that HTTP routes wait for the leader's statistics before they use the last known ones. */
 export const statsWaitMs: number = 2_000;

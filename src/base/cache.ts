@@ -79,6 +79,12 @@ export class Cache<T> {
     return expiresAtMs !== Infinity && this.#clock.monotonicMs() < expiresAtMs;
   }
 
+  /** The next `get` starts a new load, even if one is running. Keeps the last value. */
+  expire(key: string): void {
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) this.#entries.set(key, { ...entry, expiresAtMs: -Infinity });
+  }
+
   /** Removes all values, and does not cache the results of loads that are still running. */
   clear(): void {
     this.#entries.clear();

@@ -79,6 +79,8 @@ export interface Controller {
    * callers can pause in between. Empty if this member does not lead.
    */
   shardStats(names?: Iterable<string>): Iterable<readonly ReportedShardStats[]>;
+  /** Updates `shardStats` from the nodes that respond in time. An empty list means all indices. */
+  refreshShardStats(names: readonly string[]): Promise<void>;
   /**
    * Returns false if the node ID is registered at a different address, and another process still
    * responds there with this ID. Works on every member.
@@ -102,6 +104,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
     heartbeat: (nodeId, stats) => current()?.heartbeat(nodeId, stats),
     lastSeenMs: (nodeId) => trackerOf(nodeId)?.lastSeenWallMs,
     shardStats: (names) => current()?.shardStats(names) ?? [],
+    refreshShardStats: (names) => current()?.freshReports.request(names) ?? Promise.resolve(),
     mayRegister: (nodeId, address) => mayRegister(deps, nodeId, address),
     responds: (nodeId) => responds(deps, nodeId),
     leader: () => ({

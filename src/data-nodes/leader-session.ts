@@ -26,6 +26,7 @@ import {
   createSession,
   type Session,
 } from "./session.js";
+import { FreshReports } from "./health/fresh-reports.js";
 import { ExtraProbes } from "./health/extra-probes.js";
 import type { PendingMoves } from "./allocation/pending-moves.js";
 import { limits } from "./limits.js";
@@ -47,6 +48,7 @@ import { FormatSwitcher } from "./format-switcher.js";
  */
 export class LeaderSession {
   readonly shared: Session;
+  readonly freshReports: FreshReports;
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
   readonly #shardEvents: ShardEvents;
@@ -111,6 +113,7 @@ export class LeaderSession {
     this.#expander = new ReplicaExpander(this.shared, (causeVersion) => {
       this.#allocator.noteLateEffect(causeVersion, deps.clock.monotonicMs());
     });
+    this.freshReports = new FreshReports(this.shared);
     this.#prober = new Prober(this.shared, this.#checks);
     this.#extraProbes = new ExtraProbes(this.shared);
     this.#switcher = new FormatSwitcher(this.shared);

@@ -143,6 +143,8 @@ export const limits = {
   firstReportWaitMs: 500,
   /** Interval at which the leader requests a routine full report from the next node. */
   rotationMs: 5_000,
+  /** Time that a client waits for new reports, before it gets the counts of the last ones. */
+  freshReportWaitMs: 1_000,
   /**
    * Minimum time between reports that are requested because a probe has returned an unexpected
    * number of shards.

@@ -46,6 +46,7 @@ import type { IndexFigures__Output as IndexFigures } from "../../generated/quidd
 import type { Recovery__Output as Recovery } from "../../generated/quidditch/master/Recovery.js";
 import { indexHealth } from "../../state/health.js";
 import type { IndexSummary } from "../../generated/quidditch/master/IndexSummary.js";
+import { notLeaderError } from "../call-errors.js";
 import type { CallContext } from "../call-context.js";
 import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
@@ -194,12 +195,23 @@ function wholeMs(ms: number): number {
  * Returns a page of the document counts and sizes that data nodes have reported to the leader,
  * sorted by index name. Pages are small enough to be encoded without yielding to the event loop.
  */
-export function listShardFigures(
-  { page_token: after }: HandlerRequest<"ListShardFigures">,
+export async function listShardFigures(
+  { page_token: after, index_names: wanted, refresh }: HandlerRequest<"ListShardFigures">,
   { leader }: Pick<AtLeader, "leader">,
-  { nodeReports }: Pick<AllocationDeps, "nodeReports">,
-): ResponseOf<"ListShardFigures"> {
-  const names = leader.view.state.indices.sortedKeys().filter((name) => name > after);
+  { nodeReports, leaderQueries }: Pick<AllocationDeps, "nodeReports" | "leaderQueries">,
+): Promise<ResponseOf<"ListShardFigures">> {
+  if (wanted.length > indexNamesPerRequestMax) {
+    const text = `index_names has more than ${indexNamesPerRequestMax} names; omit it to get all`;
+    throw new MasterError("invalid_argument", text);
+  }
+  if (refresh) {
+    await nodeReports.refreshShardStats(wanted);
+    if (leaderQueries.view() === undefined) throw notLeaderError();
+  }
+  const { state } = leader.view;
+  const selected =
+    wanted.length === 0 ? state.indices.sortedKeys() : sortedStrings(new Set(wanted));
+  const names = selected.filter((name) => name > after);
   const indices: IndexFigures[] = [];
   let readCount = 0;
   let shardsCount = 0;

@@ -2,6 +2,7 @@
  * Statistics for the HTTP routes: disk usage of data nodes, sizes of shards and
  * progress of recoveries. Data nodes report them only to the leader, so every member requests them
  * from the leader and caches them for a few seconds. Without a leader, the last values stay in use.
+ * Counts of a few shards bypass the cache, so they are current on each member after each write.
  */
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
@@ -11,6 +12,8 @@ import { type ClusterState, type IndexRecord, isActive } from "../../state/model
 import { type CallContext, withLimits } from "../call-context.js";
 import {
   entriesPerPageCountMax,
+  freshShardsCountMax,
+  indexNamesPerRequestMax,
   statsTtlMs,
   statsWaitMs,
   nodesPerStatsPageCount,
@@ -30,6 +33,8 @@ export class RestStats {
   readonly #shards: Cache<ShardStatsByIndex>;
   readonly #nodes: Cache<NodeStatsById>;
   readonly #recoveries: Cache<RecoveredBytes>;
+  /** Monotonic time. Keeps requests from waiting for a missing leader again and again. */
+  #unavailableUntilMs = -Infinity;
 
   constructor(deps: RestStatsDeps) {
     this.#deps = deps;
@@ -43,6 +48,38 @@ export class RestStats {
     return this.#cached(this.#shards, listShards, callerContext);
   }
 
+  /** Like `shards`, but current if the indices have few shards. Other indices can be missing. */
+  async shardsOf(indices: Iterable<IndexRecord>, context: CallContext): Promise<ShardStatsByIndex> {
+    const names: string[] = [];
+    let shardsCount = 0;
+    for (const { name, shards } of indices) {
+      shardsCount += shards.length;
+      if (shardsCount > freshShardsCountMax) return this.shards(context);
+      names.push(name);
+    }
+    if (names.length === 0 || this.#isUnavailable) return this.shards(context);
+    return this.freshShards(names, context);
+  }
+
+  /** Reads the primaries of these indices. Returns the last values if there is no leader. */
+  async freshShards(names: string[], context: CallContext): Promise<ShardStatsByIndex> {
+    const [fresh, cached] = await Promise.all([
+      this.#tryLeader(context, (limited) => listShards(this.#deps, limited, names)),
+      this.shards(context),
+    ]);
+    return fresh ?? cached;
+  }
+
+  /** Updates the statistics of the leader and of this member. Has no effect without a leader. */
+  async refresh(names: string[], context: CallContext): Promise<void> {
+    if (names.length === 0 || this.#isUnavailable) return;
+    const index_names = names.length > indexNamesPerRequestMax ? [] : names;
+    await this.#tryLeader(context, async (limited) => {
+      await this.#deps.api.call("ListShardFigures", { index_names, refresh: true }, limited);
+      this.#shards.expire("");
+    });
+  }
+
   nodes(callerContext: CallContext): Promise<NodeStatsById> {
     return this.#cached(this.#nodes, listNodes, callerContext);
   }
@@ -53,23 +90,38 @@ export class RestStats {
     return this.#cached(this.#recoveries, listRecoveries, callerContext);
   }
 
-  /**
-   * Replaces the deadline and abort signal of the caller's context, because other requests wait for
-   * the same call to the leader and must not fail when this caller cancels.
-   */
+  get #isUnavailable(): boolean {
+    return this.#deps.clock.monotonicMs() < this.#unavailableUntilMs;
+  }
+
   #cached<Value>(
     cache: Cache<ReadonlyMap<string, Value>>,
     list: (deps: RestStatsDeps, context: CallContext) => Promise<ReadonlyMap<string, Value>>,
     callerContext: CallContext,
   ): Promise<ReadonlyMap<string, Value>> {
-    return cache.get("", (last = new Map()) => {
-      const deadlineMs = this.#deps.clock.monotonicMs() + statsWaitMs;
-      const limits = { deadlineMs, signal: new AbortController().signal };
-      return list(this.#deps, withLimits(callerContext, limits)).catch((thrown: unknown) => {
-        if (hasErrorCode(thrown, ...unavailableCodes)) return last;
-        throw thrown;
-      });
+    return cache.get("", async (last = new Map()) => {
+      return (await this.#tryLeader(callerContext, (limited) => list(this.#deps, limited))) ?? last;
     });
+  }
+
+  /**
+   * Replaces the deadline and abort signal of the caller's context, because other requests can wait
+   * for the same call to the leader and must not fail when this caller cancels.
+   */
+  async #tryLeader<Result>(
+    callerContext: CallContext,
+    call: (context: CallContext) => Promise<Result>,
+  ): Promise<Result | undefined> {
+    const { clock } = this.#deps;
+    const deadlineMs = clock.monotonicMs() + statsWaitMs;
+    const limits = { deadlineMs, signal: new AbortController().signal };
+    try {
+      return await call(withLimits(callerContext, limits));
+    } catch (thrown) {
+      if (!hasErrorCode(thrown, ...unavailableCodes)) throw thrown;
+      this.#unavailableUntilMs = clock.monotonicMs() + statsTtlMs;
+      return undefined;
+    }
   }
 }
 
@@ -94,10 +146,13 @@ export type NodeStatsById = ReadonlyMap<string, DataNode__Output>;
 async function listShards(
   { api, clock }: RestStatsDeps,
   context: CallContext,
+  freshNames: string[] = [],
 ): Promise<ShardStatsByIndex> {
   const found = new Map<string, ReportedShardStats>();
   await eachPage(clock, async (page_token) => {
-    const page = await api.call("ListShardFigures", { page_token }, context);
+    const refresh = freshNames.length > 0 && page_token === "";
+    const request = { page_token, index_names: freshNames, refresh };
+    const page = await api.call("ListShardFigures", request, context);
     for (const index of page.indices) found.set(index.index_name, new ReportedShardStats(index));
     return page.next_page_token;
   });

@@ -85,6 +85,8 @@ export class NodeTracker {
   #disconnectedAtMs = -Infinity;
   probing = false;
   wantsReport = true;
+  /** Each is called once, when the next probe that requests a report has ended. */
+  readonly reportListeners: Set<(tracker: NodeTracker) => void> = new Set();
   nextProbeAtMs: number;
   /** Time at which the last probe was sent. */
   askedAtMs: number = -Infinity;

@@ -164,7 +164,10 @@ export class Prober {
     tracker.probing = true;
     this.#inFlight += 1;
     if (includeShards) this.#reportsInFlight += 1;
+    const listeners = includeShards ? [...tracker.reportListeners] : undefined;
+    if (includeShards) tracker.reportListeners.clear();
     const done = (): void => {
+      if (listeners !== undefined) for (const listener of listeners) listener(tracker);
       this.#inFlight -= 1;
       if (includeShards) this.#reportsInFlight -= 1;
       tracker.probing = false;

@@ -66,6 +66,10 @@ export class FakeNodeReports {
     return [this.reportedShards];
   }
 
+  refreshShardStats(): Promise<void> {
+    return Promise.resolve();
+  }
+
   heartbeat(nodeId: string, stats: ReportedStats): void {
     this.heartbeats.push({ nodeId, stats });
   }

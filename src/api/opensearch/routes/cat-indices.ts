@@ -104,7 +104,7 @@ export async function indexRows(
     const text = `unknown cluster health status [${filter}]; use one of [${statuses.join(", ")}]`;
     throw new MasterError("invalid_argument", text);
   }
-  const known = { stats: await stats.shards(context), nowMs: controlPlane.nowMs() };
+  const known = { stats: await stats.shardsOf(indices, context), nowMs: controlPlane.nowMs() };
   return function* (): Generator<IndexRow | undefined, undefined> {
     for (const index of indices) {
       const health = indexHealth(index).status.toLowerCase();
@@ -123,7 +123,7 @@ export const catIndices: ApiRoute = tableRoute({
 
 export const catCount: ApiRoute = tableRoute({
   paths: ["/_cat/count", "/_cat/count/:index"],
-  summary: "Document count, as last reported by data nodes",
+  summary: "Number of documents",
   parameters: ["index", "q"],
   columns: [
     "epoch t time: seconds since 1970-01-01 00:00:00",
@@ -136,7 +136,7 @@ export const catCount: ApiRoute = tableRoute({
       throw coordinationError(`masters cannot search for [${q}]`, coordinationUrl);
     }
     const indices = await selectedOpenIndices(request);
-    const known = await stats.shards(request.context);
+    const known = await stats.shardsOf(indices, request.context);
     const count = await request.slicer.runAll(countDocuments(indices, known));
     return listed([{ ...timeCells(clock), count }]);
   },

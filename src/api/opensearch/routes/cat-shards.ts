@@ -129,7 +129,11 @@ export async function shardRows(
   { stats, controlPlane }: HttpDeps,
   isAllIndices = false,
 ): Promise<Rows<ShardRow>> {
-  const known = { stats: await stats.shards(context), nowMs: controlPlane.nowMs(), state };
+  const known = {
+    stats: await stats.shardsOf(indices, context),
+    nowMs: controlPlane.nowMs(),
+    state,
+  };
   return function* (): Generator<ShardRow, undefined> {
     for (const index of indices) {
       const hasSizes = index.state === "open" && !(isAllIndices && isHidden(index));

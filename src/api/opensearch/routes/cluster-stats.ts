@@ -106,7 +106,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       const indices = metrics.ofIndices.size > 0 && {
         indices: await slicer.runAll(
           indicesBody([...state.indices.values()], {
-            stats: await deps.stats.shards(context),
+            stats: await deps.stats.shardsOf(state.indices.values(), context),
             nodeIds: isAllNodes ? undefined : new Set(nodes.map(({ id }) => id)),
             metrics: metrics.ofIndices,
           }),

@@ -73,7 +73,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const options = { hasCopies: true, hasFields: hasFields(query) };
       const statistics = new IndexStatistics(metrics, options);
       const indices = await selectIndicesForStats(request);
-      const shardStats = await stats.shards(request.context);
+      const shardStats = await stats.shardsOf(indices, request.context);
       const sum = await slicer.runAll(sumOf(indices, shardStats));
       const toBody = (of: CopyStats): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
       const ofAll = (of: CopyStats): LazyJson =>

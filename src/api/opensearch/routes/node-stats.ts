@@ -151,7 +151,7 @@ async function indicesOfNodes(
   deps: HttpDeps,
   { metrics, level }: { readonly metrics: readonly string[]; readonly level: string },
 ): Promise<(nodeId: string) => Member> {
-  const known = await deps.stats.shards(context);
+  const known = await deps.stats.shardsOf(state.indices.values(), context);
   const sums = await slicer.runAll(sumsByNode(state.indices.values(), known));
   const hasCopies = state.indices.size > 0;
   const statistics = new IndexStatistics(metrics, { hasCopies, hasFields: hasFields(query) });

@@ -149,13 +149,13 @@ function* requireAliasNotInTemplate(alias: string, name: string, state: ClusterS
   throw new MasterError("invalid_argument", text, { alias });
 }
 
-/** Documents and size are 0 until data nodes report them. */
+/** A primary that does not respond counts with its last report, or as empty. */
 async function amountsOf(
   index: IndexRecord,
   { context }: ChangeRequest,
   deps: HttpDeps,
 ): Promise<IndexAmounts> {
-  const totals = indexTotals(index, await deps.stats.shards(context));
+  const totals = indexTotals(index, await deps.stats.freshShards([index.name], context));
   const { docsCount = 0, bytes = 0 } = totals?.primaries ?? {};
   // An index without documents counts as 0 bytes, because OpenSearch counts only the size of
   // documents.

@@ -67,10 +67,11 @@ async function countDocuments(
     const text = `masters only serve [POST /_search] with {"size": 0}, which counts all documents`;
     throw coordinationError(text, coordinationUrl);
   }
-  const reported = await stats.shards(context);
+  const indices = await selectedIndices(request, "none", { expand_wildcards: "open" });
+  const reported = await stats.shardsOf(indices, context);
   let value = 0;
   let shards = 0;
-  for (const index of await selectedIndices(request, "none", { expand_wildcards: "open" })) {
+  for (const index of indices) {
     if (index.state === "closed") continue;
     value += indexTotals(index, reported)?.primaries.docsCount ?? 0;
     shards += indexHealth(index).activePrimaryShards;

@@ -3,8 +3,12 @@
 
 export interface ListShardFiguresRequest {
   'page_token'?: (string);
+  'index_names'?: (string)[];
+  'refresh'?: (boolean);
 }
 
 export interface ListShardFiguresRequest__Output {
   'page_token': (string);
+  'index_names': (string)[];
+  'refresh': (boolean);
 }
