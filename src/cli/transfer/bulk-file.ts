@@ -43,7 +43,7 @@ export async function* documentsOf(
   let firstIndex: unknown;
   let count = 0;
   for await (const action of lines) {
-    const { _index: index = firstIndex, _type, ...options } = optionsIn(action);
+    const { _index: index = firstIndex, ...options } = optionsIn(action);
     firstIndex ??= index;
     if (index !== firstIndex) {
       throw lineError(action, "the actions name several indices; use one file for each index");
@@ -53,7 +53,8 @@ export async function* documentsOf(
       throw lineError(action, "the file is truncated after this action; copy it again");
     }
     count++;
-    yield { options, source };
+    // Files from Elasticsearch name a type, which OpenSearch rejects.
+    yield { options: { ...options, _type: undefined }, source };
   }
   const { documentsCount = count } = header ?? {};
   if (count === documentsCount) return;

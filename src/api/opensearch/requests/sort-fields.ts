@@ -4,7 +4,7 @@ import { isGroup, typeOf } from "../../../state/mappings/mapping.js";
 import { illegalArgument, RestError } from "../../../rest/errors.js";
 
 const withoutDocValuesByDefault = ["binary", "completion", "match_only_text", "text", "wildcard"];
-const unsortableTypes = ["geo_point", "half_float"];
+const unsortableTypes = ["geo_point", "half_float", "unsigned_long"];
 
 /** Accepts the types of plugins, whose rules are unknown. @throws RestError */
 export function requireSortable(path: string, field: JsonObject): void {
