@@ -29,6 +29,7 @@ import {
   requireShortIndex,
   scalarTextOf,
   switchOf,
+  wordOf,
 } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
 import { withItems } from "./responses.js";
@@ -65,6 +66,7 @@ const optionKeys = [
   "if_primary_term",
   "retry_on_conflict",
   "require_alias",
+  "op_type",
   "pipeline",
   "_source",
 ];
@@ -210,8 +212,15 @@ function actionOf(line: Buffer, number: number): Action | undefined {
   requireNoPipeline(options);
   const isName = (value: unknown): boolean =>
     value === undefined || scalarTextOf(value) !== undefined;
-  if (isName(options["_id"]) && isName(options["_index"])) return { verb, options };
+  if (isName(options["_id"]) && isName(options["_index"]))
+    return { verb: verbOf(verb, options), options };
   throw malformed("[_index] and [_id] must be strings");
+}
+
+function verbOf(verb: Item["verb"], options: JsonObject): Item["verb"] {
+  return (
+    wordOf("op_type", options["op_type"], verb === "index" ? [verb, "create"] : [verb]) ?? verb
+  );
 }
 
 function* itemOf(

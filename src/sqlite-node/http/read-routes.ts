@@ -25,6 +25,7 @@ import type { Hold } from "../requests/memory-budget.js";
 import { runSliced } from "../requests/sliced.js";
 import { errorBodyOf } from "./errors.js";
 import {
+  countOf,
   requestOf,
   parsedBytesOf,
   parsingError,
@@ -59,14 +60,14 @@ export const readRoutes: readonly Route[] = [
     methods: ["GET"],
     paths: ["/:index/_doc/:id"],
     permission: "read_documents",
-    parameters: [...parameters, "stored_fields"],
+    parameters: [...parameters, "stored_fields", "version"],
     respond: get,
   },
   {
     methods: ["GET"],
     paths: ["/:index/_source/:id"],
     permission: "read_documents",
-    parameters,
+    parameters: [...parameters, "version"],
     respond: getSource,
   },
   {
@@ -133,13 +134,21 @@ async function readIndexOf(name: string, all: Wanted[], deps: RouteDeps): Promis
 
 async function readOne(
   index: IndexView,
-  { id, hold }: RouteRequest,
+  { id, query, hold }: RouteRequest,
   { router }: RouteDeps,
 ): Promise<ReadResult> {
+  const version = countOf("version", query["version"]);
   const [first] = await router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
-  if (result.result === "found") hold(result.body.length);
+  if (result.result !== "found") return result;
+  if (version !== undefined && version !== result.version) {
+    const reason =
+      `[${id}]: version conflict, current version [${result.version}] ` +
+      `is different than the one provided [${version}]`;
+    throw new RestError(409, "version_conflict_engine_exception", reason, { index: index.name });
+  }
+  hold(result.body.length);
   return result;
 }
 
