@@ -26,7 +26,9 @@ const stateReaders: readonly Role[] = [...readers, "node"];
 function rolesOfRoute(line: string): readonly Role[] {
   if (line.endsWith("/metrics")) return [...readers, "metrics"];
   if (/_refresh|_flush/.test(line)) return stateReaders;
-  return /^(GET|HEAD)|_m?search|_count|_mget|_validate/.test(line) ? readers : writers;
+  return /^(GET|HEAD)|_m?search|_count|_mget|_validate|_field_caps|_analyze/.test(line)
+    ? readers
+    : writers;
 }
 
 const documentRoles: Readonly<Record<string, readonly Role[]>> = {

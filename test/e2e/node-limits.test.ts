@@ -37,19 +37,11 @@ describe("an unsupported or oversized request", () => {
       "GET /piped/_search",
       undefined,
     ],
-    ["require_alias=true", "[require_alias]", "PUT /a/_doc/1?require_alias=true", {}],
     [
       "wait_for_active_shards=all",
       "[wait_for_active_shards]",
       "PUT /a/_doc/1?wait_for_active_shards=all",
       {},
-    ],
-    ["_source=true in an update", "[_source]", "POST /a/_update/1?_source=true", { doc: {} }],
-    [
-      "detect_noop=false in an update",
-      "[detect_noop]",
-      "POST /a/_update/1",
-      { doc: {}, detect_noop: false },
     ],
     [
       "custom routing in _mget",

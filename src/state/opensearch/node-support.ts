@@ -28,12 +28,13 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
   parameter: {
     obeyed: `analyzer coerce copy_to date_detection dynamic dynamic_date_formats dynamic_templates
       enabled fields format ignore_above ignore_malformed normalizer null_value numeric_detection
-      path position_increment_gap scaling_factor search_analyzer search_quote_analyzer value`,
+      path position_increment_gap scaling_factor search_analyzer search_quote_analyzer store
+      value`,
     obeyedIfNew: "boost index_options norms similarity split_queries_on_whitespace",
     neutral: `_field_names _meta doc_values eager_global_ordinals index_phrases index_prefixes meta
       term_vector`,
     rejected: `_routing _source contexts fielddata fielddata_frequency_filter ignore_z_value index
-      locale max_input_length preserve_position_increments preserve_separators store`,
+      locale max_input_length preserve_position_increments preserve_separators`,
     ignored: "_data_stream_timestamp _size derived include_in_parent include_in_root print_format",
   },
   setting: {
@@ -41,13 +42,14 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
       blocks.write hidden mapping.coerce mapping.depth.limit mapping.field_name_length.limit
       mapping.ignore_malformed mapping.nested_fields.limit mapping.total_fields.limit
       max_regex_length max_result_window number_of_shards query.default_field
-      query_string.lenient`,
-    neutral: `allocation.* analyze.max_token_count auto_expand_replicas check_pending_flush.enabled
+      query_string.lenient analyze.max_token_count highlight.max_analyzed_offset
+      max_docvalue_fields_search`,
+    neutral: `allocation.* auto_expand_replicas check_pending_flush.enabled
       codec codec.compression_level composite_index composite_index.* compound_format compression.*
       data_path fielddata.cache flush_after_merge force_memory_term_dictionary format
-      highlight.max_analyzed_offset indexing.slowlog.* load_fixed_bitset_filters_eagerly
+      indexing.slowlog.* load_fixed_bitset_filters_eagerly
       mapper.dynamic mapping.nested_objects.limit max_adjacency_matrix_filters
-      max_docvalue_fields_search max_inner_result_window max_ngram_diff max_refresh_listeners
+      max_inner_result_window max_ngram_diff max_refresh_listeners
       max_rescore_window max_script_fields max_shingle_diff max_slices_per_pit
       max_slices_per_scroll max_terms_count merge.* merge_on_flush.* number_of_replicas
       number_of_routing_shards optimize_auto_generated_id optimize_doc_id_lookup.* priority
