@@ -1,4 +1,8 @@
 /** The parts of a node that scrolls and changes by query need, over the simulated network. */
+import { status } from "@grpc/grpc-js";
+
+import { CallError } from "../../../../src/node-library/call-error.js";
+import type { ReplicationLinks } from "../../../../src/node-library/replication/messages.js";
 import type { IndexView } from "../../../../src/node-library/routing/cluster-view.js";
 import { Router } from "../../../../src/node-library/routing/router.js";
 import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
@@ -6,6 +10,7 @@ import { IndexNames } from "../../../../src/sqlite-node/requests/index-names.js"
 import { MemoryBudget } from "../../../../src/sqlite-node/requests/memory-budget.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
 import { linksOver, routingIn } from "../../../support/node-library/simulated-links.js";
+import { chance } from "../../seeded.js";
 import type { Scene } from "../scene.js";
 
 /** The faults of the network treat it like the client with the same number. */
@@ -18,7 +23,7 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
     if (nowMs - known.atMs >= routingAgeMsMax) known = { state, atMs: nowMs };
     return known.state;
   });
-  const links = linksOver(cluster.networkOf(`c${number}`), clock);
+  const links = withLostOutcomes(linksOver(cluster.networkOf(`c${number}`), clock), scene);
   const stopping = new AbortController().signal;
   const routerDeps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
   const router = new Router(routerDeps, `q${number}`, config.tuning.batchBytesTarget);
@@ -30,6 +35,22 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
   const node = { view, barrier } as Pick<ChangeDeps, "view" | "barrier">;
   return { ...node, router, clock, names: new IndexNames(node), budget: new MemoryBudget() };
+}
+
+/** Other faults mostly fail the next page, so they rarely leave the outcome of a write unknown. */
+function withLostOutcomes(links: ReplicationLinks, scene: Scene): ReplicationLinks {
+  let lossEndMs = 0;
+  return {
+    ...links,
+    call: async (address, method, request, limits) => {
+      const response = await links.call(address, method, request, limits);
+      if (method !== "Write") return response;
+      if (scene.nowMs < lossEndMs) throw new CallError(status.UNAVAILABLE, "connection reset");
+      if (scene.faultsCount > 0 && chance(scene.cluster.random, 0.02))
+        lossEndMs = scene.nowMs + 3000;
+      return response;
+    },
+  };
 }
 
 export function viewOf({ name, uuid, shards }: IndexRecord): IndexView {
