@@ -60,3 +60,37 @@ function offsetFormatOf(timeZone: string): ((instantMs: number) => string) | und
     return undefined;
   }
 }
+
+/** No region changes its offset twice within this time. */
+const steadyMs = 4 * 86_400_000;
+const cachedSpansCountMax = 256;
+
+/** Returns the same zone, for many lookups of near times. */
+export function cachedZone(zone: TimeZone): TimeZone {
+  const spans = new Map<number, { beforeMs: number; changeMs: number; afterMs: number }>();
+  return (instantMs) => {
+    const number = Math.floor(instantMs / steadyMs);
+    let span = spans.get(number);
+    if (span === undefined) {
+      const [startMs, endMs] = [number * steadyMs, (number + 1) * steadyMs];
+      const [beforeMs, afterMs] = [zone(startMs), zone(endMs)];
+      const changeMs = beforeMs === afterMs ? endMs : changeBetween(startMs, endMs, zone);
+      span = { beforeMs, changeMs, afterMs };
+      if (spans.size === cachedSpansCountMax) spans.clear();
+      spans.set(number, span);
+    }
+    return instantMs < span.changeMs ? span.beforeMs : span.afterMs;
+  };
+}
+
+/** Returns the instant at which the offset of `endMs` begins. `startMs` must have another one. */
+export function changeBetween(startMs: number, endMs: number, zone: TimeZone): number {
+  const offsetMs = zone(endMs);
+  let [low, high] = [startMs, endMs];
+  while (high - low > 1) {
+    const middle = low + Math.floor((high - low) / 2);
+    if (zone(middle) === offsetMs) high = middle;
+    else low = middle;
+  }
+  return high;
+}

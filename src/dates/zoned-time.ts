@@ -106,7 +106,7 @@ export function remainder(value: number, divisor: number): number {
   return ((value % divisor) + divisor) % divisor;
 }
 
-function requireInRange(ms: number): void {
+export function requireInRange(ms: number): void {
   if (Math.abs(ms) <= dateMsMax) return;
   throw new MasterError("invalid_argument", "the date is out of range");
 }

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { afterAllKeys, type Key, type KeyRange } from "../fields/keys.js";
 import {
-  type ByteReader,
+  ByteReader,
   type ByteWriter,
   firstNotBefore,
   type Span,
@@ -180,6 +180,19 @@ export class Dictionary {
     return this.#groupOf(ordinal).keyAt(ordinal % groupLength);
   }
 
+  /** Like {@link keyAt}, but faster for neighbours. A scan of all keys should not fill the cache. */
+  reader(mode: "cached" | "uncached"): (ordinal: number) => Key {
+    let group: Group | undefined;
+    let first = 0;
+    return (ordinal) => {
+      if (group === undefined || ordinal < first || ordinal >= first + groupLength) {
+        first = ordinal - (ordinal % groupLength);
+        group = this.#groupOf(ordinal, mode === "cached");
+      }
+      return group.keyAt(ordinal - first);
+    };
+  }
+
   entryAt(ordinal: number): DictionaryEntry {
     const group = this.#groupOf(ordinal);
     const at = ordinal % groupLength;
@@ -197,11 +210,12 @@ export class Dictionary {
     );
   }
 
-  #groupOf(ordinal: number): Group {
+  #groupOf(ordinal: number, isCached = true): Group {
     const index = this.#index;
     const at = Math.floor(ordinal / groupLength);
     const count = Math.min(groupLength, this.head.count - at * groupLength);
     const span = [index.numbers[at] ?? 0, index.lengthAt(at)] as const;
+    if (!isCached) return new Group(new ByteReader(this.#bytes.read(span)), count);
     return this.#bytes.decoded(span, (reader) => new Group(reader, count), Group.bytesOf);
   }
 }

@@ -1,4 +1,6 @@
 /** Runs a search on the segments of one copy. */
+import { assertDefined } from "../../base/assert.js";
+import { type AggregatedShard, evaluateAggregations } from "../aggregations/evaluate.js";
 import type { MarkedSegment } from "../blocks/marked-segment.js";
 import { SegmentFields } from "../blocks/segment-fields.js";
 import { detailsFinderOf } from "../details/hit-details.js";
@@ -53,7 +55,56 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const unmappedPaths = (): string[] => unmappedPathsOf(parts, mapping);
   const context = { mapping, nowMs, hasValues, unmappedPaths, indexName: request.indexName };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
-  return findHits({ shard, parts, context, clause }, request);
+  const search = { shard, parts, context, clause };
+  if (request.aggregations === undefined) return findHits(search, request);
+  const { matchesCount, text: summaries } = evaluateAggregations(request.aggregations, {
+    parts,
+    context,
+    request,
+    plan: queryPlanOf(search, request, false),
+    checkTime: shard.checkTime,
+    hitsFinderOf: (inner, isGlobal) =>
+      hitsFinderOf(isGlobal ? { ...search, clause: { is: "all" } } : search, {
+        ...inner,
+        boost: request.boost,
+      }),
+  });
+  if (request.postFilter !== undefined) return { ...findHits(search, request), summaries };
+  const total = Math.min(matchesCount, request.totalMax ?? Infinity);
+  return { ...findHits(search, { ...request, totalMax: 0 }), total, summaries };
+}
+
+/** For `top_hits`, which selects among the matches in one bucket. */
+function hitsFinderOf(
+  search: Search,
+  request: ShardRequest,
+): ReturnType<AggregatedShard["hitsFinderOf"]> {
+  const { shard, context } = search;
+  const keys = sortKeysOf(request, context);
+  const sort = keys.length === 0 ? ["_score", "_doc"] : "_doc";
+  const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
+  const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  const plan = queryPlanOf(search, request, scoreAt >= 0);
+  const order = keys.map((key) => orderOf(key, shard));
+  return (documents) => {
+    const top = new TopHits(allKeys, undefined, request.size);
+    const slotsByPart = new Map(documents.map(({ part, slots }) => [part, slots]));
+    for (const ranked of top.inOrder([...slotsByPart.keys()])) {
+      const { part } = ranked;
+      const slots = slotsByPart.get(part);
+      if (slots === undefined || !top.canUse(ranked)) continue;
+      part.checkTime();
+      withScratch(() => {
+        top.add(part, slots, (some) =>
+          scoresOf(part, assertDefined(plan.matcherFor(part), "a bucket has only matches"), some),
+        );
+      });
+    }
+    const detailsOf = detailsFinderFor(search, request, top.best);
+    const options = { mapping: shard.mapping, keys, scoreAt, score: null, detailsOf };
+    const total = documents.reduce((sum, { slots }) => sum + slots.length, 0);
+    return { total, hits: hitsOf(top.best, request, options), order };
+  };
 }
 
 /** Obeys `min_score`, but not `post_filter`. */

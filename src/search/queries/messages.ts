@@ -45,7 +45,17 @@ export interface ShardRequest {
   readonly details?: DetailsRequest | undefined;
   /** If true, `matched_queries` has the score of each name. */
   readonly scoresNames?: boolean | undefined;
-  readonly aggregations?: unknown;
+  readonly aggregations?: AggregationsRequest | undefined;
+  /** The shards of the search share the memory for aggregations. A single one finishes them. */
+  readonly shardsCount?: number;
+}
+
+export interface AggregationsRequest {
+  /** In OpenSearch's format. */
+  readonly body: unknown;
+  /** The search for each `top_hits` in the body. */
+  readonly hits: readonly ShardRequest[];
+  readonly bucketsCountMax?: number;
 }
 
 /** Further parts of each hit, in OpenSearch's format. */
@@ -101,6 +111,8 @@ export type ShardResult =
       readonly hits: readonly Hit[];
       /** Omitted if the request only counts. */
       readonly order?: readonly SortOrder[];
+      /** The JSON of the aggregations. */
+      readonly summaries?: string;
     }
   /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
   | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
@@ -135,12 +147,12 @@ export function encodeResult(result: ShardResult, request?: ShardRequest): Uint8
 }
 
 /** The order is a separate piece, because its large numbers need the slow parser. */
-function piecesOf({ kind, total, hits, order }: Extract<ShardResult, { kind: "hits" }>): string[] {
+function piecesOf({ hits, order, ...others }: Extract<ShardResult, { kind: "hits" }>): string[] {
   const plain = hits.map(({ id, sequence, term, version, score, sort, ignored, details }) => {
     return { id, sequence, term, version, score, sort, ignored, details };
   });
   const sources = hits.map(({ source }) => source).filter((source) => source !== undefined);
-  return [JSON.stringify({ kind, total, hits: plain }), JSON.stringify({ order }), ...sources];
+  return [JSON.stringify({ ...others, hits: plain }), JSON.stringify({ order }), ...sources];
 }
 
 export function decodeResult(bytes: Uint8Array): ShardResult {

@@ -1,11 +1,12 @@
 /** Parses the body and the parameters of `_search`. The shards parse its query and sort keys. */
-import { illegalArgument, invalidRequest } from "../../rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { boostedIndicesCountMax, trackedHitsCount } from "../limits.js";
-import type { ShardRequest } from "../../search/queries/messages.js";
+import { aggregationsIn, parseAggregations, type Tree } from "../../search/aggregations/parse.js";
+import type { AggregationsRequest, ShardRequest } from "../../search/queries/messages.js";
 import { listOf, withoutDefaults } from "../../search/queries/syntax.js";
-import { preview } from "../../search/request-error.js";
+import { preview, RequestError } from "../../search/request-error.js";
 import { unsupported } from "../requests/errors.js";
 import {
   countInBodyOf,
@@ -51,6 +52,8 @@ const bodyKeys = [
   "min_score",
   "indices_boost",
   "pit",
+  "aggs",
+  "aggregations",
 ];
 
 /** The options of `query_string`, by the name of their parameter. */
@@ -106,6 +109,15 @@ export interface SearchOptions {
   readonly hasIds: boolean;
   readonly hasVersions: boolean;
   readonly hasSequences: boolean;
+  readonly aggregations: AggregationOptions | undefined;
+}
+
+interface AggregationOptions {
+  readonly request: AggregationsRequest;
+  readonly tree: Tree;
+  /** The options of each `top_hits`. */
+  readonly hits: readonly SearchOptions[];
+  readonly hasTypedKeys: boolean;
 }
 
 /** @throws RestError or MasterError */
@@ -126,8 +138,10 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
   const { filter, hasIds, details } = hitPartsOf({ body, query });
   const { trackedCount, isTotalNumber } = totalOptionsOf(given);
   const isSortedByScore = sort.length === 0 || (sort.length === 1 && isBestFirst(sort[0]));
+  const aggregations = aggregationOptionsOf(input);
   return {
     shardRequest: {
+      aggregations: aggregations?.request,
       query: queryOfParameters(query) ?? body["query"],
       postFilter: body["post_filter"],
       scoreMin: numberOf("min_score", body["min_score"]),
@@ -141,6 +155,7 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
       timeoutMs: timeoutMsOf(given["timeout"]),
     },
     input,
+    aggregations,
     boosts: boostsOf(body["indices_boost"]),
     from,
     filter,
@@ -151,6 +166,35 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
     hasVersions: switchOf("version", given["version"]) === true,
     hasSequences: switchOf("seq_no_primary_term", given["seq_no_primary_term"]) === true,
   };
+}
+
+function aggregationOptionsOf({
+  body: search,
+  query,
+}: SearchInput): AggregationOptions | undefined {
+  try {
+    const body = aggregationsIn(search);
+    const tree = parseAggregations(body ?? {});
+    if (tree.roots.aggregations.length === 0) return undefined;
+    const totals = {
+      track_total_hits: "true",
+      rest_total_hits_as_int: query["rest_total_hits_as_int"] ?? "false",
+    };
+    const hits = tree.hits.map((one) => searchOptionsOf({ body: one.body, query: totals }));
+    const request = { body, hits: hits.map(({ shardRequest }) => shardRequest) };
+    return {
+      request,
+      tree,
+      hits,
+      hasTypedKeys: switchOf("typed_keys", query["typed_keys"]) === true,
+    };
+  } catch (error) {
+    throw asRestError(error);
+  }
+}
+
+export function asRestError(error: unknown): unknown {
+  return error instanceof RequestError ? new RestError(400, error.type, error.message) : error;
 }
 
 /** Returns the query for the parameter `q`. @throws RestError */

@@ -14,23 +14,31 @@ const hitsPerStepCount = 64;
 
 /** @param first The first members of the response. */
 export async function searchResponseOf(
-  found: Found,
+  found: Found & { readonly aggregations?: string | undefined },
   options: SearchOptions,
   first: object,
   deps: SearchDeps,
 ): Promise<RouteResponse> {
-  const bestScore = options.isSortedByScore ? found.hits[0]?.score : undefined;
-  const fields = {
-    total: totalOf(found.total, options),
-    max_score: found.shardsCount === 0 ? 0 : (bestScore ?? null),
-  };
   const page = found.hits.slice(options.from);
   const isParsed = options.filter !== false && options.filter !== wholeSource;
   const isLarge = isParsed && page.some(({ source = "" }) => source.length > largeTextLength);
   const hits = await runSliced(hitTexts(page, options), deps.clock, isLarge);
   const isLate = found.failures.some(({ error }) => error.type === "timeout_exception");
   const head = { ...first, timed_out: isLate, _shards: shardCountsOf(found) };
-  return withItems(JSON.stringify({ ...head, hits: { ...fields, hits: [] } }), hits);
+  const middle = found.aggregations === undefined ? "" : `"aggregations":${found.aggregations},`;
+  const end = JSON.stringify({ ...hitsHeadOf(found, options), hits: [] });
+  return withItems(`${JSON.stringify(head).slice(0, -1)},${middle}"hits":${end}}`, hits);
+}
+
+export function hitsHeadOf(
+  found: Pick<Found, "total" | "hits" | "shardsCount">,
+  options: SearchOptions,
+): object {
+  const bestScore = options.isSortedByScore ? found.hits[0]?.score : undefined;
+  return {
+    total: totalOf(found.total, options),
+    max_score: found.shardsCount === 0 ? 0 : (bestScore ?? null),
+  };
 }
 
 function totalOf(total: number, { trackedCount, isTotalNumber }: SearchOptions): unknown {
@@ -39,7 +47,7 @@ function totalOf(total: number, { trackedCount, isTotalNumber }: SearchOptions):
   return { value: Math.min(total, trackedCount), relation: total > trackedCount ? "gte" : "eq" };
 }
 
-function* hitTexts(hits: readonly FoundHit[], options: SearchOptions): Steps<string[]> {
+export function* hitTexts(hits: readonly FoundHit[], options: SearchOptions): Steps<string[]> {
   const texts: string[] = [];
   const { filter } = options;
   for (const hit of hits) {

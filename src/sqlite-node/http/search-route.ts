@@ -18,6 +18,7 @@ import { searchPoints } from "../scrolls/point-search.js";
 import { firstPage } from "../scrolls/stored-scroll.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { keepAliveMsOf, ownerOf } from "./scroll-options.js";
+import { aggregationsTextOf, withAggregationLimits } from "./search-aggregations.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
 import { searchResponseOf } from "./search-response.js";
 
@@ -35,12 +36,19 @@ export const searchRoute: Route = {
 
 export async function respondToSearch(
   request: RouteRequest,
-  options: SearchOptions,
+  given: SearchOptions,
   deps: RouteDeps,
 ): Promise<RouteResponse> {
+  const options = withAggregationLimits(given, deps);
   const find = options.input.body["pit"] === undefined ? findInIndices : findInPoint;
   const { found, ...ids } = await find(request, options, deps);
-  return searchResponseOf(found, options, { ...ids, took: request.tookMs() }, deps);
+  const aggregations = await aggregationsTextOf(found, options, request.hold, deps);
+  return searchResponseOf(
+    { ...found, aggregations },
+    options,
+    { ...ids, took: request.tookMs() },
+    deps,
+  );
 }
 
 async function findInIndices(

@@ -26,6 +26,7 @@ import type { Hold } from "./memory-budget.js";
 import { needsFormat2, searchShard, sendCommand } from "./shard-requests.js";
 import type { Shard, ShardHits } from "./shard-requests.js";
 import { SortFields } from "./sort-fields.js";
+import { Summaries } from "./summaries.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -54,6 +55,8 @@ export interface Found {
   readonly total: number;
   readonly shardTotals: readonly number[];
   readonly hits: readonly FoundHit[];
+  /** The aggregations of each shard. */
+  readonly summaries?: readonly string[];
 }
 
 export function shardsOf(
@@ -72,7 +75,8 @@ export async function searchShards(
   { hold, signal }: SearchScope,
 ): Promise<Found> {
   const startMs = deps.clock.monotonicMs();
-  const { send, cancel, bytes } = senderOf(deps, request, { hold, signal });
+  const shardsCount = shards.length;
+  const { send, cancel, bytes } = senderOf(deps, { ...request, shardsCount }, { hold, signal });
   const best = new BestHits(request.size, hold);
   const fittingCount = Math.ceil(sentQueryBytesMax / bytes);
   const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
@@ -80,6 +84,7 @@ export async function searchShards(
   const { timeoutMs } = request;
   const failures = new Array<ShardFailure | undefined>(shards.length);
   const sortFields = new SortFields();
+  const summaries = new Summaries(hold);
   const shardTotals = shards.map(() => 0);
   const searchOne = async ([shardRank, shard]: [number, SearchedShard]): Promise<
     RestError | undefined
@@ -92,12 +97,14 @@ export async function searchShards(
     hold(0);
     if (result instanceof RestError) {
       if (result.statusCode === 429) return result;
+      if (result.type === "too_many_buckets_exception") throw result;
       failures[shardRank] = { ...shard, error: result };
       return undefined;
     }
     const error = sortFields.add(shard.index.name, result.order ?? []);
     if (error === undefined) {
       shardTotals[shardRank] = result.total;
+      summaries.add(result, shardRank);
       best.add(result, { indexName: shard.index.name, shardRank });
     } else failures[shardRank] = { ...shard, error };
     return undefined;
@@ -122,10 +129,11 @@ export async function searchShards(
   const error = failed.length === 0 ? sortFields.error : undefined;
   if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
   return {
-    shardsCount: shards.length,
+    shardsCount,
     failures: failed,
     total: shardTotals.reduce((sum, total) => sum + total, 0),
     shardTotals,
+    summaries: summaries.all,
     hits: best.inOrder(sortFields.order),
   };
 }

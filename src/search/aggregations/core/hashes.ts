@@ -1,0 +1,34 @@
+/** Hashes of keys. All nodes must compute the same ones. */
+import type { Key } from "../../fields/keys.js";
+
+/** MurmurHash3 with 32 bits. The result has a sign. */
+export function murmurOf(key: Key, seed: number): number {
+  let hash = seed;
+  let block = 0;
+  for (let at = 0; at < key.length; at++) {
+    block |= key.charCodeAt(at) << (8 * (at & 3));
+    if ((at & 3) < 3) continue;
+    hash = (Math.imul(rotated(hash ^ scrambled(block), 13), 5) + 0xe6546b64) | 0;
+    block = 0;
+  }
+  hash ^= scrambled(block) ^ key.length;
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return hash ^ (hash >>> 16);
+}
+
+function scrambled(block: number): number {
+  return Math.imul(rotated(Math.imul(block, 0xcc9e2d51), 15), 0x1b873593);
+}
+
+function rotated(value: number, bitsCount: number): number {
+  return (value << bitsCount) | (value >>> (32 - bitsCount));
+}
+
+/** Stafford's ninth mixing function for 64 bits. The result has a sign. */
+export function mixed(value: bigint): bigint {
+  let bits = BigInt.asUintN(64, value);
+  bits = BigInt.asUintN(64, (bits ^ (bits >> 32n)) * 0x4cd6944c5cc20b6dn);
+  bits = BigInt.asUintN(64, (bits ^ (bits >> 29n)) * 0xfc12c5b19d3259e9n);
+  return BigInt.asIntN(64, bits ^ (bits >> 32n));
+}
