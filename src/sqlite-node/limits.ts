@@ -98,6 +98,8 @@ export const accessCacheCountMax = 10_000;
 export const accessCheckMs = 1000;
 /** Time without data after which a forwarded request is given up. */
 export const forwardIdleMs = 600_000;
+/** Time that `_refresh` waits for the masters to update their statistics. */
+export const refreshWaitMs = 1_000;
 /** A forwarded request is given up earlier if its master fails this many checks in a row. */
 export const masterChecksCountMax = 2;
 export const forwardedCountMax = 512;

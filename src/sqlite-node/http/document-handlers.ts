@@ -15,7 +15,7 @@ import { wordOf } from "../requests/options.js";
 import { largeTurn } from "../requests/sliced.js";
 import { onResponseEnd } from "./response-end.js";
 import { payloadOf } from "./responses.js";
-import type { Route } from "./route.js";
+import type { Route, RouteRequest } from "./route.js";
 import { routes, unsupportedPaths } from "./routes.js";
 import { requireAnyCopy } from "./search-options.js";
 
@@ -72,9 +72,11 @@ async function respond(
     const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? bodyBytesMax, hold });
     if (body.length > largeTextLength) await largeTurn();
     const create = creatorFor(raw, deps);
+    const getFromMaster: RouteRequest["getFromMaster"] = (path, limit) =>
+      deps.forwarder.send({ client: raw, method: "GET", path, signal: limit });
     const { signal } = disconnected;
     const response = await route.respond(
-      { index, id, query, body, caller, signal, create, hold, tookMs },
+      { index, id, query, body, caller, signal, create, getFromMaster, hold, tookMs },
       deps,
     );
     const payload = await payloadOf(response, query, { clock: deps.clock, lease });

@@ -1,5 +1,8 @@
 /** `_refresh` and `_flush`. */
+import { once } from "node:events";
+
 import { selectionParameters } from "../../rest/index-expressions.js";
+import { refreshWaitMs } from "../limits.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 
 export const refreshRoutes: readonly Route[] = [
@@ -8,7 +11,7 @@ export const refreshRoutes: readonly Route[] = [
     paths: ["/_refresh", "/:index/_refresh"],
     permission: "read",
     parameters: selectionParameters,
-    respond: countCopies,
+    respond: refresh,
   },
   {
     methods: ["GET", "POST"],
@@ -18,6 +21,22 @@ export const refreshRoutes: readonly Route[] = [
     respond: countCopies,
   },
 ];
+
+/** Lets the masters update their document counts, but also succeeds without masters. */
+async function refresh(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const response = await countCopies(request, deps);
+  const selection = new URLSearchParams();
+  for (const name of selectionParameters) {
+    const value = request.query[name];
+    if (value !== undefined) selection.set(name, value);
+  }
+  const path = `/${encodeURIComponent(request.index || "_all")}/_refresh?${selection.toString()}`;
+  const signal = AbortSignal.timeout(refreshWaitMs);
+  const updated = request.getFromMaster(path, signal).then((reply) => reply.toArray());
+  // The signal does not end the search for a master that responds.
+  await Promise.race([updated.catch(() => undefined), once(signal, "abort")]);
+  return response;
+}
 
 /** An acknowledged document is on disk and searchable, so there is no other work. */
 async function countCopies(

@@ -1,4 +1,6 @@
 /** The type of the routes for documents and searches. */
+import type { IncomingMessage } from "node:http";
+
 import type { HTTPMethods } from "fastify";
 
 import type { Query } from "../../rest/parameters.js";
@@ -26,6 +28,8 @@ export interface RouteRequest {
   /** Aborted if the client disconnects before it has the response. */
   readonly signal: AbortSignal;
   readonly create: CreateIndex;
+  /** Sends a `GET` request to a master, as the client. */
+  readonly getFromMaster: (path: string, signal: AbortSignal) => Promise<IncomingMessage>;
   /** Counts memory as used until the client has read the response. */
   readonly hold: Hold;
   /** Time since the request has arrived, in whole milliseconds. */

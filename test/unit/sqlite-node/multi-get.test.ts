@@ -24,7 +24,12 @@ it("_mget waits for an unavailable shard once per request, not once per batch of
   const ids = Array.from({ length: 3 * multiGetPartCount }, (_, at) => String(at));
   const request: RouteRequest = {
     ...{ index: index.name, id: "", query: {}, body: Buffer.from(JSON.stringify({ ids })) },
-    ...{ create: () => Promise.resolve(), hold: () => undefined, tookMs: () => 0 },
+    ...{
+      create: () => Promise.resolve(),
+      getFromMaster: () => Promise.reject(new Error("there is no master")),
+      hold: () => undefined,
+      tookMs: () => 0,
+    },
     caller: { name: "", via: "plain", roles: [] },
     signal: new AbortController().signal,
   };
