@@ -30,7 +30,7 @@ export class SourceValues {
     this.#mapping = mapping;
     this.#budget = budget;
     const walker = new SourceWalker(mapping, (path, shape) => {
-      const targets = shape === "whole" ? [] : (mappedRuleOf(path, mapping)?.copyTargets ?? []);
+      const targets = shape === "whole" ? [] : mapping.copyTargetsOf(path);
       const lists = shape === "object" ? [] : [path, ...targets].map((one) => this.#listAt(one));
       return (value) => {
         budget.step();

@@ -45,9 +45,7 @@ export function columnIdOf({ name, kind }: ColumnName): string {
 
 export function indexersOf(mapping: Mapping, path: string, shape: Shape): Indexer[] {
   if (shape === "object") return [];
-  const field = mapping.fieldAt(path);
-  const isCopied = field.is === "value" && field.rule.name === path && shape !== "whole";
-  const paths = isCopied ? [path, ...field.rule.copyTargets] : [path];
+  const paths = shape === "whole" ? [path] : [path, ...mapping.copyTargetsOf(path)];
   return paths.flatMap((one) => ownIndexersOf(mapping, one, shape));
 }
 

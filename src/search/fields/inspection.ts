@@ -118,14 +118,18 @@ export class Inspection {
       if (hasMembers(path.field)) this.#visitMembers(`${name}.`, value);
     } else if (field.is === "value" && field.rule.name === name) {
       const problem = this.#problem;
-      for (const target of field.rule.copyTargets) {
-        this.#check(target, this.#mapping.fieldAt(target), value);
-      }
+      this.#checkCopies(field.rule.copyTargets, value);
       if (field.rule.isGuessed && this.#problem !== problem) {
         this.#problem = problem;
         this.#noteMixed(name, field.rule.json);
       }
+    } else if (field.is === "stored") {
+      this.#checkCopies(this.#mapping.copyTargetsOf(name), value);
     }
+  }
+
+  #checkCopies(targets: readonly string[], value: unknown): void {
+    for (const target of targets) this.#check(target, this.#mapping.fieldAt(target), value);
   }
 
   /** Returns the mapped or guessed field. */

@@ -16,9 +16,16 @@ export type Field =
       readonly json: JsonObject;
     }
   /** Only kept in the source. A query on it is rejected if it has a `problem`, or finds nothing. */
-  | { readonly is: "stored"; readonly problem?: string }
+  | {
+      readonly is: "stored";
+      readonly problem?: string;
+      /** True for an object around a field with `copy_to`. */
+      readonly hasCopiedMembers?: boolean;
+    }
   /** `parent` is the nearest mapped field around it. */
   | { readonly is: "unmapped"; readonly parent: string };
+
+const nestedField = { is: "stored", problem: "the type [nested]" } as const;
 
 export class Mapping {
   readonly rules: IndexRules;
@@ -32,6 +39,7 @@ export class Mapping {
   /** The root has an empty name. */
   readonly #fields = new Map<string, Field>();
   readonly #multiFields = new Map<string, Rule>();
+  readonly #copyTargets = new Map<string, readonly string[]>();
 
   constructor(rules: IndexRules) {
     const { mapping, settings, createdFormat } = rules;
@@ -72,6 +80,7 @@ export class Mapping {
     }
     const around = this.fieldAt(parent);
     if (around.is === "object" && around.dynamic.startsWith("false")) return { is: "stored" };
+    if (around.is === "stored" && hasMembers(around)) return nestedField;
     return hasMembers(around) ? { is: "unmapped", parent } : around;
   }
 
@@ -79,6 +88,10 @@ export class Mapping {
   valueNames(): string[] {
     const fields = [...this.#fields].filter(([, field]) => field.is === "value");
     return [...fields, ...this.#multiFields].map(([name]) => name);
+  }
+
+  copyTargetsOf(path: string): readonly string[] {
+    return this.#copyTargets.get(path) ?? [];
   }
 
   multiField(name: string): Rule | undefined {
@@ -97,7 +110,7 @@ export class Mapping {
   fieldOf(name: string, json: JsonObject, isGuessed: boolean, inheritedDynamic = "true"): Field {
     const { type = "object", enabled, dynamic } = json;
     if (textOf(enabled) === "false") return { is: "stored" };
-    if (type === "nested") return { is: "stored", problem: "the type [nested]" };
+    if (type === "nested") return nestedField;
     if (type !== "object")
       return { is: "value", rule: ruleOf(name, json, isGuessed, this.#context) };
     return { is: "object", dynamic: textOf(dynamic) ?? inheritedDynamic, isGuessed, json };
@@ -107,6 +120,7 @@ export class Mapping {
     const field = this.fieldOf(name, json, guessMarkOf(json) !== undefined, inheritedDynamic);
     this.#fields.set(name, field);
     if (field.is === "value") this.#addRule(field.rule);
+    if (field === nestedField) this.#addNested(name, name, json);
     if (field.is !== "object") return;
     const prefix = name === "" ? "" : `${name}.`;
     for (const [key, child] of membersOf(json["properties"])) {
@@ -120,8 +134,28 @@ export class Mapping {
     }
   }
 
+  /** A field in the nested object `root` has no column, but can copy its values to other fields. */
+  #addNested(root: string, name: string, json: JsonObject): void {
+    const field = this.fieldOf(name, json, false);
+    if (field.is === "object" || field === nestedField) {
+      for (const [key, child] of membersOf(json["properties"])) {
+        this.#addNested(root, `${name}.${key}`, child);
+      }
+    } else if (field.is === "value" && field.rule.copyTargets.length > 0) {
+      this.#addCopied(field.rule);
+      for (const parent of parentsOf(name).filter((one) => isWithin(one, root))) {
+        this.#fields.set(parent, { ...nestedField, hasCopiedMembers: true });
+      }
+    }
+  }
+
+  #addCopied(rule: Rule): void {
+    this.copied.push(rule);
+    this.#copyTargets.set(rule.name, rule.copyTargets);
+  }
+
   #addRule(rule: Rule): void {
-    if (rule.copyTargets.length > 0) this.copied.push(rule);
+    if (rule.copyTargets.length > 0) this.#addCopied(rule);
     if (rule.type === "alias" || rule.type === "constant_keyword") this.implied.push(rule);
     for (const inner of withMultiFields(rule).slice(1)) this.#multiFields.set(inner.name, inner);
   }
@@ -129,7 +163,7 @@ export class Mapping {
 
 /** True if the members of an object at this field are separate fields. */
 export function hasMembers(field: Field): boolean {
-  if (field.is !== "value") return field.is !== "stored";
+  if (field.is !== "value") return field.is !== "stored" || field.hasCopiedMembers === true;
   const { isGuessed, kind } = field.rule;
   return isGuessed && kind !== "flat" && kind !== "other";
 }
