@@ -2,9 +2,11 @@
 
 /** Maximum number of names and patterns in one option of a request. */
 export const requestedFieldsMax = 1000;
+/** Maximum number of values of one field in one hit. */
+export const fieldValuesMax = 100_000;
 export const tagLengthMax = 1000;
 /** Maximum number of words in one value that match a word of the query. */
-export const matchedWordsMax = 500_000;
+export const matchedWordsMax = 200_000;
 /** Number of words or values between two checks of the time limit. */
 export const stepsPerCheckCount = 256;
 

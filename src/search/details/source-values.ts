@@ -8,8 +8,10 @@ import { isScalar, type Scalar } from "../fields/scalars.js";
 import { SourceWalker } from "../fields/source-walker.js";
 import { keyOf } from "../fields/values.js";
 import { isUnmapped } from "../queries/targets.js";
+import { invalidValue } from "../request-error.js";
 import type { Budget } from "./budget.js";
 import type { FieldPattern } from "./field-patterns.js";
+import { fieldValuesMax } from "./limits.js";
 
 export interface FieldValue {
   readonly rule: Rule;
@@ -91,6 +93,11 @@ export class SourceValues {
   }
 
   #converted(rule: Rule, list: readonly unknown[]): FieldValue[] {
+    if (list.length > fieldValuesMax) {
+      throw invalidValue(
+        `field [${rule.name}] has more than ${fieldValuesMax} values in a hit; use [_source]`,
+      );
+    }
     const own = rule.type === "constant_keyword" ? { ...rule, type: "keyword" } : rule;
     let text: Rule | undefined;
     return list.flatMap((given): FieldValue[] => {

@@ -1,10 +1,11 @@
 /** Converts the values of fields to the JSON of a response. Each function throws a RequestError. */
 import { exactNumberOf } from "../../base/exact-number.js";
+import { decimalPrinterOf } from "../aggregations/core/number-format.js";
 import { addressOfKey, type Key, numberOfKey, textOfKey } from "../fields/keys.js";
 import { isDate, type Rule } from "../fields/rule.js";
 import { integerRanges } from "../fields/values.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
-import { datePrinterOf, decimalPrinterOf } from "./formats.js";
+import { datePrinterOf } from "./date-texts.js";
 import type { FieldValue } from "./source-values.js";
 
 type Printer = (value: FieldValue) => unknown;

@@ -55,6 +55,11 @@ describe("fields", () => {
     });
   });
 
+  it("have a limited number of values", () => {
+    const code = new Array<number>(100_001).fill(1);
+    expect(() => detailsOf({ fields: ["code"] }, { code })).toThrow("use [_source]");
+  });
+
   it("omit mixed values in docvalue_fields", () => {
     const source = { code: [9, "E17", 7] };
     expect(detailsOf({ docvalueFields: ["code"] }, source)).toEqual({ fields: { code: [7, 9] } });

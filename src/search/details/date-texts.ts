@@ -1,4 +1,4 @@
-/** Prints dates and numbers with the `format` of a request. Each function throws a RequestError. */
+/** Prints the dates of hits. Unlike the keys of buckets, they can have nanoseconds. */
 import { MasterError } from "../../base/errors.js";
 import { DateError } from "../../dates/date-error.js";
 import { dateFormatOf, defaultDateFormat } from "../../dates/date-format.js";
@@ -14,7 +14,7 @@ type Printer = (value: number | bigint) => string;
 const msNanos = 1_000_000n;
 const secondNanos = 1000n * msNanos;
 
-/** Without `given`, the format is that of the mapping. */
+/** Without `given`, the format is that of the mapping. @throws RequestError */
 export function datePrinterOf({ kind, json }: Rule, given: string | undefined): Printer {
   const format = given ?? textOf(json["print_format"] ?? json["format"]) ?? defaultDateFormat;
   if (dateFormatOf(format) === undefined) {
@@ -53,21 +53,4 @@ function patternText(nanos: bigint, parts: readonly PatternPart[], hasAllDigits:
     const isExpected = error instanceof DateError || error instanceof MasterError;
     throw isExpected ? invalidValue(error.message) : error;
   }
-}
-
-export function decimalPrinterOf(format: string): Printer {
-  const match = /^(?=.)(#,(?=[#0]{3}(?:\.|$)))?#*(0{0,20})(?:\.(0{0,20})(#{0,20}))?$/.exec(format);
-  if (match === null) {
-    throw invalidValue(`the format [${preview(format)}] is not supported; use one such as [0.00]`);
-  }
-  const [, grouping, whole = "", required = "", optional = ""] = match;
-  const numbers = new Intl.NumberFormat("en", {
-    useGrouping: grouping !== undefined,
-    minimumIntegerDigits: Math.max(1, whole.length),
-    minimumFractionDigits: required.length,
-    maximumFractionDigits: required.length + optional.length,
-    roundingMode: "halfEven",
-  });
-  if (whole !== "" || required === "") return (value) => numbers.format(value);
-  return (value) => numbers.format(value).replace(/^(-?)0\./, "$1.");
 }
