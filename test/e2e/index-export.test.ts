@@ -120,6 +120,20 @@ it("both commands resume, and the export keeps the documents of its start", asyn
   expect(await call("GET /resumed/_count")).toMatchObject({ count: booksCount });
 });
 
+it("an export continues with a warning after its point in time has ended", async () => {
+  await interrupt("export books-copy late", "_search?");
+  await call("DELETE /_search/point_in_time/_all");
+  const { stdout, stderr } = await run("export books-copy late");
+  expect(stderr).toContain("the point in time has ended");
+  expect(stdout).toContain(`exported ${booksCount} documents`);
+});
+
+it("an import rejects custom routing before it creates the index", async () => {
+  writeFileSync(pathOf("routed"), small.replace('"_id"', '"routing"'));
+  expect((await run("import routed routed")).stderr).toContain("line 2: [routing] is not");
+  expect(await call("GET /routed")).toMatchObject({ status: 404 });
+});
+
 it("an export writes no file if the index cannot be read", async () => {
   await cluster.createIndex("shut", { settings: { number_of_replicas: 0, "blocks.read": true } });
   expect((await run("export shut shut")).stderr).toContain("cluster_block_exception");

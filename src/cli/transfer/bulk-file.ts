@@ -1,7 +1,7 @@
 /** Parses an export, or a plain bulk file, which has no header in its first line. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { errorText, exitCode, FatalError } from "../../base/errors.js";
-import { parseJson } from "../../base/exact-number.js";
+import { asInteger, parseJson } from "../../base/exact-number.js";
 import { type Definition, withFullNames } from "./definition.js";
 import { type Line, lineError, linesOf } from "./file-lines.js";
 
@@ -10,6 +10,7 @@ export interface Header extends Definition {
 }
 
 export interface BulkDocument {
+  readonly action: Line;
   /** Options of the action, such as `_id`. */
   readonly options: JsonObject;
   readonly source: Line;
@@ -27,11 +28,11 @@ export async function readHeader(path: string): Promise<Header | undefined> {
   if (documents === null) throw lineError(line, "the export is incomplete; repeat 'index export'");
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) throw lineError(line, `[${unknown}] is not supported; remove it`);
-  const isCount = documents === undefined || typeof documents === "number";
-  if (!isCount || !isJsonObject(settings) || !isJsonObject(mappings)) {
+  const documentsCount = documents === undefined ? undefined : Number(asInteger(documents));
+  if (Number.isNaN(documentsCount) || !isJsonObject(settings) || !isJsonObject(mappings)) {
     throw lineError(line, "[settings] and [mappings] must be objects, and [documents] a number");
   }
-  return { documentsCount: documents, settings: withFullNames(settings), mappings };
+  return { documentsCount, settings: withFullNames(settings), mappings };
 }
 
 export async function* documentsOf(
@@ -54,7 +55,7 @@ export async function* documentsOf(
     }
     count++;
     // Files from Elasticsearch name a type, which OpenSearch rejects.
-    yield { options: { ...options, _type: undefined }, source };
+    yield { action, options: { ...options, _type: undefined }, source };
   }
   const { documentsCount = count } = header ?? {};
   if (count === documentsCount) return;

@@ -17,7 +17,7 @@ import { indexSettingsOf, withEmptyForNull } from "../../state/settings/setting-
 import { ProgressLines, type RunContext } from "../context.js";
 import { documentsOf, type Header, objectIn, readHeader } from "./bulk-file.js";
 import type { Definition } from "./definition.js";
-import { lineError } from "./file-lines.js";
+import { type Line, lineError } from "./file-lines.js";
 import { batchDocumentsCountMax, documentLevelsMax } from "./limits.js";
 
 export interface CheckedFile extends Definition {
@@ -29,7 +29,11 @@ export interface CheckedFile extends Definition {
   readonly earlyMappings: JsonObject | undefined;
 }
 
-export async function checkFile(path: string, context: RunContext): Promise<CheckedFile> {
+export async function checkFile(
+  path: string,
+  isForQuidditch: boolean,
+  context: RunContext,
+): Promise<CheckedFile> {
   if (path === "-" || (await stat(path).catch(() => undefined))?.isFile() === false) {
     const text = `${path} is not a regular file; an import must read its file twice`;
     throw new FatalError(exitCode.usage, text);
@@ -41,7 +45,8 @@ export async function checkFile(path: string, context: RunContext): Promise<Chec
   const lines = new ProgressLines(context);
   const lateFields = new Set<string>();
   let documentsCount = 0;
-  for await (const { options, source } of documentsOf(path, header)) {
+  for await (const { action, options, source } of documentsOf(path, header)) {
+    if (isForQuidditch) requireOnlyId(options, action);
     const document = objectIn(source);
     if (isDeeper(document, documentLevelsMax)) {
       throw lineError(source, `the document has more than ${documentLevelsMax} levels`);
@@ -58,6 +63,15 @@ export async function checkFile(path: string, context: RunContext): Promise<Chec
   const earlyMappings = lateFields.size === 0 ? undefined : withoutFields(mappings, lateFields);
   const digest = hash.digest("base64url");
   return { path, header, settings, mappings, documentsCount, digest, earlyMappings };
+}
+
+function requireOnlyId(options: JsonObject, action: Line): void {
+  const other = Object.keys(options).find((key) => key !== "_id" && options[key] !== undefined);
+  if (other === undefined) return;
+  throw lineError(
+    action,
+    `[${other}] is not supported; remove it if the IDs are unique without it`,
+  );
 }
 
 function inspectionOf(definition: Definition, path: string): Inspection {

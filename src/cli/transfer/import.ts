@@ -29,7 +29,7 @@ export async function importIndex(
   const { index, file: path } = options;
   const client = await RestClient.open(options, context);
   const isQuidditch = await client.isQuidditch();
-  const file = await checkFile(path, context);
+  const file = await checkFile(path, isQuidditch, context);
   if (file.header?.documentsCount === undefined) {
     warn([`${path} does not state its number of documents, so it could be incomplete`], context);
   }
