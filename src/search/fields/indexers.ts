@@ -119,6 +119,7 @@ function indexerOf(mapping: Mapping, rule: Rule, shape: Shape): Indexer {
   const grams =
     isGuessed && rule.analyzers?.index.makesGrams === true ? rule.analyzers.index : undefined;
   if (grams !== undefined) parts.push("limited n-grams");
+  if (!isGuessed && rule.type.endsWith("long")) parts.push("exact decimals");
   const convert: Indexer["convert"] = (value, source) => {
     const key = keyOf(rule, value);
     if (grams === undefined || typeof key !== "string") return key;

@@ -84,10 +84,22 @@ function typedNumberOf(rule: Rule, given: Scalar): Key | undefined {
   if (value === undefined) return undefined;
   if (rule.isGuessed) return keyOfNumber(value);
   if (!rule.coerces && typeof given === "string") return undefined;
-  const rounded = roundedFor(rule, value);
+  const large = rule.coerces ? largeDecimalOf(rule, given) : undefined;
+  const rounded = roundedFor(rule, large?.whole ?? value);
   if (rounded === undefined) return undefined;
   const losesFraction = rounded !== value && integerRanges.has(rule.type);
   return losesFraction && !rule.coerces ? undefined : keyOfNumber(rounded);
+}
+
+/** For a 64-bit field: reads a number with a decimal point that a double would round. */
+export function largeDecimalOf(
+  { type }: Rule,
+  given: Scalar,
+): { readonly whole: bigint; readonly hasFraction: boolean } | undefined {
+  if (typeof given === "number" || !type.endsWith("long")) return undefined;
+  const [, whole, fraction = ""] = /^([+-]?[1-9]\d{14,19})\.(\d*)$/.exec(String(given)) ?? [];
+  if (whole === undefined) return undefined;
+  return { whole: BigInt(whole), hasFraction: /[1-9]/.test(fraction) };
 }
 
 /** Returns the number that a declared field stores, or undefined if it is out of range. */

@@ -19,7 +19,14 @@ import {
 import type { Key, KeyRange } from "../fields/keys.js";
 import { isDate, type Rule } from "../fields/rule.js";
 import type { Scalar } from "../fields/scalars.js";
-import { exactValueOf, integerRanges, keyOf, roundedFor, timeOf } from "../fields/values.js";
+import {
+  exactValueOf,
+  integerRanges,
+  keyOf,
+  largeDecimalOf,
+  roundedFor,
+  timeOf,
+} from "../fields/values.js";
 import { invalidValue, preview, RequestError } from "../request-error.js";
 import type { Bounds, Comparison, RangeOptions } from "./clause.js";
 import { fieldError } from "./syntax.js";
@@ -85,6 +92,12 @@ function numberKeyOf(rule: Rule, given: Scalar, isTerm: boolean): Key {
   const { type, isGuessed } = rule;
   const value = exactValueOf(given) ?? misfit(rule, given);
   if (isGuessed) return keyOfNumber(value);
+  const large = largeDecimalOf(rule, given);
+  if (large !== undefined && roundedFor(rule, large.whole) !== undefined) {
+    const { whole, hasFraction } = large;
+    // No integer has the key that directly follows that of another one.
+    return hasFraction ? keyAfter(keyOfNumber(whole < 0 ? whole - 1n : whole)) : keyOfNumber(whole);
+  }
   // OpenSearch accepts each 32-bit integer in a query on a smaller type.
   const widened = type === "byte" || type === "short" ? { ...rule, type: "integer" } : rule;
   const rounded = roundedFor(widened, value) ?? misfit(rule, given);
