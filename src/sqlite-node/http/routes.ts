@@ -38,6 +38,6 @@ export const unsupportedPaths: readonly (readonly [path: string, advice: string]
   ["_bulk/stream", "use [_bulk]"],
   ["_search_shards", "use [_cat/shards]"],
   ...["_explain", "_termvectors", "_mtermvectors", "_rank_eval"].map(
-    (path) => [path, "it stores documents, and has only basic searches"] as const,
+    (path) => [path, "see docs/documents.md for its requests"] as const,
   ),
 ];

@@ -36,7 +36,6 @@ const sharedKeys = [
   "timeout",
   "stored_fields",
   "docvalue_fields",
-  "stats",
   "include_named_queries_score",
 ];
 

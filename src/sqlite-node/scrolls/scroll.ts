@@ -1,6 +1,6 @@
 /**
  * Reads all hits of a point in time, page by page. Invariant: the pages so far are a prefix of the
- * hits of each shard. So the position in a shard is its last hit, and a failed page can be repeated.
+ * hits of each shard. So a position is the last hit of a shard, and a failed page can be repeated.
  */
 import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { ShardRequest } from "../../search/queries/messages.js";
