@@ -1,6 +1,6 @@
 /**
  * Prints where a real OpenSearch responds differently to mapped-cases.ts. It creates one index, and
- * deletes it. Without seeds, it also updates the recordings.
+ * deletes it. Without seeds, it also updates the recordings. `INDEX` can name the index.
  *
  *     node --import ./test/support/ts-imports.mjs test/opensearch/shard/compare.ts URL [SEED...]
  */
@@ -24,14 +24,14 @@ interface Hits {
 interface Response {
   readonly items: { index: { error?: { type: string } } }[];
   readonly responses: { hits?: Hits }[];
-  readonly "recorded-shard": { mappings: JsonObject };
 }
 
 const [url, ...seeds] = process.argv.slice(2);
 if (url === undefined) throw new Error("usage: compare.ts URL [SEED...]");
-const indexUrl = `${url}/recorded-shard`;
+const { INDEX: indexName = "recorded-shard" } = process.env;
+const indexUrl = `${url}/${indexName}`;
 
-async function call(method: string, path: string, lines?: readonly object[]): Promise<Response> {
+async function call<Body = Response>(method: string, path: string, lines?: readonly object[]): Promise<Body> {
   const body = lines?.map((line) => `${JSON.stringify(line)}\n`).join("") ?? null;
   const response = await fetch(indexUrl + path, {
     method,
@@ -39,7 +39,7 @@ async function call(method: string, path: string, lines?: readonly object[]): Pr
     body,
   });
   if (!response.ok) throw new Error(await response.text());
-  return parseJson(await response.text()) as Response;
+  return parseJson(await response.text()) as Body;
 }
 
 function pageOf({ total, hits }: Hits): Page {
@@ -66,10 +66,12 @@ for (const seed of seeds.length > 0 ? seeds.map(Number) : recordedSeeds) {
         "/_bulk?refresh",
         given.sources.flatMap((source, at) => [{ index: { _id: String(at) } }, source]),
       );
-      const { mappings: mapping } = (await call("GET", "/_mapping"))["recorded-shard"];
+      const indices = await call<Record<string, { mappings: JsonObject }>>("GET", "/_mapping");
+const mapping = indices[indexName]?.mappings ?? {};
       return { results: items.map(({ index }) => index.error?.type ?? "written"), mapping };
     },
     async search(bodies) {
+if (bodies.length === 0) return [];
       const { responses } = await call(
         "POST",
         "/_msearch",

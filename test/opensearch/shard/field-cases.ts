@@ -3,6 +3,14 @@ import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { ExactNumber } from "../../../src/base/exact-number.js";
 import type { Dice } from "../../support/node/dice.js";
 
+export interface MappedCase {
+  readonly settings: Readonly<Record<string, string>>;
+  readonly mapping: JsonObject;
+  /** The position of a source is its ID. */
+  readonly sources: readonly JsonObject[];
+  readonly searches: readonly JsonObject[];
+}
+
 export interface FieldCase {
   readonly name: string;
   /** Selects the queries. */

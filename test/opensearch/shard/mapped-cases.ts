@@ -7,19 +7,18 @@ import {
   dynamicOptions,
   type FieldCase,
   guessedFields,
+  type MappedCase,
 } from "./field-cases.js";
-
-export interface MappedCase {
-  readonly settings: Readonly<Record<string, string>>;
-  readonly mapping: JsonObject;
-  /** The position of a source is its ID. */
-  readonly sources: readonly JsonObject[];
-  readonly searches: readonly JsonObject[];
-}
+import { textCaseOf } from "./text-cases.js";
 
 const singleValued = ["unsigned_long"];
+const firstTextSeed = 1000;
 
 export function mappedCaseOf(seed: number): MappedCase {
+  return seed < firstTextSeed ? typesCaseOf(seed) : textCaseOf(seed);
+}
+
+function typesCaseOf(seed: number): MappedCase {
   const dice = diceOf(seed);
   const { pick, some, maybe, below } = dice;
   const declared = declaredFields(dice);

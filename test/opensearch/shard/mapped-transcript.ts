@@ -2,10 +2,10 @@
 import { canonicalJson, type JsonObject } from "../../../src/base/canonical-json.js";
 import { propertiesOf } from "../../../src/state/mappings/mapping.js";
 import { LocalShard, storedMapping } from "../../support/node/local-shard.js";
-import type { MappedCase } from "./mapped-cases.js";
+import type { MappedCase } from "./field-cases.js";
 import { type Exchange, pageText } from "./transcript.js";
 
-export const recordedSeeds: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 263];
+export const recordedSeeds: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 263, 1000, 1001, 1002, 1003];
 
 export function recordingUrlOf(seed: number): URL {
   return new URL(`./mapped/${seed}.txt`, import.meta.url);
