@@ -1,7 +1,7 @@
 /** Selects the keys of a shard that a fuzzy word or an incomplete word stands for. */
-import { type Key, keysWithStart } from "../fields/keys.js";
+import type { Dictionary } from "../blocks/dictionary.js";
+import { afterAllKeys, type Key, keysWithStart } from "../fields/keys.js";
 import type { FuzzyLeaf, PhrasePrefixLeaf } from "../queries/leaves.js";
-import { forEachKey } from "./key-filters.js";
 import type { Part } from "./plan.js";
 
 type SimilarKey = readonly [key: Key, similarity: number];
@@ -12,16 +12,24 @@ export function similarKeysOf(leaf: FuzzyLeaf, parts: readonly Part[]): SimilarK
   for (const part of parts) {
     const column = part.fields.column(leaf.column);
     if (column === undefined) continue;
-    const found = new Map(best);
-    forEachKey(part, column, leaf.range, (key) => {
-      const similarity = leaf.similarityOf(key);
-      if (similarity !== undefined) found.set(key, similarity);
-    });
+    const found = new Map([...best, ...similarKeysIn(part, column.keys, leaf)]);
     best = [...found]
       .sort((one, other) => other[1] - one[1] || (one[0] < other[0] ? -1 : 1))
       .slice(0, leaf.expansionsMax);
   }
   return best;
+}
+
+function* similarKeysIn(part: Part, keys: Dictionary, leaf: FuzzyLeaf): Generator<SimilarKey> {
+  const [start, end] = keys.ordinalsOf(leaf.range);
+  for (let ordinal = start; ordinal < end;) {
+    part.checkTime();
+    const key = keys.keyAt(ordinal);
+    const excluded = leaf.excludedStartOf(key);
+    const similarity = excluded === undefined ? leaf.similarityOf(key) : undefined;
+    if (similarity !== undefined) yield [key, similarity];
+    ordinal = excluded === undefined ? ordinal + 1 : keys.countBefore(excluded + afterAllKeys);
+  }
 }
 
 /** Returns the lowest keys that begin with the last word. */

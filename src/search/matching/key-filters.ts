@@ -2,7 +2,7 @@
 import type { TypedList } from "../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
-import type { Key, KeyRange } from "../fields/keys.js";
+import type { KeyRange } from "../fields/keys.js";
 import type { PatternLeaf } from "../queries/leaves.js";
 import { everything, type Filter, type Part } from "./plan.js";
 import { scratch } from "./scratch.js";
@@ -81,19 +81,6 @@ export function wordsFilter(part: Part, column: Column, wanted: WantedKeys): Fil
   };
 }
 
-export function forEachKey(
-  part: Part,
-  { keys }: Column,
-  range: KeyRange,
-  visit: (key: Key, ordinal: number) => void,
-): void {
-  const [start, end] = keys.ordinalsOf(range);
-  for (let ordinal = start; ordinal < end; ordinal++) {
-    if (ordinal % checkedKeysCount === 0) part.checkTime();
-    visit(keys.keyAt(ordinal), ordinal);
-  }
-}
-
 function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] {
   if (!("accepts" in wanted)) {
     return wanted
@@ -101,12 +88,14 @@ function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] 
       .filter(([start, end]) => start < end);
   }
   const runs: [start: number, end: number][] = [];
-  forEachKey(part, column, wanted.range, (key, ordinal) => {
-    if (!wanted.accepts(key)) return;
+  const [start, end] = column.keys.ordinalsOf(wanted.range);
+  for (let ordinal = start; ordinal < end; ordinal++) {
+    if (ordinal % checkedKeysCount === 0) part.checkTime();
+    if (!wanted.accepts(column.keys.keyAt(ordinal))) continue;
     const last = runs.at(-1);
     if (last?.[1] === ordinal) last[1]++;
     else runs.push([ordinal, ordinal + 1]);
-  });
+  }
   return runs;
 }
 

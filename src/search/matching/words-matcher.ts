@@ -1,5 +1,4 @@
 /** Finds and scores a word or a phrase in one segment. */
-import { startAt, toTypedSums } from "../blocks/bytes.js";
 import type { Column } from "../blocks/value-column.js";
 import {
   lengthCodesOf,
@@ -12,10 +11,11 @@ import type { DictionaryEntry } from "../blocks/dictionary.js";
 import type { WordsLeaf } from "../queries/leaves.js";
 import { scoreOf, type Statistics } from "./bm25.js";
 import { Cursor } from "./cursor.js";
+import { joinedList } from "./joined-list.js";
 import type { Matcher, Part } from "./plan.js";
 import { scratch } from "./scratch.js";
 import { SloppyPhrase } from "./sloppy-phrase.js";
-import { allSlots, intersection, type Slots } from "./slots.js";
+import { intersection, type Slots } from "./slots.js";
 
 /** Number of positions that a phrase reads between two checks of the time. */
 const checkedPositionsCount = 100_000;
@@ -158,33 +158,4 @@ function occurrencesOf(
 function allReach(cursors: readonly Cursor[], start: number): boolean {
   for (const cursor of cursors) if (!cursor.reaches(start)) return false;
   return true;
-}
-
-/** Returns one list for the keys that a query has at the same position. */
-function joinedList(part: Part, column: Column, entries: readonly DictionaryEntry[]): WordList {
-  const lists = entries.map((entry) => wordListOf(column, entry));
-  if (lists.length === 1 && lists[0] !== undefined) return lists[0];
-  const counts = new Uint32Array(part.slotsCount);
-  for (const { slots, ends } of lists) {
-    part.checkTime();
-    for (const [at, slot] of slots.entries())
-      counts[slot] = (counts[slot] ?? 0) + (ends[at] ?? 0) - startAt(ends, at);
-  }
-  const slots = allSlots(part.slotsCount).filter((slot) => counts[slot] !== 0);
-  const ends = toTypedSums(Uint32Array.from(slots, (slot) => counts[slot] ?? 0));
-  const positions = (): Uint32Array => {
-    const all = new Uint32Array(startAt(ends, ends.length));
-    const free = toTypedSums(counts.slice());
-    for (const list of lists) {
-      part.checkTime();
-      const own = list.positions();
-      for (const [at, slot] of list.slots.entries()) {
-        const some = own.subarray(startAt(list.ends, at), list.ends[at]);
-        all.set(some, (free[slot] = (free[slot] ?? 0) - some.length));
-      }
-    }
-    for (const [at, end] of ends.entries()) all.subarray(startAt(ends, at), end).sort();
-    return all;
-  };
-  return { slots, ends, positions };
 }

@@ -14,6 +14,8 @@ export interface SimilarWords {
   readonly start: string;
   /** Returns 1 for the word itself, less for a similar one, and undefined for others. */
   readonly similarityOf: (text: string) => number | undefined;
+  /** Returns a start of the text that no similar word has, if one is easy to find. */
+  readonly excludedStartOf: (text: string) => string | undefined;
 }
 
 export function similarWordsOf(word: string, options: EditOptions): SimilarWords {
@@ -47,5 +49,16 @@ export function similarWordsOf(word: string, options: EditOptions): SimilarWords
     return 1 - editsCount / Math.min(found.length, wanted.length);
   }
 
-  return { start, similarityOf };
+  /** A character needs an edit if the word lacks it near its position. */
+  function excludedStartOf(text: string): string | undefined {
+    let [at, length, editsCount] = [0, 0, 0];
+    for (const character of text) {
+      const near = wanted.slice(Math.max(0, at - editsMax), ++at + editsMax);
+      length += character.length;
+      if (!near.includes(character) && ++editsCount > editsMax) return text.slice(0, length);
+    }
+    return undefined;
+  }
+
+  return { start, similarityOf, excludedStartOf };
 }

@@ -41,6 +41,8 @@ export interface MatchOptions {
   readonly fuzziness?: Fuzziness | undefined;
   /** Defined if the last word is incomplete. Only a phrase needs the limit. */
   readonly completionsMax?: number | undefined;
+  /** True if the last word is incomplete even when other characters follow it. */
+  readonly hasStar?: boolean;
 }
 
 export interface Fuzziness {
@@ -103,7 +105,7 @@ export interface Format2Queries<Leaf> {
     fuzziness: Fuzziness,
     normalization?: Normalization,
   ): Query<Leaf>;
-  normalizedBound(name: string, text: string, normalization: Normalization): string;
+  normalizedBound(name: string, text: string, normalization: Normalization): Scalar;
   acrossFields(fields: FieldList, text: Scalar, options: MatchOptions): Query<Leaf>;
 }
 

@@ -1,4 +1,5 @@
 /** Searches several fields as if they were one. Only fields with the same analyzer are joined. */
+import type { Rule } from "../fields/rule.js";
 import type { Scalar } from "../fields/scalars.js";
 import { bestWithWords, boosted, type FieldList, type MatchOptions } from "./clause.js";
 import { leniently } from "./field-lists.js";
@@ -19,11 +20,11 @@ export function acrossFields(
   text: Scalar,
   options: MatchOptions,
 ): Clause {
-  const groups = new Map<string | undefined, Map<string, RuleClauses>>();
+  const groups = new Map<string, Map<string, RuleClauses>>();
   for (const name of boosts.keys()) {
     const clauses = columns.clausesOf(name);
     if (clauses === undefined) continue;
-    const key = (clauses.analyzerFor(options) ?? clauses.rule.normalizer)?.signature;
+    const key = options.analyzer ?? groupOf(clauses.rule);
     groups.set(key, (groups.get(key) ?? new Map<string, RuleClauses>()).set(name, clauses));
   }
   const clauseOf = (group: ReadonlyMap<string, RuleClauses>): Clause => {
@@ -44,4 +45,10 @@ export function acrossFields(
     return combined(words, options);
   };
   return bestWithWords([...groups.values()].map(clauseOf), tieBreaker);
+}
+
+/** As in OpenSearch, equal analyzers with different names are different groups. */
+function groupOf({ analyzers, json }: Rule): string {
+  const name = json["search_analyzer"] ?? json["analyzer"] ?? json["normalizer"] ?? "default";
+  return JSON.stringify([name, analyzers?.search.signature]);
 }

@@ -13,7 +13,11 @@ export function fieldEntriesOf<Leaf>(
   context: Context<Leaf>,
 ): readonly string[] {
   const given = listOf(options["fields"]);
-  if (given.length === 0) return format2Of(context, "fields: []").defaultFields();
+  if (given.length === 0) {
+    const defaults = format2Of(context, "fields: []").defaultFields();
+    context.budget.countFields(context.owner, defaults.length, "");
+    return defaults;
+  }
   context.budget.countClauses(given.length - 1);
   return given.map((entry) => String(scalarOf("fields", entry)));
 }
@@ -32,7 +36,9 @@ export function boostsOf<Leaf>(
   );
   const boosts = new Map<string, number>();
   for (const [pattern, boost] of given) {
-    for (const name of namesOf(pattern, context)) {
+    const names = namesOf(pattern, context);
+    context.budget.countFields(context.owner, names.length, "");
+    for (const name of names) {
       boosts.set(name, Math.min((boosts.get(name) ?? 1) * boost, Number.MAX_VALUE));
     }
   }

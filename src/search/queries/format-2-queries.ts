@@ -1,4 +1,7 @@
 /** The queries on fields that format 1 lacks. */
+import { ExactNumber } from "../../base/exact-number.js";
+import type { Scalar } from "../fields/scalars.js";
+import { exactValueOf } from "../fields/values.js";
 import { invalidValue } from "../request-error.js";
 import type { Format2Queries } from "./clause.js";
 import { acrossFields, type Columns } from "./cross-fields.js";
@@ -32,11 +35,18 @@ export function format2QueriesOf(context: QueryContext, columns: Columns): Forma
       ),
     normalizedBound(name, text, normalization) {
       const clauses = columns.clausesOf(name);
+      // As a string, the bound of `status:>499` would also find the misfit "n/a".
+      if (clauses?.rule.kind === "number") return numberOf(text);
       // A range compares guessed text as a whole, with its case.
       return clauses?.rule.isGuessed === false ? clauses.normalized(text, normalization) : text;
     },
     acrossFields: (fields, text, options) => acrossFields(columns, fields, text, options),
   };
+}
+
+function numberOf(text: string): Scalar {
+  const value = exactValueOf(text) ?? text;
+  return typeof value === "bigint" ? new ExactNumber(String(value)) : value;
 }
 
 /** Clients recognize this message. */

@@ -53,6 +53,8 @@ export interface FuzzyLeaf extends Expanding {
   readonly range: KeyRange;
   /** Defined for the accepted keys. It is the factor of their scores. */
   readonly similarityOf: (key: Key) => number | undefined;
+  /** Returns a start of the key that no accepted key has, so that a scan can skip it. */
+  readonly excludedStartOf: (key: Key) => Key | undefined;
   readonly expansionsMax: number;
   readonly usesLengths: boolean;
 }

@@ -47,11 +47,12 @@ export class RuleClauses {
     if (analyzer === undefined) return this.#matchWhole(text, options, peers);
     const words = wordsOf(String(text), analyzer);
     if (options.mode === "phrase") return this.#phrase(words, options);
+    const isOpen = options.hasStar === true || words.at(-1)?.end === String(text).length;
     const clauses = words.map((word, at) => {
       // As in OpenSearch, n-grams at one position are not fuzzy.
       const own = word.keys.length > 1 ? { ...options, fuzziness: undefined } : options;
       const inexact = word.keys.flatMap(
-        (key) => this.#inexact(textOfKey(key), own, at === words.length - 1) ?? [],
+        (key) => this.#inexact(textOfKey(key), own, at === words.length - 1 && isOpen) ?? [],
       );
       return inexact.length > 1 ? atLeast(1, inexact) : (inexact[0] ?? this.word(word));
     });
@@ -131,6 +132,10 @@ export class RuleClauses {
       range: keysWithStart(keyStart + keyOfText(similar.start)),
       accepts: (key) => key.startsWith(keyStart) && similarityOf(key) !== undefined,
       similarityOf,
+      excludedStartOf(key) {
+        const start = similar.excludedStartOf(textOfKey(key.slice(keyStart.length)));
+        return start && keyStart + keyOfText(start);
+      },
       expansionsMax,
       usesLengths: this.#option("norms") !== "false",
     });
@@ -155,7 +160,8 @@ export class RuleClauses {
 
   /** Returns undefined for a word that must match exactly. */
   #inexact(word: string, options: MatchOptions, isLast: boolean): Clause | undefined {
-    if (isLast && options.completionsMax !== undefined) return this.prefix(word);
+    if (isLast && options.completionsMax !== undefined && this.#hasStrings())
+      return this.prefix(word);
     return options.fuzziness && this.fuzzy(this.normalized(word), options.fuzziness);
   }
 
@@ -264,14 +270,14 @@ function requireShort(query: string, { length }: string): void {
   throw invalidValue(`[${query}] has more than ${keywordBytesMax} characters; shorten its value`);
 }
 
-export function wordsOf(text: string, analyzer: Analyzer): Word[] {
-  const words: { keys: Key[]; position: number }[] = [];
+export function wordsOf(text: string, analyzer: Analyzer): (Word & { readonly end: number })[] {
+  const words: { keys: Key[]; position: number; end: number }[] = [];
   let count = 0;
-  analyzer.analyze(text, (word, position) => {
+  analyzer.analyze(text, (word, position, _, end) => {
     if (++count > clausesMax) throw tooManyClauses();
     const last = words.at(-1);
     if (last?.position === position) last.keys.push(keyOfText(word));
-    else words.push({ keys: [keyOfText(word)], position });
+    else words.push({ keys: [keyOfText(word)], position, end });
   });
   return words;
 }

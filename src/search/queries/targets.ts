@@ -80,8 +80,12 @@ function ruleAt(
   field: Field,
   { mapping, hasValues }: QueryContext,
 ): Rule | undefined {
-  if (field.is === "value")
-    return field.rule.name === name || field.rule.kind === "other" ? field.rule : undefined;
+  if (field.is === "value") {
+    const { rule } = field;
+    return rule.name === name || (rule.kind === "other" && rule.type !== "alias")
+      ? rule
+      : undefined;
+  }
   const parent = name.slice(0, Math.max(0, name.lastIndexOf(".")));
   // A string in place of a guessed object has its `.keyword`, even if the object is not dynamic.
   if (!isUnmapped(field) && !isUnmapped(mapping.fieldAt(parent))) return undefined;

@@ -25,9 +25,17 @@ export class TermPatterns {
     const options = { ...rest, budget: this.#budget };
     if (type === "regexp") return regexpPatternOf(text, options);
     if (type === "wildcard") return wildcardPatternOf(text, options);
-    const escaped = text.replace(/[*?\\]/g, "\\$&");
-    return wildcardPatternOf(type === "prefix" ? `${escaped}*` : escaped, options);
+    const folded = rest.ignoresCase === true ? asciiLowerCase : String;
+    const wanted = folded(text);
+    const matches = (found: string): boolean =>
+      (type === "prefix" || found.length === wanted.length) &&
+      folded(found.slice(0, wanted.length)) === wanted;
+    return { start: /^[^a-zA-Z]*/.exec(text)?.[0] ?? "", matches };
   }
+}
+
+function asciiLowerCase(text: string): string {
+  return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
 /** Changes only the plain characters, so that `\D` keeps its meaning. */

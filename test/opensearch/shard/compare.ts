@@ -1,10 +1,11 @@
 /**
  * Prints where a real OpenSearch responds differently to mapped-cases.ts. It creates one index, and
- * deletes it. Without seeds, it also updates the recordings. `INDEX` can name the index.
+ * deletes it. Without seeds, it also updates the recordings. `--index` can name the index.
  *
  *     node --import ./test/support/ts-imports.mjs test/opensearch/shard/compare.ts URL [SEED...]
  */
 import { writeFileSync } from "node:fs";
+import { parseArgs } from "node:util";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { parseJson } from "../../../src/base/exact-number.js";
 import { mappedCaseOf } from "./mapped-cases.js";
@@ -26,12 +27,20 @@ interface Response {
   readonly responses: { hits?: Hits }[];
 }
 
-const [url, ...seeds] = process.argv.slice(2);
+const { values, positionals } = parseArgs({
+  options: { index: { type: "string", default: "recorded-shard" } },
+  allowPositionals: true,
+});
+const [url, ...seeds] = positionals;
 if (url === undefined) throw new Error("usage: compare.ts URL [SEED...]");
-const { INDEX: indexName = "recorded-shard" } = process.env;
+const indexName = values.index;
 const indexUrl = `${url}/${indexName}`;
 
-async function call<Body = Response>(method: string, path: string, lines?: readonly object[]): Promise<Body> {
+async function call<Body = Response>(
+  method: string,
+  path: string,
+  lines?: readonly object[],
+): Promise<Body> {
   const body = lines?.map((line) => `${JSON.stringify(line)}\n`).join("") ?? null;
   const response = await fetch(indexUrl + path, {
     method,
@@ -67,11 +76,11 @@ for (const seed of seeds.length > 0 ? seeds.map(Number) : recordedSeeds) {
         given.sources.flatMap((source, at) => [{ index: { _id: String(at) } }, source]),
       );
       const indices = await call<Record<string, { mappings: JsonObject }>>("GET", "/_mapping");
-const mapping = indices[indexName]?.mappings ?? {};
+      const mapping = indices[indexName]?.mappings ?? {};
       return { results: items.map(({ index }) => index.error?.type ?? "written"), mapping };
     },
     async search(bodies) {
-if (bodies.length === 0) return [];
+      if (bodies.length === 0) return [];
       const { responses } = await call(
         "POST",
         "/_msearch",

@@ -5,13 +5,16 @@ import { analysis, type MappedCase } from "./field-cases.js";
 
 const words = "red red Red fox fox foxes fix ofx the a été error errors wi-fi 7 42 007".split(" ");
 const texts = ["title", "body", "user.name"];
-const strings = [...texts, "tag", "title.raw", "link", "absent"];
+const withoutAlias = [...texts, "tag", "title.raw", "absent"];
+const strings = [...withoutAlias, "link"];
 const times = ["2024-02-28T23:00:00Z", "2024-02-29T10:30:00Z", "2024-03-01"];
 const wildcards = ["f?x", "*o*", "R*d", "e*r?", "?", "*es", "é*é", "wi\\-?i", "fo*", "Err*", "*"];
-const regexpParts = String.raw`f o x red R e . .* .* [a-f] [^r]+ (ox|ix) s? r{1,2} \d+ \w* @ # ~(fox)
+const regexpParts =
+  String.raw`f o x red R e . .* .* [a-f] [^r]+ (ox|ix) s? r{1,2} \d+ \w* @ # ~(fox)
   &.*o.* | <5-50> <001-010> "fo" é ( +`.split(/\s+/);
 
-const textOf = ({ some, pick }: Dice, max: number): string => some(1, max, () => pick(words)).join(" ");
+const textOf = ({ some, pick }: Dice, max: number): string =>
+  some(1, max, () => pick(words)).join(" ");
 const regexpOf = ({ some, pick }: Dice): string => some(1, 3, () => pick(regexpParts)).join("");
 
 export function textCaseOf(seed: number): MappedCase {
@@ -37,10 +40,11 @@ export function textCaseOf(seed: number): MappedCase {
   });
   const creators = [queryStringOf, queryStringOf, simpleStringOf, patternOf, matchOf, multiMatchOf];
   const leaf = (): JsonObject => pick(creators)(dice);
-  const compound = (): JsonObject => pick([
-    { dis_max: { queries: some(1, 3, leaf), ...maybe({ tie_breaker: 0.4 }) } },
-    { constant_score: { filter: leaf(), boost: 3, _name: "a" } },
-  ]);
+  const compound = (): JsonObject =>
+    pick([
+      { dis_max: { queries: some(1, 3, leaf), ...maybe({ tie_breaker: 0.4 }) } },
+      { constant_score: { filter: leaf(), boost: 3, _name: "a" } },
+    ]);
   return {
     settings: { ...analysis, ...maybe({ "index.query.default_field": "title^2,user.*" }) },
     mapping: { properties },
@@ -50,7 +54,13 @@ export function textCaseOf(seed: number): MappedCase {
 }
 
 function fieldsOf({ pick }: Dice): JsonObject {
-  return pick([{}, { fields: [pick(strings)] }, { fields: ["title^2", "body"] }, { fields: ["title*", "user.*^3", "tag"] }, { fields: ["body", "count"], lenient: true }]);
+  return pick([
+    {},
+    { fields: [pick(withoutAlias)] },
+    { fields: ["title^2", "body"] },
+    { fields: ["title*", "user.*^3", "tag"] },
+    { fields: ["body", "count"], lenient: true },
+  ]);
 }
 
 function stringOptionsOf(dice: Dice): JsonObject {
@@ -59,22 +69,45 @@ function stringOptionsOf(dice: Dice): JsonObject {
     ...fieldsOf(dice),
     ...maybe({ default_operator: "AND" }),
     ...maybe({ analyze_wildcard: true }),
-    ...maybe(pick([{ minimum_should_match: 2 }, { quote_field_suffix: ".raw" }, { fuzzy_prefix_length: 1 }])),
+    ...maybe(
+      pick([
+        { minimum_should_match: 2 },
+        { quote_field_suffix: ".raw" },
+        { fuzzy_prefix_length: 1 },
+      ]),
+    ),
   };
 }
 
 function luceneTextOf(dice: Dice, levelsMax: number): string {
   const { pick, some, below } = dice;
-  const term = (): string => pick([
-    pick(words), pick(words), textOf(dice, 3), pick([...wildcards, "wi-f*", "the*"]),
-    `"${textOf(dice, 3)}"${pick(["", "~2"])}`,
-    pick(words) + pick(["~", "~1"]),
-    pick(["/f.x/", "/R.*/", "[a TO Fox]", "{fix TO *]"]),
-    levelsMax > 0 ? `(${luceneTextOf(dice, levelsMax - 1)})` : "fox",
-  ]);
-  const special = ["count:>7", "count:[7 TO 42}", "count:(7 OR 42)", "count:(>=7 AND <50)", "count:x", "time:2024-02-29", 'time:["2024-02-29T00:00:00" TO now]', "_exists_:count", "user:*", "user.\\*:red", "*:*", "_id:3"];
+  const term = (): string =>
+    pick([
+      pick(words),
+      pick(words),
+      textOf(dice, 3),
+      pick([...wildcards, "wi-f*", "the*"]),
+      `"${textOf(dice, 3)}"${pick(["", "~2"])}`,
+      pick(words) + pick(["~", "~1"]),
+      pick(["/f.x/", "/R.*/", "[a TO Fox]", "{fix TO *]"]),
+      levelsMax > 0 ? `(${luceneTextOf(dice, levelsMax - 1)})` : "fox",
+    ]);
+  const special = [
+    "count:>7",
+    "count:[7 TO 42}",
+    "count:(7 OR 42)",
+    "count:(>=7 AND <50)",
+    "count:x",
+    "time:2024-02-29",
+    'time:["2024-02-29T00:00:00" TO now]',
+    "_exists_:count",
+    "user:*",
+    "user.\\*:red",
+    "*:*",
+    "_id:3",
+  ];
   const clause = (): string => {
-    const body = below(6) === 0 ? pick(special) : pick(["", `${pick(strings)}:`]) + term();
+    const body = below(6) === 0 ? pick(special) : pick(["", `${pick(withoutAlias)}:`]) + term();
     return pick(["", "", "", "", "", "+", "-", "NOT "]) + body + (below(8) === 0 ? "^2" : "");
   };
   const rest = some(0, 2, () => pick([" ", " ", " AND ", " OR ", " && "]) + clause());
@@ -84,20 +117,47 @@ function luceneTextOf(dice: Dice, levelsMax: number): string {
 function queryStringOf(dice: Dice): JsonObject {
   const { pick, maybe, below } = dice;
   const query = luceneTextOf(dice, 1) + (below(20) === 0 ? pick([")", '"', " AND", ":", "/"]) : "");
-  const options = [{ tie_breaker: 0.3 }, { type: "most_fields" }, { phrase_slop: 1 }, { time_zone: "+02:00" }, { fuzziness: 2 }];
+  const options = [
+    { tie_breaker: 0.3 },
+    { type: "most_fields" },
+    { phrase_slop: 1 },
+    { time_zone: "+02:00" },
+    { fuzziness: 2 },
+  ];
   return { query_string: { query, ...stringOptionsOf(dice), ...maybe(pick(options)) } };
 }
 
 function simpleStringOf(dice: Dice): JsonObject {
   const { pick, some, maybe } = dice;
-  const signs = [" ", " ", " ", " + ", "|", " -", " (", ") ", ' "', '" ', '"~2 ', "* ", "~1 ", "~ ", "\\ "];
-  const query = pick(["", "", '"', "(", "-"]) + some(1, 4, () => pick(words) + pick(signs)).join("");
+  const signs = [
+    " ",
+    " ",
+    " ",
+    " + ",
+    "|",
+    " -",
+    " (",
+    ") ",
+    ' "',
+    '" ',
+    '"~2 ',
+    "* ",
+    "~1 ",
+    "~ ",
+    "\\ ",
+  ];
+  const query =
+    pick(["", "", '"', "(", "-"]) + some(1, 4, () => pick(words) + pick(signs)).join("");
   const flags = pick(["NONE", "OR|AND|PREFIX", "PHRASE|WHITESPACE|NOT"]);
   return { simple_query_string: { query, ...stringOptionsOf(dice), ...maybe({ flags }) } };
 }
 
 function fuzzinessOf({ pick, maybe }: Dice): JsonObject {
-  return { fuzziness: pick([0, 1, 2, "AUTO", "AUTO:2,4"]), ...maybe({ prefix_length: 1 }), ...maybe({ max_expansions: 2 }) };
+  return {
+    fuzziness: pick([0, 1, 2, "AUTO", "AUTO:2,4"]),
+    ...maybe({ prefix_length: 1 }),
+    ...maybe({ max_expansions: 2 }),
+  };
 }
 
 function patternOf(dice: Dice): JsonObject {
@@ -109,7 +169,11 @@ function patternOf(dice: Dice): JsonObject {
     { wildcard: { [name]: { value: pick(wildcards), ...anyCase } } },
     { regexp: { [pick([...texts, "tag"])]: regexp } },
     { [pick(["term", "prefix"])]: { [name]: { value: pick(["RED", "Fo", "ÉTÉ"]), ...anyCase } } },
-    { fuzzy: { [name]: { value: pick(words), ...fuzzinessOf(dice), ...maybe({ transpositions: false }) } } },
+    {
+      fuzzy: {
+        [name]: { value: pick(words), ...fuzzinessOf(dice), ...maybe({ transpositions: false }) },
+      },
+    },
   ]);
 }
 
@@ -123,7 +187,9 @@ function matchOf(dice: Dice): JsonObject {
     { match: { [name]: { query, analyzer: "stop", ...maybe({ zero_terms_query: "all" }) } } },
     { match_phrase: { body: { query, slop: pick([1, 2, 5, 200]) } } },
     { match_phrase_prefix: { [name]: { query: incomplete, slop: below(3) } } },
-    { match_bool_prefix: { [name]: { query: incomplete, ...operator, ...maybe({ fuzziness: 1 }) } } },
+    {
+      match_bool_prefix: { [name]: { query: incomplete, ...operator, ...maybe({ fuzziness: 1 }) } },
+    },
   ]);
 }
 

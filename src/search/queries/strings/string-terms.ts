@@ -7,7 +7,7 @@ import { boostsOf, existsOn, fieldEntriesOf, hasAllFields } from "../field-lists
 import { matchOn, namesOf, onFields } from "../field-lists.js";
 import { matchOnFields, type MatchType, matchTypeOf } from "../match-types.js";
 import { editLengthsOf, expansionsMaxOf, flagOption, fuzzinessOf } from "../options.js";
-import { integerOption, modeOf, textOption, tieBreakerOf } from "../options.js";
+import { integerOption, modeOf, textOption } from "../options.js";
 import { type Context, format2Of } from "../query-type.js";
 import { fieldError, shouldCountOf } from "../syntax.js";
 
@@ -59,8 +59,7 @@ export class StringTerms<Leaf> {
     this.defaultRole = this.#words.mode === "all" ? "must" : "should";
     this.#isLenient =
       flagOption(options, "lenient") ??
-      (this.defaultField === "*" ||
-        (context.owner === "query_string" && this.#queries.areStringsLenient));
+      (this.defaultField === "*" || (!this.#isSimple && this.#queries.areStringsLenient));
   }
 
   text(field: Field, text: string): Query<Leaf> {
@@ -82,7 +81,7 @@ export class StringTerms<Leaf> {
     const context = this.#context;
     const analyzer = textOption(this.#options, "quote_analyzer") ?? this.#words.analyzer;
     const suffix = textOption(this.#options, "quote_field_suffix");
-    const fields = { ...this.#fieldsOf(field), tieBreaker: tieBreakerOf(this.#options) ?? 0 };
+    const fields = { ...this.#fieldsOf(field), ...(this.#isSimple && { tieBreaker: 0 }) };
     return onFields(context, fields, text, (name) => {
       const [quoted = name] = suffix === undefined ? [] : namesOf(name + suffix, context);
       return matchOn(context, quoted, text, { mode: "phrase", slop, analyzer });
@@ -93,7 +92,11 @@ export class StringTerms<Leaf> {
     const isAnalyzed = flagOption(this.#options, "analyze_wildcard") === true;
     return this.#onFields(field, text, (name) =>
       isAnalyzed && this.#queries.kindOf(name) === "text"
-        ? matchOn(this.#context, name, text, { ...this.#words, completionsMax: Infinity })
+        ? matchOn(this.#context, name, text, {
+            ...this.#words,
+            completionsMax: Infinity,
+            hasStar: true,
+          })
         : this.#queries.pattern(name, { type: "prefix", text }, this.#words),
     );
   }
@@ -146,6 +149,10 @@ export class StringTerms<Leaf> {
     if (given === undefined || !isBool(clause)) return clause;
     const count = shouldCountOf(given, clause.should.length);
     return { ...clause, shouldCountMin: Math.max(clause.shouldCountMin, count) };
+  }
+
+  get #isSimple(): boolean {
+    return this.#context.owner === "simple_query_string";
   }
 
   #defaultSlop(): number {

@@ -125,7 +125,35 @@ export function randomQuery(dice: Dice, sequenceMax: number, anyId: () => string
         { term: { _ignored: { value: pick(names) } } },
       ]),
   ];
-  return nestedQuery(dice, () => pick(leaves)(), 2);
+  const leaf = (): JsonObject => (below(3) === 0 ? inexactQuery(dice) : pick(leaves)());
+  const compound = (): JsonObject =>
+    pick([
+      { dis_max: { queries: some(1, 3, leaf), ...maybe({ tie_breaker: 0.5 }) } },
+      { constant_score: { filter: leaf(), _name: "named" } },
+    ]);
+  return nestedQuery(dice, () => (below(8) === 0 ? compound() : leaf()), 2);
+}
+
+function inexactQuery(dice: Dice): JsonObject {
+  const { pick, some, maybe, below } = dice;
+  const name = pick(["body", pick(names)]);
+  const anyCase = maybe({ case_insensitive: true });
+  const unlimited = { max_expansions: 1000 };
+  const term = (): string => pick([textOf(dice, 1), "fo*", "w1*", `"${textOf(dice, 2)}"`]);
+  const signed = (): string => `${pick(["", "+", "-"])}${pick(["body", name])}:${term()}`;
+  return pick([
+    { wildcard: { [name]: { value: pick(["f?x*", "*o*", "F*", "w?", "z*2"]), ...anyCase } } },
+    {
+      regexp: { [name]: { value: pick(["fox(es)?", "w[1-3]+", "a{50}.", "Red|.*l"]), ...anyCase } },
+    },
+    { fuzzy: { [name]: { value: textOf(dice, 1), fuzziness: below(3), ...unlimited } } },
+    { match_phrase: { body: { query: `red ${pick(["fox", "owl", "red"])}`, slop: 1 + below(3) } } },
+    { match_phrase_prefix: { body: { query: textOf(dice, 2).slice(0, -1), ...unlimited } } },
+    { match_bool_prefix: { body: { query: textOf(dice, 2).slice(0, -1) } } },
+    { query_string: { query: some(1, 3, signed).join("  ") } },
+    { simple_query_string: { query: some(1, 3, term).join("  "), fields: ["body"] } },
+    pick([{ match_none: {} }, { multi_match: { query: textOf(dice, 1), fields: ["bod*"] } }]),
+  ]);
 }
 
 export function randomSort(dice: Dice): PlainSortKey[] {

@@ -1,4 +1,5 @@
 /** The reference for searches: it tests each document, and sorts all matches. */
+import { phraseTestOf, simplerQueryOf, termTestOf } from "./plain-patterns.js";
 import { coerced, fieldAt, isDeclaredLeaf, kindOf } from "./plain-values.js";
 import type { Plain, PlainField, PlainValue } from "./plain-values.js";
 
@@ -39,13 +40,12 @@ const compare = (one: string | number, other: string | number): number =>
 export function testOf(root: PlainField, query: object): Test {
   const [type, body] = onlyEntryOf(query);
   const [name, given] = onlyEntryOf(body);
+  const simpler = simplerQueryOf(type, body);
+  if (simpler !== undefined) return testOf(root, simpler);
+  if (type === "lenient") return lenientTest(root, body as object);
   if (type === "match_all") return () => true;
   if (type === "bool") return boolTest(root, body as Bool);
   if (type === "ids") return ({ id }) => (given as string[]).includes(id);
-  if (type === "multi_match") {
-    const { query: text, fields } = body as { query: Plain; fields: string[] };
-    return boolTest(root, { should: fields.map((one) => ({ match: { [one]: { query: text } } })) });
-  }
   if (type === "exists") {
     const field = given as string;
     const isLeaf = isDeclaredLeaf(fieldAt(root, field));
@@ -64,6 +64,15 @@ export function testOf(root: PlainField, query: object): Test {
     return isText ? columnTest(type, `${name}.keyword`, "keyword", given) : undefined;
   });
   return (document) => tests.some((test) => test?.(document) === true);
+}
+
+function lenientTest(root: PlainField, query: object): Test {
+  try {
+    return testOf(root, query);
+  } catch (error) {
+    if (error instanceof Rejection) return () => false;
+    throw error;
+  }
 }
 
 function boolTest(root: PlainField, bool: Bool): Test {
@@ -90,11 +99,15 @@ function columnTest(type: string, name: string, kind: string, given: unknown): T
     (holds: (term: string | number) => boolean): Test =>
     (document) =>
       own(document).flatMap(termsOf).some(holds);
-  if (type === "prefix") {
+  const termTest = termTestOf(type, given);
+  if (termTest !== undefined) {
     return ["text", "keyword"].includes(kind)
-      ? hasTerm((term) => String(term).startsWith(given as string))
+      ? hasTerm((term) => termTest(String(term)))
       : undefined;
   }
+  const phraseTest = phraseTestOf(type, given);
+  if (phraseTest !== undefined)
+    return (document) => own(document).some(({ value }) => phraseTest(wordsOf(value)));
   const { query, operator } = given as { query?: Plain; operator?: string };
   if (query !== undefined && kind === "text") {
     const phrases = type === "match" ? wordsOf(query) : [wordsOf(query).join(" ")];
