@@ -1,7 +1,7 @@
 /**
  * Reads a whole file before an import changes anything. An index can hold values that its mapping
- * would reject, because they are older than the mapping. The import repeats that order: it maps such
- * fields after it has written the documents.
+ * would reject, because they are older than the mapping. The import repeats that order: it maps
+ * such fields after it has written the documents.
  */
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
