@@ -19,13 +19,19 @@ export interface BestQuery<Leaf> {
   readonly tieBreaker?: number;
 }
 
+export interface BoostedQuery<Leaf> {
+  readonly is: "boosted";
+  readonly clause: Query<Leaf>;
+  readonly boost: number;
+}
+
 export type Query<Leaf> =
   | Leaf
   | { readonly is: "all" | "none" }
   | { readonly is: "ids"; readonly ids: readonly string[] }
   | BoolQuery<Leaf>
   | BestQuery<Leaf>
-  | { readonly is: "boosted"; readonly clause: Query<Leaf>; readonly boost: number }
+  | BoostedQuery<Leaf>
   /** Replaces the score with 1. */
   | { readonly is: "constant"; readonly clause: Query<Leaf> };
 
@@ -148,4 +154,8 @@ export function isBool<Leaf>(clause: Query<Leaf>): clause is BoolQuery<Leaf> {
 
 export function isBest<Leaf>(clause: Query<Leaf>): clause is BestQuery<Leaf> {
   return (clause as Query<never>).is === "best";
+}
+
+export function isBoosted<Leaf>(clause: Query<Leaf>): clause is BoostedQuery<Leaf> {
+  return (clause as Query<never>).is === "boosted";
 }

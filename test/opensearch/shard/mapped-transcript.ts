@@ -6,7 +6,7 @@ import type { MappedCase } from "./field-cases.js";
 import { type Exchange, pageText } from "./transcript.js";
 
 export const recordedSeeds: readonly number[] = [
-  1, 2, 3, 4, 5, 6, 7, 8, 263, 1001, 1002, 1003, 1004, 1007, 1031, 1034,
+  1, 2, 3, 4, 5, 6, 7, 8, 263, 1001, 1002, 1003, 1004, 1007, 1031, 1034, 1078,
 ];
 
 export function recordingUrlOf(seed: number): URL {

@@ -2,7 +2,7 @@
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { preview } from "../../request-error.js";
 import { type Bounds, type Comparison, type FieldList, type Format2Queries } from "../clause.js";
-import { type Fuzziness, isBool, type Query } from "../clause.js";
+import { type Fuzziness, isBool, isBoosted, type Query } from "../clause.js";
 import { boostsOf, existsOn, fieldEntriesOf, hasAllFields } from "../field-lists.js";
 import { matchOn, namesOf, onFields } from "../field-lists.js";
 import { matchOnFields, type MatchType, matchTypeOf } from "../match-types.js";
@@ -145,6 +145,9 @@ export class StringTerms<Leaf> {
 
   /** Applies `minimum_should_match` to the clause of the whole string. */
   withMinimum(clause: Query<Leaf>): Query<Leaf> {
+    if (isBoosted(clause) && !this.#isSimple) {
+      return { ...clause, clause: this.withMinimum(clause.clause) };
+    }
     const given = this.#options["minimum_should_match"] ?? undefined;
     if (given === undefined || !isBool(clause)) return clause;
     const count = shouldCountOf(given, clause.should.length);
