@@ -1,9 +1,11 @@
 /**
  * Spreads the calls of all copies over some threads. If a call stalls, the other copies move to
- * another thread, so that one hanging file blocks only its own copy.
+ * another thread, so that one hanging file blocks only its own copy. Calls without an order also
+ * leave a thread whose call is only slow.
  */
 import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
+import { slowCallMs } from "./limits.js";
 import { type Job, Thread, type ThreadDeps } from "./thread.js";
 
 export interface PoolOptions {
@@ -24,6 +26,7 @@ export class ThreadPool {
   /** By path, in an ordered pool. */
   readonly #assigned = new Map<string, Thread>();
   #timer: NodeJS.Timeout | undefined;
+  #balanceTimer: NodeJS.Timeout | undefined;
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -108,6 +111,24 @@ export class ThreadPool {
     if (this.#options.isOrdered) this.#assigned.set(path, thread);
     this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
     this.#add(thread, job);
+    if (this.#options.isOrdered || this.#threads.length === 1 || !thread.hasWaitingWork) return;
+    this.#balanceTimer ??= setInterval(() => {
+      this.#balance();
+    }, slowCallMs / 2).unref();
+  }
+
+  #balance(): void {
+    for (const thread of this.#threads) {
+      if (thread.isStalled || !thread.isSlow || !thread.hasWaitingWork) continue;
+      if (this.#threads.every(({ isSlow }) => isSlow)) break;
+      for (const job of thread.takeBack()) {
+        if (job.name === "release") thread.add(job);
+        else this.#dispatch(job);
+      }
+    }
+    if (this.#threads.some(({ hasWaitingWork }) => hasWaitingWork)) return;
+    clearInterval(this.#balanceTimer);
+    this.#balanceTimer = undefined;
   }
 
   #add(thread: Thread, job: Job): void {
@@ -157,5 +178,7 @@ export class ThreadPool {
 }
 
 function leastBusy(threads: readonly Thread[]): Thread {
-  return threads.reduce((one, other) => (other.callsCount < one.callsCount ? other : one));
+  const fast = threads.filter(({ isSlow }) => !isSlow);
+  const usable = fast.length > 0 ? fast : threads;
+  return usable.reduce((one, other) => (other.callsCount < one.callsCount ? other : one));
 }

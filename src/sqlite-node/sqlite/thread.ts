@@ -5,6 +5,7 @@ import { threadProgram } from "../../host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
 import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
+import { slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
 
 export interface Job extends Call {
@@ -30,6 +31,7 @@ export class Thread {
   readonly #sent: Job[] = [];
   readonly #waiting: Job[] = [];
   #nextNumber = 0;
+  #callStartMs = 0;
   /** From the last check, if the same call is still running. */
   #activity: Activity | undefined;
 
@@ -39,6 +41,16 @@ export class Thread {
 
   get callsCount(): number {
     return this.#sent.length + this.#waiting.length;
+  }
+
+  get isSlow(): boolean {
+    return this.#sent.length > 0 && performance.now() - this.#callStartMs > slowCallMs;
+  }
+
+  /** True if a call waits that another thread could run. */
+  get hasWaitingWork(): boolean {
+    const isWork = ({ name }: Job): boolean => name !== "release";
+    return this.#sent.slice(1).some(isWork) || this.#waiting.some(isWork);
   }
 
   /** True if the thread still needs the database. A `release` that has not started does not count. */
@@ -91,6 +103,7 @@ export class Thread {
       worker.postMessage(call);
       worker.ref();
       this.#nextNumber = (this.#nextNumber + 1) | 0;
+      if (this.#sent.length === 0) this.#callStartMs = performance.now();
       this.#sent.push(job);
     }
   }
@@ -98,6 +111,7 @@ export class Thread {
   #onReply(reply: Reply): void {
     this.isStalled = false;
     this.#activity = undefined;
+    this.#callStartMs = performance.now();
     const job = this.#sent.shift();
     for (const path of reply.surplusPaths ?? []) this.#deps.onSurplus(this, path);
     this.#sendSome();
