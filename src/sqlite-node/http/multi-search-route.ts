@@ -1,4 +1,6 @@
 /** `_msearch`: pairs of lines, each with the options and the body of one search. */
+import { setImmediate as nextIteration } from "node:timers/promises";
+
 import type { Steps } from "../../base/steps.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
@@ -47,6 +49,8 @@ async function multiSearch(request: RouteRequest, deps: RouteDeps): Promise<Rout
   const texts = new Array<string>(items.length);
   let length = 0;
   await forEachLimited(items.entries(), countMax, async ([at, item]) => {
+    // A search that reaches no shard waits for nothing else.
+    if (at >= countMax) await nextIteration();
     const text = await textOf(item, deps);
     length += text.length;
     if (length > responseBytesMax)

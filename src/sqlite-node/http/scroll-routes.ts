@@ -1,4 +1,6 @@
 /** Continues and deletes scrolls, and creates, lists and deletes points in time. */
+import { setImmediate as nextIteration } from "node:timers/promises";
+
 import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../../rest/index-expressions.js";
 import { listOf } from "../../search/queries/syntax.js";
@@ -138,6 +140,8 @@ async function* notesOf(
 ): AsyncGenerator<[string, Note<object> | undefined]> {
   const owner = ownerOf(request);
   const noteAt = async (place: NotePlace): Promise<Note<object> | undefined> => {
+    // A shard on this node responds without any I/O.
+    await nextIteration();
     // Only one note is in memory at a time.
     const reader = { owner, hold: (): void => undefined };
     const note = await readNote<object>(deps, { ...place, kind }, reader, true).catch(itemError);

@@ -35,6 +35,8 @@ interface Point {
   readonly frozen: FrozenCopy;
   keepAliveMs: number;
   timer?: TimerHandle;
+  /** The point does not expire while searches run. */
+  searchesCount: number;
   /** The first shard of a scroll keeps its position here, so that each node can continue it. */
   note: Buffer;
   noteVersion: number;
@@ -54,7 +56,7 @@ export class HeldPoints {
   async run(command: PointCommand, payload: Buffer): Promise<Uint8Array> {
     try {
       if (command.is !== "search") return encodeReply(await this.#replyTo(command, payload));
-      return await this.#use(command).frozen.search(payload);
+      return await this.#search(command, payload);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       return encodeReply({ kind: "rejected", type: error.type, reason: error.message });
@@ -88,11 +90,13 @@ export class HeldPoints {
       frozen.release();
       throw tooMany(`at most ${copyPointsCountMax} on a shard and ${nodePointsCountMax} on a node`);
     }
-    const point = { id: newId(), owner, frozen, keepAliveMs, note: Buffer.of(), noteVersion: 0 };
+    const unused = { searchesCount: 0, note: Buffer.of(), noteVersion: 0 };
+    const point = { id: newId(), owner, frozen, keepAliveMs, ...unused };
     this.#points.set(point.id, point);
     totals.count++;
     if (this.#isClosed) this.#remove(point);
-    return { kind: "done", ids: [this.#use(point).id] };
+    this.#startTimer(this.#find(point));
+    return { kind: "done", ids: [point.id] };
   }
 
   #writeNote(point: Point, version: number, note: Buffer): void {
@@ -118,14 +122,23 @@ export class HeldPoints {
     return point;
   }
 
-  #use(name: PointName): Point {
+  async #search(name: PointName, query: Buffer): Promise<Uint8Array> {
     const point = this.#find(name);
     point.keepAliveMs = name.keepAliveMs ?? point.keepAliveMs;
     point.timer?.cancel();
+    point.searchesCount++;
+    try {
+      return await point.frozen.search(query);
+    } finally {
+      point.searchesCount--;
+      if (point.searchesCount === 0 && this.#points.has(point.id)) this.#startTimer(point);
+    }
+  }
+
+  #startTimer(point: Point): void {
     point.timer = this.#deps.clock.after(point.keepAliveMs, () => {
       this.#remove(point);
     });
-    return point;
   }
 
   #remove({ id, timer, note, frozen }: Point): void {

@@ -3,6 +3,7 @@ import { isJsonObject } from "../../base/canonical-json.js";
 import { illegalArgument } from "../../rest/errors.js";
 import type { ShardRequest } from "../../search/queries/messages.js";
 import { listOf } from "../../search/queries/syntax.js";
+import { preview } from "../../search/request-error.js";
 import { searchFailed } from "../requests/search-failures.js";
 import { type Found, type SearchDeps, searchShards } from "../requests/searches.js";
 import type { SearchScope } from "../requests/searches.js";
@@ -22,9 +23,12 @@ export async function searchPoints(
   const isDescending = order === "desc";
   const offsetOf = (rank: number): number => (isDescending ? shards.length - 1 - rank : rank);
   const after = listOf(request.searchAfter);
+  const last = after.length === 0 ? "0" : preview(after.at(-1));
+  if (!/^-?\d+$/.test(last))
+    throw illegalArgument(`[search_after] needs a whole number for [_shard_doc], not [${last}]`);
   const converted = shards.map((shard, rank) => {
     if (after.length === 0) return shard;
-    const sequence = (Number(after.at(-1)) - offsetOf(rank)) / shards.length;
+    const sequence = (Number(last) - offsetOf(rank)) / shards.length;
     const searchAfter = after.with(-1, isDescending ? Math.ceil(sequence) : Math.floor(sequence));
     return { ...shard, members: { ...shard.members, searchAfter } };
   });
@@ -41,7 +45,8 @@ function shardDocOrderOf(key: unknown): "asc" | "desc" | undefined {
   if (key === "_shard_doc") return "asc";
   if (!isJsonObject(key) || Object.keys(key).join() !== "_shard_doc") return undefined;
   const options = key["_shard_doc"];
-  const order = isJsonObject(options) ? (options["order"] ?? "asc") : options;
+  const given = isJsonObject(options) ? (options["order"] ?? "asc") : options;
+  const order = preview(given).toLowerCase();
   if (order === "asc" || order === "desc") return order;
   throw illegalArgument("the order of [_shard_doc] must be [asc] or [desc]");
 }

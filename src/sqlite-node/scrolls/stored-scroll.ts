@@ -3,6 +3,8 @@
  * lost a response gets the same page again. Only the first ID always gives the next page: in
  * OpenSearch, the ID never changes, and many programs keep using the first one.
  */
+import { randomUUID } from "node:crypto";
+
 import { illegalArgument } from "../../rest/errors.js";
 import type { ShardRequest } from "../../search/queries/messages.js";
 import type { SearchedIndex } from "../requests/index-names.js";
@@ -25,6 +27,8 @@ interface Content<Format> {
   readonly after: Scroll["positions"];
   /** True if the first ID was used for more than one page. */
   readonly hasReusedFirstId?: boolean;
+  /** Makes the notes of concurrent requests with the first ID differ, so that only one succeeds. */
+  readonly requestId?: string;
 }
 
 const kind = "scroll";
@@ -81,6 +85,7 @@ export async function nextPage<Format>(
     before: after,
     after: scroll.positions,
     hasReusedFirstId: isFirstId && note.version > 1,
+    ...(isFirstId && { requestId: randomUUID() }),
   };
   const next = { ...note, version: note.version + 1, content };
   await writeNote(deps, next);

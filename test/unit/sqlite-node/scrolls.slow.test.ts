@@ -1,18 +1,25 @@
 /** Scrolls and points in time on real stores with tiny blocks, while writes and rebuilds continue. */
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { setImmediate as nextIteration } from "node:timers/promises";
 
-import { afterAll, expect, it, vi } from "vitest";
+import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
+import { nodeClock } from "../../../src/node-library/async.js";
+import { resultBytesMax } from "../../../src/search/limits.js";
 import type { ShardRequest } from "../../../src/search/queries/messages.js";
+import { cancelSearch } from "../../../src/sqlite-node/database/cancellation.js";
 import { databaseNameOf } from "../../../src/sqlite-node/database/files.js";
+import type { RouteDeps, RouteRequest } from "../../../src/sqlite-node/http/route.js";
+import { routes } from "../../../src/sqlite-node/http/routes.js";
 import { copyPointsCountMax } from "../../../src/sqlite-node/limits.js";
 import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
+import { HeldPoints } from "../../../src/sqlite-node/points/held-points.js";
 import type { SearchedIndex } from "../../../src/sqlite-node/requests/index-names.js";
 import { type Found, searchShards, shardsOf } from "../../../src/sqlite-node/requests/searches.js";
-import type { NoteDeps } from "../../../src/sqlite-node/scrolls/notes.js";
+import { idOf, type NoteDeps } from "../../../src/sqlite-node/scrolls/notes.js";
 import { searchPoints } from "../../../src/sqlite-node/scrolls/point-search.js";
 import { closePoints, openPoints } from "../../../src/sqlite-node/scrolls/points.js";
 import { Scroll } from "../../../src/sqlite-node/scrolls/scroll.js";
@@ -112,7 +119,7 @@ it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", 
   for (const { store } of shards) await store.check();
 });
 
-it.each(["asc", "desc"])("_shard_doc in the order %s pages through equal values", async (order) => {
+it.each(["asc", "DESC"])("_shard_doc in the order %s pages through equal values", async (order) => {
   const { deps, indices } = clusterOf(await filledShards(3));
   const shards = await openPoints(deps, indices, reader);
   const request = { ...all, sort: ["number", { _shard_doc: order }] };
@@ -192,4 +199,105 @@ it("a cancelled search ends in its thread", async () => {
   const scope = { ...reader, signal: client.signal };
   const found = await searchShards(deps, shardsOf(indices), all, scope);
   expect(found).toMatchObject({ hits: [], failures: [{ error: { type: "timeout_exception" } }] });
+});
+
+it("concurrent requests with the first ID never get the same page", async () => {
+  const { deps, indices } = clusterOf(await filledShards(2));
+  const request = { ...all, size: 1 };
+  const { id } = await firstPage(deps, indices, { ...reader, request, format: {} });
+  const results = await Promise.allSettled([1, 2, 3].map(() => nextPage(deps, id, reader)));
+  const lines = results.flatMap((one) => ("value" in one ? linesOf(one.value.found) : []));
+  expect(lines).not.toEqual([]);
+  expect(lines).toEqual([...new Set(lines)]);
+});
+
+it("a point does not expire during a search", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+  });
+  const result = Promise.withResolvers<Uint8Array>();
+  const frozen = { search: () => result.promise, release: vi.fn() };
+  const points = new HeldPoints({
+    clock: nodeClock,
+    totals: { count: 0, notesBytes: 0 },
+    newId: () => "a",
+    freeze: () => Promise.resolve(frozen),
+  });
+  await points.run({ is: "open", ...reader }, Buffer.of());
+  const search = points.run({ is: "search", id: "a", ...reader }, Buffer.of());
+  vi.advanceTimersByTime(2 * reader.keepAliveMs);
+  result.resolve(Buffer.of());
+  await search;
+  vi.advanceTimersByTime(reader.keepAliveMs - 1);
+  expect(frozen.release).not.toHaveBeenCalled();
+  vi.advanceTimersByTime(1);
+  expect(frozen.release).toHaveBeenCalledOnce();
+});
+
+it("fast searches overtake a slow one", async () => {
+  const own = testEngine();
+  onTestFinished(() => own.stop());
+  const [slow, fast] = [await TestShard.open(own), await TestShard.open(own)];
+  for (const id of "abcdef") await slow.put({ [id]: { text: "a ".repeat(100_000) } });
+  const searchMany = (): Promise<unknown> =>
+    Promise.all([slow, slow, fast, fast, slow, fast].map((one) => one.search({ size: 0 })));
+  await searchMany();
+  const query = { match_phrase: { text: "a ".repeat(1000) } };
+  const result = slow.search({ query, searchId: 1 });
+  // The first searches arrive before the slow one is known to be slow.
+  await searchMany();
+  await searchMany();
+  expect(await Promise.race([result, nextIteration("running")])).toBe("running");
+  cancelSearch(1);
+  await result;
+});
+
+it.each(["x", "", null, true, 1.5])("_shard_doc rejects %j in search_after", async (value) => {
+  const { deps } = clusterOf([]);
+  const request = { ...all, sort: ["_shard_doc"], searchAfter: [value] };
+  await expect(searchPoints(deps, [], request, reader)).rejects.toThrow("[_shard_doc]");
+});
+
+it.each([
+  [2, "_doc"],
+  [1, "_score"],
+])("a page of %i shards by %s can be larger than the result of a shard", async (count, sort) => {
+  const large = testEngine();
+  onTestFinished(() => large.stop());
+  const shard = await TestShard.open(large);
+  shard.mapping = { dynamic: false };
+  const text = " ".repeat(resultBytesMax / 4.5);
+  for (const id of "abcdef") await shard.put({ [id]: { text } });
+  const { deps, indices } = clusterOf(Array.from({ length: count }, () => shard));
+  const request = { ...all, size: 5, sort: [sort] };
+  const scroll = await Scroll.open(deps, indices, { ...reader, request });
+  const names = new Set<string>();
+  while (names.size < 6 * count) {
+    const expectedCount = Math.min(names.size + request.size, 6 * count);
+    const { hits } = await scroll.next(reader.hold);
+    for (const { shardRank, id } of hits) names.add(`${shardRank} ${id}`);
+    expect(names.size).toBe(expectedCount);
+  }
+  expect((await scroll.next(reader.hold)).hits).toEqual([]);
+});
+
+it.each([
+  ["POST", "/_msearch", "{}\n{}\n".repeat(100)],
+  [
+    "DELETE",
+    "/_search/scroll",
+    JSON.stringify({ scroll_id: Array(100).fill(idOf({ shards: [], version: 1 })) }),
+  ],
+] as const)("%s %s lets other work run between its items", async (method, path, text) => {
+  const { deps } = clusterOf([await TestShard.open(engine)]);
+  const names = { ...deps.names, forSearch: () => Promise.resolve([]) };
+  const routeDeps: unknown = { ...deps, names, view: { settings: {} } };
+  const body = Buffer.from(text);
+  const request: unknown = { ...reader, body, index: "", query: {}, caller: {}, tookMs: () => 0 };
+  const route = routes.find((one) => one.methods.includes(method) && one.paths.includes(path));
+  const response = route?.respond(request as RouteRequest, routeDeps as RouteDeps);
+  let count = 0;
+  while ((await Promise.race([response, nextIteration("running")])) === "running") count++;
+  expect(count).toBeGreaterThan(10);
 });
