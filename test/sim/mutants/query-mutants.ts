@@ -18,7 +18,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "scroll-reads-the-present-state",
     file: "sqlite-node/points/held-points.ts",
-    find: "this.#use(command).frozen",
+    find: "point.frozen",
     replace: "(await this.#deps.freeze())",
   },
   {
