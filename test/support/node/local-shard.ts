@@ -75,6 +75,11 @@ export class LocalShard {
     return "written";
   }
 
+  delete(id: string): void {
+    const sequence = this.#nextSequence++;
+    this.apply({ documents: [{ id, body: undefined, sequence, term: 1, version: 1 }] });
+  }
+
   apply(changes: Partial<StoreBatch>): void {
     const batch = { log: [], removedIds: [], documents: [], progress: "", ...changes };
     formatAt(this.#path).apply(this.#connection("writer"), batch, this.sizes);

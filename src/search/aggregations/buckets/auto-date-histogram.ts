@@ -34,6 +34,7 @@ const allLevels: readonly Level[] = [
 ];
 /** With the factor 30, this is the usual limit of buckets. */
 const targetCountMax = 2184;
+const yearsCountMax = 20_000;
 
 export function autoDateHistogram(options: Options, context: Context): Aggregation<Summary> {
   options.allow(...sourceKeys, "buckets", "minimum_interval", "time_zone");
@@ -47,6 +48,9 @@ export function autoDateHistogram(options: Options, context: Context): Aggregati
   const resultsOf = seriesMergerOf(source, children);
   /** Returns the starts of the buckets for the times between two bounds. */
   function* layoutOf(min: number, max: number): Steps<Layout> {
+    if (max - min > yearsCountMax * usualMs.year) {
+      throw options.invalid(`the times span over ${yearsCountMax} years; limit them with a query`);
+    }
     for (let at = 0; ; at++) {
       const level = levels[at] ?? years;
       const countMax = level === years ? Infinity : target * level.factors[0];

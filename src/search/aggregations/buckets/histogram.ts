@@ -151,6 +151,9 @@ function* fillGaps(
   let first = min === undefined ? Infinity : round(min);
   let last = max === undefined ? -Infinity : round(max);
   for (const key of byKey.keys()) [first, last] = [Math.min(first, key), Math.max(last, key)];
+  // A low estimate rejects a huge range at once. Of two periods, one has about the usual length.
+  if (first < last)
+    budget.requireBuckets(Math.floor((last - first) / (next(next(first)) - first) / 2));
   for (let key = first; key <= last; key = key < last ? next(key) : Infinity) {
     if (!byKey.has(key)) budget.requireBuckets(byKey.set(key, []).size);
     yield;

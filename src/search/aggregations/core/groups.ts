@@ -47,6 +47,13 @@ export class SegmentGroups {
     return keyOfNumber(this.#round(numbersOf(this.#values)[ordinal] ?? 0));
   }
 
+  /** @throws RequestError if the search lacks this much free memory, or has no time left */
+  check(bytes: number): void {
+    this.piece.part.checkTime();
+    this.#scope.budget.hold(bytes);
+    this.#scope.budget.hold(-bytes);
+  }
+
   countBefore(key: Key): number {
     return firstNotBefore(this.length, (at) => this.keyAt(at) < key);
   }
@@ -149,12 +156,14 @@ export function forEachCount(
       if (at + step < one.length && one.keyAt(at + step) < endKey) endKey = one.keyAt(at + step);
     }
     const counts = new Map<Key, number>();
+    let keysBytes = 0;
     for (const [position, cursor] of cursors.entries()) {
       const { one } = cursor;
-      one.piece.part.checkTime();
+      one.check(keysBytes);
       const end = endKey === afterAllKeys ? one.length : one.countBefore(endKey);
       for (let { at } = cursor; at < end; at++) {
         const key = one.keyAt(at);
+        keysBytes += key.length;
         counts.set(key, (counts.get(key) ?? 0) + (position < groups.length ? one.countAt(at) : 0));
       }
       cursor.at = end;

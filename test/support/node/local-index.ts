@@ -1,0 +1,56 @@
+/** Several shards in the calling thread, whose aggregations are merged as on a node. */
+import type { JsonObject } from "../../../src/base/canonical-json.js";
+import { parseJson } from "../../../src/base/exact-number.js";
+import { RequestError } from "../../../src/search/request-error.js";
+import { aggregationsTextOf } from "../../../src/sqlite-node/http/search-aggregations.js";
+import { searchOptionsOf } from "../../../src/sqlite-node/http/search-options.js";
+import { LocalShard, storedMapping } from "./local-shard.js";
+
+export class LocalIndex {
+  readonly shards: readonly LocalShard[];
+
+  constructor(shardsCount: number, types: Readonly<Record<string, string>>) {
+    const mapping = storedMapping(mappingOf(types));
+    this.shards = Array.from({ length: shardsCount }, () => new LocalShard({ mapping }));
+  }
+
+  shardOf(id: number): LocalShard {
+    return this.shards[id % this.shards.length] as LocalShard;
+  }
+
+  /** The position of a source is its ID. */
+  load(sources: readonly object[]): this {
+    for (const [at, shard] of this.shards.entries()) {
+      const documents = sources.flatMap((source, id) => {
+        if (id % this.shards.length !== at) return [];
+        const body = Buffer.from(`\n${JSON.stringify(source)}`);
+        return { id: String(id), body, sequence: id, term: 1, version: 1 };
+      });
+      shard.apply({ documents });
+    }
+    return this;
+  }
+
+  /** Returns the member `aggregations` of the response. Throws if any shard fails. */
+  async aggregate(body: JsonObject, query: Record<string, string> = {}): Promise<JsonObject> {
+    const options = searchOptionsOf({ body: { size: 0, ...body }, query });
+    const request = { ...options.shardRequest, shardsCount: this.shards.length, indexName: "i" };
+    const summaries = this.shards.map((shard) => {
+      const result = shard.search(request);
+      if (result.kind === "hits") return result.summaries ?? "";
+      throw new RequestError(result.type, result.reason);
+    });
+    const deps = { clock: { monotonicMs: () => 0 } };
+    const text = await aggregationsTextOf({ summaries }, options, () => undefined, deps);
+    return parseJson(text ?? "{}") as JsonObject;
+  }
+
+  remove(): void {
+    for (const shard of this.shards) shard.remove();
+  }
+}
+
+export function mappingOf(types: Readonly<Record<string, string>>): JsonObject {
+  const fields = Object.entries(types).map(([name, type]) => [name, { type }] as const);
+  return { properties: Object.fromEntries(fields) };
+}
