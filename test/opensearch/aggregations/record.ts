@@ -51,8 +51,10 @@ for (const seed of seeds.length > 0 ? seeds.map(Number) : recordedSeeds) {
   for (const [at, body] of caseOf(seed).searches.entries()) {
     const [own = [], other = []] = [ours[at], theirs[at]];
     if (digestOf(own) === digestOf(other)) continue;
-    console.log(`seed ${seed}: ${JSON.stringify(body)}`);
-    console.log(`  ours:   ${missingIn(own, other)}\n  theirs: ${missingIn(other, own)}`);
+    process.stdout.write(`seed ${seed}: ${JSON.stringify(body)}\n`);
+    process.stdout.write(
+      `  ours:   ${missingIn(own, other)}\n  theirs: ${missingIn(other, own)}\n`,
+    );
     process.exitCode = 1;
   }
 }

@@ -114,14 +114,14 @@ const batchKeysCountMax = 4096;
 /** Visits the keys in their order until the page is full. A key need not add a bucket. */
 function visitKeys(page: Page, walk: Walk, visit: (key: Key, some: Documents) => void): void {
   let { from } = walk;
-  let count = page.size - page.buckets.length;
+  let count = Math.min(page.size - page.buckets.length + 1, batchKeysCountMax);
   do {
-    count = Math.min(2 * count, batchKeysCountMax);
     const keys = nextKeys({ ...walk, from }, count + 1);
     page.scope.budget.releasing(() => {
       for (const [key, some] of documentsByKey(walk.groups, keys.slice(0, count))) visit(key, some);
     });
     from = keys[count];
+    count = Math.min(2 * count, batchKeysCountMax);
   } while (from !== undefined && page.buckets.length < page.size);
 }
 
@@ -135,7 +135,9 @@ function nextKeys({ groups, dimension, from }: Walk, count: number): Key[] {
     }
     const all = new Set(keys);
     for (let left = count; left > 0 && at >= 0 && at < one.length; left--, at += sign) {
-      all.add(one.keyAt(at));
+      const key = one.keyAt(at);
+      if (compareIn(dimension, key, keys[count - 1] ?? key) > 0) break;
+      all.add(key);
     }
     keys = [...all].sort((a, b) => compareIn(dimension, a, b)).slice(0, count);
   }

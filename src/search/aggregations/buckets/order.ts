@@ -16,6 +16,8 @@ export interface Ranked<Key extends string | number = string | number> {
 export interface Order {
   /** The first criterion. `frequent` is the falling number of documents. */
   readonly by: "key" | "frequent" | "other";
+  /** True if the keys rise among buckets that are equal in the first criterion. */
+  readonly breaksTiesByKey: boolean;
   readonly hasMetrics: boolean;
   readonly compare: (one: Ranked, other: Ranked) => number;
   metricsOf(
@@ -47,6 +49,7 @@ export function orderOf(options: Options, children: Children, usual: Criterion):
   const byValue = first[0] === "_count" && first[1] < 0 ? "frequent" : "other";
   return {
     by: keyNames.includes(first[0]) ? "key" : byValue,
+    breaksTiesByKey: others.every(([text, sign]) => keyNames.includes(text) && sign > 0),
     hasMetrics: metrics.length > 0,
     compare(one, other) {
       for (const compare of comparators) {

@@ -4,6 +4,7 @@ import type { Aggregation, Context, Result } from "../core/aggregation.js";
 import { documentsByKey, forEachCount, groupsOf } from "../core/groups.js";
 import type { Options } from "../core/options.js";
 import { anyValues, hasNumbers, sourceKeys, sourceOf } from "../core/source.js";
+import { mostFrequentOf } from "./frequent-keys.js";
 import { termFilterOf } from "./term-filter.js";
 import { topTerms, topTermsKeys } from "./top-terms.js";
 
@@ -11,6 +12,7 @@ export function terms(options: Options, context: Context): Aggregation {
   options.allow(...sourceKeys, ...topTermsKeys, "include", "exclude", "execution_hint");
   options.choice("execution_hint", ["map", "global_ordinals"]);
   const source = sourceOf(options, context.needs.sources, anyValues);
+  const isFiltered = options.has("include") || options.has("exclude");
   const filterOf = termFilterOf(options);
   return {
     type: "terms",
@@ -33,6 +35,8 @@ export function terms(options: Options, context: Context): Aggregation {
             };
             forEachCount(groups, useIncluded, groupsOf(uncounted, field, scope));
           },
+          mostFrequent: (count) =>
+            isFiltered || field.hasEqualKeys ? undefined : mostFrequentOf(groups, count),
           documentsOf: (keys) => documentsByKey(groups, keys),
         };
       },

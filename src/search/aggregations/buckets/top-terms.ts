@@ -11,11 +11,14 @@ import { type Bucket, bucketOf, bucketsByKey, firstSteps, isLeaf } from "../core
 import { type KeyedBucket, mergeBucket, summariesAt, totalOf } from "../core/buckets.js";
 import type { Options } from "../core/options.js";
 import { exactTermsCountMax } from "../limits.js";
+import type { Selected } from "./frequent-keys.js";
 import { type Order, orderOf, type Ranked } from "./order.js";
 
 /** The terms of some documents. */
 export interface Terms {
   forEach(use: (count: number, key: Key) => void): void;
+  /** A faster way for the usual order, which can decline. */
+  mostFrequent?(countMax: number): Selected | undefined;
   documentsOf(keys: readonly Key[]): ReadonlyMap<Key, Documents>;
 }
 
@@ -88,8 +91,6 @@ export function topTerms(
 
 /** Keeps the first terms of a shard in limited memory. */
 class BestTerms {
-  termsCount = 0;
-  documentsCount = 0;
   readonly #order: Order;
   readonly #countMax: number;
   readonly #terms: Terms;
@@ -104,21 +105,12 @@ class BestTerms {
     this.#scope = scope;
   }
 
-  /** Complete only up to {@link batchTermsCount} terms. */
-  get all(): Ranked<Key>[] {
-    return this.#added;
-  }
-
   add(term: Ranked<Key>): void {
-    const { budget } = this.#scope;
-    this.documentsCount += term.count;
-    if (++this.termsCount <= this.#countMax) budget.requireBuckets(this.termsCount);
-    if (this.termsCount <= this.#countMax + batchTermsCount) {
-      budget.hold(bytesPerTerm + term.key.length);
-    }
     const last = this.#best.length < this.#countMax ? undefined : this.#best.at(-1);
     if (last && !this.#order.hasMetrics && this.#order.compare(term, last) > 0) return;
-    if (this.#added.push(term) > batchTermsCount) this.best();
+    // The metrics of each batch need a pass over the documents.
+    const batchCount = this.#order.hasMetrics ? batchTermsCount : this.#countMax;
+    if (this.#added.push(term) > batchCount) this.best();
   }
 
   best(): Ranked<Key>[] {
@@ -145,19 +137,39 @@ class BestTerms {
   }
 }
 
+function select(selection: Selection, terms: Terms, scope: ShardScope): Selected {
+  const { order, isDecidedByShard, shardCountMin } = selection;
+  const countMax = isDecidedByShard ? selection.size : selection.shardSize;
+  const isUsual = order.by === "frequent" && order.breaksTiesByKey && shardCountMin <= 1;
+  const frequent = isUsual ? terms.mostFrequent?.(countMax) : undefined;
+  if (frequent !== undefined) return frequent;
+  const best = new BestTerms(order, countMax, terms, scope);
+  const waiting: Ranked<Key>[] = [];
+  const waitingCountMax = isDecidedByShard ? 0 : exactTermsCountMax;
+  const counts = { termsCount: 0, documentsCount: 0 };
+  terms.forEach((count, key) => {
+    if (count < shardCountMin) return;
+    counts.documentsCount += count;
+    const termsCount = ++counts.termsCount;
+    if (termsCount <= countMax) scope.budget.requireBuckets(termsCount);
+    if (termsCount <= 2 * (countMax + batchTermsCount))
+      scope.budget.hold(bytesPerTerm + key.length);
+    if (termsCount <= waitingCountMax) waiting.push({ key, count });
+    else best.add({ key, count });
+  });
+  const hasAll = waiting.length === counts.termsCount;
+  if (hasAll && (waiting.length <= countMax || scope.maySendAllTerms())) {
+    return { terms: waiting, ...counts };
+  }
+  for (const term of waiting) best.add(term);
+  return { terms: best.best(), ...counts };
+}
+
 function evaluate(selection: Selection, documents: Documents, scope: ShardScope): Summary {
   const { children, order, isDecidedByShard } = selection;
   const uncounted = selection.countMin === 0 ? scope.allDocuments() : [];
   const terms = selection.termsOf(documents, uncounted, scope);
-  const countMax = isDecidedByShard ? selection.size : selection.shardSize;
-  const found = new BestTerms(order, countMax, terms, scope);
-  terms.forEach((count, key) => {
-    if (count >= selection.shardCountMin) found.add({ key, count });
-  });
-  const sendsAll =
-    found.termsCount <= exactTermsCountMax &&
-    (found.termsCount <= countMax || (!isDecidedByShard && scope.maySendAllTerms()));
-  const sent = sendsAll ? found.all : found.best();
+  const { terms: sent, ...found } = select(selection, terms, scope);
   scope.budget.addBuckets(sent.length);
   const byKey = isLeaf(children) ? undefined : terms.documentsOf(sent.map(({ key }) => key));
   const buckets = sent.map(({ key, count }): KeyedBucket<Key> => {

@@ -1,10 +1,10 @@
 /** Groups documents by the keys of a field, or by its rounded numbers. */
 import { firstNotBefore, startAt } from "../../blocks/bytes.js";
-import { afterAllKeys, type Key, keyOfNumber } from "../../fields/keys.js";
+import { afterAllKeys, type Key, keyAfter, keyOfNumber } from "../../fields/keys.js";
 import { scratch, withScratch } from "../../matching/scratch.js";
 import type { Documents, Field, Piece, ShardScope } from "./aggregation.js";
 import { type Frequencies, frequenciesOf, splitSlots } from "./ordinals.js";
-import { numbersOf, type Values } from "./values.js";
+import { hashesOf, numbersOf, type Values } from "./values.js";
 
 /** Returns the key of the bucket of a number. A higher number never has a lower key. */
 export type Round = (value: number) => number;
@@ -54,6 +54,13 @@ export class SegmentGroups {
     this.#scope.budget.hold(-bytes);
   }
 
+  /** Returns the hash of each key. Not for rounded keys. */
+  hashes(): Float64Array {
+    const [all, { ordinals }] = [hashesOf(this.#values), this.#frequencies];
+    if (ordinals.length === all.length) return all;
+    return new Float64Array(ordinals.length).map((_, at) => all[ordinals[at] ?? 0] ?? 0);
+  }
+
   countBefore(key: Key): number {
     return firstNotBefore(this.length, (at) => this.keyAt(at) < key);
   }
@@ -83,10 +90,13 @@ export class SegmentGroups {
     this.#scope.budget.hold(sizes.reduce((sum, size) => sum + bytesPerPiece + 2 * size, 0));
     return withScratch(() => {
       const groups = scratch(Int32Array, this.#values.keysCount);
-      for (let at = 0; at < ordinals.length; at++) groups[ordinals[at] ?? 0] = -1;
-      for (const [group, span] of spans.entries()) {
-        const end = this.#startOf(span[1]);
-        for (let at = this.#startOf(span[0]); at < end; at++) groups[ordinals[at] ?? 0] = group;
+      const assign = (group: number, [start, end]: Span): void => {
+        const last = ordinals[this.#startOf(end) - 1] ?? 0;
+        groups.fill(group, ordinals[this.#startOf(start)], last + 1);
+      };
+      assign(0, [0, this.length]);
+      for (const [at, span] of spans.entries()) {
+        assign(at + 1, span);
       }
       return splitSlots(this.#values, slots, groups, sizes).map((some) => ({ part, slots: some }));
     });
@@ -99,7 +109,8 @@ export class SegmentGroups {
 
   #valuesCountOf(start: number, end: number): number {
     const { ends } = this.#frequencies;
-    return startAt(ends, this.#startOf(end)) - startAt(ends, this.#startOf(start));
+    const before = start === 0 ? 0 : (ends[this.#startOf(start) - 1] ?? 0);
+    return (ends[this.#startOf(end) - 1] ?? 0) - before;
   }
 
   #startOf(at: number): number {
@@ -114,6 +125,9 @@ function endsOfGroups(ordinals: Uint32Array, numbers: Float64Array, round: Round
   for (let last = 0; last < ordinals.length; ends.push(++last)) {
     const key = keyAt(last);
     let step = 1;
+    // Neighbouring groups often have about the same length.
+    const guess = 2 * last - (ends.at(-2) ?? 0) - 1;
+    if (guess > last && guess < ordinals.length && keyAt(guess) === key) last = guess;
     for (; last + step < ordinals.length && keyAt(last + step) === key; step *= 2) last += step;
     for (step >>= 1; step > 0; step >>= 1) {
       if (last + step < ordinals.length && keyAt(last + step) === key) last += step;
@@ -175,11 +189,16 @@ export function forEachCount(
 /** Returns the documents of each of these keys. */
 export function documentsByKey(groups: Groups, keys: readonly Key[]): ReadonlyMap<Key, Documents> {
   const documents = new Map(keys.map((key): [Key, Piece[]] => [key, []]));
+  const lowest = keys.reduce((min, key) => (key < min ? key : min), afterAllKeys);
+  const highest = keys.reduce((max, key) => (key > max ? key : max), "");
   for (const one of groups) {
+    const start = one.countBefore(lowest);
+    const length = one.countBefore(keyAfter(highest)) - start;
+    if (length <= 0) continue;
     const positions =
-      keys.length * Math.log2(one.length) < one.length
+      keys.length * Math.log2(one.length) < length
         ? new Set(keys.map((key) => one.countBefore(key)))
-        : new Array<undefined>(one.length).keys();
+        : Array.from({ length }, (_, at) => start + at);
     const spans: Span[] = [];
     const lists: Piece[][] = [];
     for (const at of positions) {

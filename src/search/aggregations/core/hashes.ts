@@ -1,6 +1,14 @@
 /** Hashes of keys. All nodes must compute the same ones. */
 import type { Key } from "../../fields/keys.js";
 
+export const lowBitsRange: number = 2 ** 20;
+
+/** Returns a positive integer of 52 bits. */
+export function hashOf(key: Key): number {
+  const low = murmurOf(key, 0x5bd1e995) & (lowBitsRange - 1);
+  return (murmurOf(key, 0x1b56c4e9) >>> 0) * lowBitsRange + low || 1;
+}
+
 /** MurmurHash3 with 32 bits. The result has a sign. */
 export function murmurOf(key: Key, seed: number): number {
   let hash = seed;

@@ -97,7 +97,7 @@ function countByCounters(found: Uint32Array, ends: Uint32Array, keysCount: numbe
 /**
  * Returns the slots of each group. A document is in a group at most once.
  *
- * @param groups The group of each ordinal, or -1.
+ * @param groups The group of each ordinal, from 1 on. The group 0 is discarded.
  * @param sizes The number of values in each group.
  */
 export function splitSlots(
@@ -106,14 +106,15 @@ export function splitSlots(
   groups: Int32Array,
   sizes: readonly number[],
 ): Slots[] {
-  const ends = scratch(Int32Array, sizes.length);
+  const ends = scratch(Int32Array, sizes.length + 1);
   let total = 0;
   const firsts = sizes.map((size) => (total += size) - size);
-  ends.set(firsts);
-  const target = { groups, ends, all: new Uint16Array(total) };
+  ends.set(firsts, 1);
+  ends[0] = total;
+  const target = { groups, ends, all: new Uint16Array(total + 1) };
   if (values.starts === undefined) splitDense(values.ordinals, slots, target);
   else splitSparse(values.ordinals, values.starts, slots, target);
-  return firsts.map((first, group) => target.all.subarray(first, ends[group]));
+  return firsts.map((first, group) => target.all.subarray(first, ends[group + 1]));
 }
 
 interface Target {
@@ -128,10 +129,10 @@ function splitDense(ordinals: Values["ordinals"], slots: Slots, target: Target):
   for (let at = 0; at < slots.length; at++) {
     const slot = slots[at] ?? 0;
     const group = groups[ordinals[slot] ?? 0] ?? 0;
-    if (group < 0) continue;
     const end = ends[group] ?? 0;
     all[end] = slot;
-    ends[group] = end + 1;
+    // Adds 1, except for the group 0. The processor would often predict a condition wrongly.
+    ends[group] = end + (-group >>> 31);
   }
 }
 
@@ -146,7 +147,7 @@ function splitSparse(
     const slot = slots[at] ?? 0;
     for (let from = starts[slot] ?? 0; from < (starts[slot + 1] ?? 0); from++) {
       const group = groups[ordinals[from] ?? 0] ?? 0;
-      if (group < 0 || lastSlots[group] === slot) continue;
+      if (group === 0 || lastSlots[group] === slot) continue;
       const end = ends[group] ?? 0;
       all[end] = slot;
       ends[group] = end + 1;

@@ -2,6 +2,7 @@
 import { firstNotBefore, toTypedSums, type TypedList, typedListOf } from "../../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../../blocks/value-column.js";
 import { type Key, keyOfNumber, numberOfKey } from "../../fields/keys.js";
+import { hashOf } from "./hashes.js";
 
 export interface Values {
   readonly slotsCount: number;
@@ -23,6 +24,10 @@ const bytesPerKey = 40;
 
 export function numbersOf(values: Values): Float64Array {
   return values.converted("numbers", (key) => Number(numberOfKey(key)));
+}
+
+export function hashesOf(values: Values): Float64Array {
+  return values.converted("hashes", hashOf);
 }
 
 export function valuesOfColumn(column: Column, slotsCount: number, isNanos: boolean): Values {

@@ -5,8 +5,9 @@ import type { Options } from "../core/options.js";
 import { frequenciesOf, ordinalsAt } from "../core/ordinals.js";
 import { readerOfMembers } from "../core/paths.js";
 import { anyValues, sourceKeys, sourceOf } from "../core/source.js";
+import { hashesOf } from "../core/values.js";
 import { exactCardinalityCountMax } from "../limits.js";
-import { type CounterJson, DistinctCounter, hashOf } from "./distinct-counter.js";
+import { type CounterJson, DistinctCounter } from "./distinct-counter.js";
 
 export function cardinality(options: Options, context: Context): Aggregation<CounterJson | number> {
   options.allow(...sourceKeys, "precision_threshold", "execution_hint");
@@ -29,7 +30,7 @@ export function cardinality(options: Options, context: Context): Aggregation<Cou
             slots.length < values.keysCount
               ? ordinalsAt(values, slots)
               : frequenciesOf(values, slots).ordinals;
-          counter.addAt(values.converted("hashes", hashOf), ordinals);
+          counter.addAt(hashesOf(values), ordinals);
         });
       }
       if (context.isFinal) return counter.count;

@@ -3,22 +3,14 @@
  * it hash each value themselves, but a search reuses the hashes of a dictionary.
  */
 import { Buffer } from "node:buffer";
-import type { Key } from "../../fields/keys.js";
-import { murmurOf } from "../core/hashes.js";
+import { lowBitsRange } from "../core/hashes.js";
 
 /** The hashes or the registers, in base 64. */
 export type CounterJson = readonly [kind: "hashes" | "registers", bytes: string];
 
 /** The standard error is 1.04 divided by the root of this number. */
 const registersCount = 2 ** 14;
-const lowBitsRange = 2 ** 20;
 const rankMax = 33;
-
-/** Returns a positive integer of 52 bits. */
-export function hashOf(key: Key): number {
-  const low = murmurOf(key, 0x5bd1e995) & (lowBitsRange - 1);
-  return (murmurOf(key, 0x1b56c4e9) >>> 0) * lowBitsRange + low || 1;
-}
 
 export class DistinctCounter {
   readonly #exactCountMax: number;

@@ -58,6 +58,12 @@ it("terms is exact for 9001 values, and reports the bounds of its error for more
   });
 });
 
+it.each([0, 777])("counting by hashes equals counting by keys, from document %i", async (gte) => {
+  const [terms, query] = [{ field: "rare", size: 30 }, { range: { n: { gte } } }];
+  const byKeys = await aggregate({ terms: { ...terms, exclude: [] } }, query);
+  expect(await aggregate({ terms }, query)).toEqual(byKeys);
+});
+
 it("terms reports the bounds of its error if all terms would exceed the budget", async () => {
   const ranges = Array.from({ length: 200 }, (_, from) => ({ from }));
   const aggs = { r: { range: { field: "group", ranges } } };
