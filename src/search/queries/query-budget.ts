@@ -28,13 +28,17 @@ export class QueryBudget {
   countFields(owner: string, fieldsCount: number, text: string): void {
     this.#fieldUsesCount += fieldsCount;
     this.#matchedLength += fieldsCount * text.length;
-    if (this.#matchedLength > matchedLengthMax) {
-      throw syntaxError(`the text of [${owner}] is too long for so many [fields]`);
-    }
+    requireMatchedLength(owner, this.#matchedLength);
     if (this.#fieldUsesCount <= fieldUsesMax) return;
     throw new RequestError(
       "too_many_clauses",
       `[${owner}] has more than ${fieldUsesMax} pairs of a term and a field; name fewer [fields]`,
     );
   }
+}
+
+/** @param length The length of a text, times the number of its fields. */
+export function requireMatchedLength(owner: string, length: number): void {
+  if (length <= matchedLengthMax) return;
+  throw syntaxError(`the text of [${owner}] is too long for so many [fields]`);
 }

@@ -24,7 +24,7 @@ function regexpOf(dice: Dice, levelsMax: number): string {
   );
 }
 
-it("random regular expressions, intersections and complements match like those of JavaScript", () => {
+it("random regular expressions, intersections and complements match as in JavaScript", () => {
   const dice = diceOf(1);
   for (let round = 0; round < roundsCount; round++) {
     const [wanted, excluded] = [regexpOf(dice, 1), regexpOf(dice, 1)];

@@ -18,8 +18,8 @@ function logShard(): LocalShard {
   return shard;
 }
 
-const stringParts =
-  String.raw`a: n: t: *: _exists_: _id: a.\*: red fox 5 now AND OR NOT TO && || + - ! ( ) ( )
+const stringParts = String.raw`a: n: t: *: _exists_: _id: a.\*: red fox 5 now AND OR NOT TO
+  && || + - ! ( ) ( )
   [ ] { } " " / ^ ^2 ~ ~1 * ? \ \u00 : > <= | 😀 __proto__`.split(/\s+/);
 const patternParts =
   String.raw`a r e d . * + ? | & ~ # @ ( ) [ ] ^ - { } , 2 {9} < > <1-20> " \ \d \q 😀`.split(" ");

@@ -3,6 +3,7 @@ import { atLeast, isBest, type Query } from "../clause.js";
 import { boostsOf, fieldEntriesOf, hasAllFields, matchOn, onFields } from "../field-lists.js";
 import { matchOnFields, matchTypeOf } from "../match-types.js";
 import { flagOption } from "../options.js";
+import { requireMatchedLength } from "../query-budget.js";
 import { finished, queryOptionsOf, type QueryType } from "../query-type.js";
 import { scalarOf, syntaxError } from "../syntax.js";
 import { matchOptionsOf, orWithoutWords, wordKeys } from "../text-options.js";
@@ -25,6 +26,7 @@ export const multiMatchQuery: QueryType = {
       throw syntaxError(`[slop] not allowed for type [${type.name}]`);
     }
     const entries = fieldEntriesOf(options, context);
+    requireMatchedLength(context.owner, String(text).length * entries.length);
     const isLenient = flagOption(options, "lenient") ?? hasAllFields(entries);
     const fields = { boosts: boostsOf(entries, context), isLenient, tieBreaker };
     const clause = joinsFields
