@@ -1,8 +1,6 @@
 /**
- * Prints where a real OpenSearch responds differently to cases.ts. It creates the index, and deletes
- * it. Without seeds, it also updates the recording.
- *
- *     node --import ./test/support/ts-imports.mjs test/opensearch/aggregations/record.ts URL/INDEX [SEED...]
+ * Prints where a real OpenSearch responds differently to cases.ts. It creates the index, and
+ * deletes it. Without seeds, it also updates the recording. README.md has the command.
  */
 import { writeFileSync } from "node:fs";
 import type { JsonObject } from "../../../src/base/canonical-json.js";

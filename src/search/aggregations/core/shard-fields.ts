@@ -85,9 +85,10 @@ function typeOf(rule: Rule, { kinds, options, name }: Source): FieldType {
     return { kind, isMapped: true, format: rule.format };
   }
   const example = rule.multiFields.find((one) => kinds.some((known) => known === kindOf(one)));
+  const advice = example ? `[${example.name}]` : `a field of type [${kinds[0]}]`;
   throw options.invalid(
     `Field [${name}] of type [${rule.type}] is not supported for aggregation ` +
-      `[${options.owner.type}]; use ${example ? `[${example.name}]` : `a field of type [${kinds[0]}]`}`,
+      `[${options.owner.type}]; use ${advice}`,
   );
 }
 

@@ -9,7 +9,7 @@ export interface Values {
   readonly keysCount: number;
   readonly isMultiValued: boolean;
   readonly ordinals: TypedList;
-  /** The position of the first ordinal of each slot, and the end. Undefined if each slot has one. */
+  /** The position of each slot's first ordinal, and the end. Undefined if each slot has one. */
   readonly starts: Uint32Array | undefined;
   readonly keyAt: (ordinal: number) => Key;
   /** Converts all keys. The name identifies the conversion in the cache. */
