@@ -26,6 +26,8 @@ export interface ColumnHead {
   readonly slots?: Span;
   readonly values: Span;
   readonly length: number;
+  /** True if a document has a key several times. Unknown if omitted. */
+  readonly hasRepeats?: boolean;
 }
 
 const bytesPerValue = 12;
@@ -39,6 +41,7 @@ export class ValueColumnBuilder {
   readonly #lastSlots: number[] = [];
   #lastSlot = -1;
   #documentsCount = 0;
+  #hasRepeats = false;
 
   constructor(cost: Cost) {
     this.#cost = cost;
@@ -48,7 +51,10 @@ export class ValueColumnBuilder {
   /** Slots must not fall. */
   add(slot: number, key: Key): void {
     const code = this.#codes.codeOf(key);
-    if (code < this.#lastSlots.length && this.#lastSlots[code] === slot) return;
+    if (code < this.#lastSlots.length && this.#lastSlots[code] === slot) {
+      this.#hasRepeats = true;
+      return;
+    }
     this.#lastSlots[code] = slot;
     if (slot !== this.#lastSlot) this.#documentsCount++;
     this.#lastSlot = slot;
@@ -82,6 +88,7 @@ export class ValueColumnBuilder {
       keys: writeDictionary(writer, keys, (ordinal) => entries[ordinal] ?? 0),
       documentsCount: this.#documentsCount,
       keysCount: length,
+      hasRepeats: this.#hasRepeats,
       ...writeLists(writer, isDense ? undefined : slots, values),
     };
   }
