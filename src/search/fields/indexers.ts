@@ -102,6 +102,11 @@ function distinctIndexersOf(mapping: Mapping, rules: readonly Rule[], shape: Sha
   return [...indexers.values()];
 }
 
+/** Unlike a new `valuesVersion`, these rebuild only the columns that they affect. */
+function correctionsOf({ isGuessed, type }: Rule): string[] {
+  return !isGuessed && type.endsWith("long") ? ["exact decimals"] : [];
+}
+
 function indexerOf(mapping: Mapping, rule: Rule, shape: Shape): Indexer {
   const { kind, isGuessed, json, format } = rule;
   const analyzer = analyzerOf(mapping, rule);
@@ -115,11 +120,11 @@ function indexerOf(mapping: Mapping, rule: Rule, shape: Shape): Indexer {
     shape === "string" ? format?.replace(/\|\|epoch_\w+/g, "") : format,
     (analyzer ?? rule.normalizer)?.signature,
     analyzer?.positionGap,
+    ...correctionsOf(rule),
   ];
   const grams =
     isGuessed && rule.analyzers?.index.makesGrams === true ? rule.analyzers.index : undefined;
   if (grams !== undefined) parts.push("limited n-grams");
-  if (!isGuessed && rule.type.endsWith("long")) parts.push("exact decimals");
   const convert: Indexer["convert"] = (value, source) => {
     const key = keyOf(rule, value);
     if (grams === undefined || typeof key !== "string") return key;
