@@ -1,5 +1,5 @@
 /** Tables sort by every column. Unknown values are lowest, as in OpenSearch. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import {
   type Cell,
@@ -35,6 +35,18 @@ async function order(rows: Readonly<Record<string, readonly Cell[]>>, s: string)
 
 const size = (value: number): Quantity => new Quantity("bytes", value);
 const sizes = { c: [size(900)], x: [], a: [size(10)], y: [null], b: [size(1_000)], z: [""] };
+
+it("no row of a table ends with spaces in place of a missing number", async () => {
+  const http = new HttpHarness();
+  onTestFinished(() => http.stop());
+  await http.start();
+  http.controlPlane.accept(indexCreate("unassigned"));
+  for (const table of ["indices?v", "indices?h=index,docs.count", "shards?v&h=index,docs,store"]) {
+    const { text } = await http.send(`GET /_cat/${table}`);
+    expect(text).toContain("unassigned");
+    expect(text).not.toMatch(/ $/m);
+  }
+});
 
 describe("sorting of a _cat table", () => {
   it.each([

@@ -4,17 +4,14 @@ import { isGroup, typeOf } from "../../../state/mappings/mapping.js";
 import { illegalArgument, RestError } from "../../../rest/errors.js";
 
 const withoutDocValuesByDefault = ["binary", "completion", "match_only_text", "text", "wildcard"];
-const unsortableTypes = ["geo_point", "half_float", "unsigned_long"];
 
 /** Accepts the types of plugins, whose rules are unknown. @throws RestError */
 export function requireSortable(path: string, field: JsonObject): void {
   const type = typeOf(field);
   const advice = "use a keyword, number or date field with doc values";
   if (isGroup(field)) throw illegalArgument(`unknown index sort field:[${path}]; ${advice}`);
-  if (field["fielddata"] === true || unsortableTypes.includes(type) || type.endsWith("_range")) {
-    throw illegalArgument(
-      `invalid index sort field:[${path}]; an index cannot be sorted by [${type}]`,
-    );
+  if (field["fielddata"] === true || type === "geo_point" || type.endsWith("_range")) {
+    throw illegalArgument(`invalid index sort field:[${path}]; ${advice}`);
   }
   const { doc_values: hasDocValues = !withoutDocValuesByDefault.includes(type) } = field;
   if (hasDocValues !== false) return;

@@ -372,8 +372,7 @@ function lineOf<C extends { readonly width: number; readonly isRightAligned: boo
     const { width, isRightAligned } = column;
     line += `${isRightAligned ? text.padStart(width) : text.padEnd(width)} `;
   }
-  // As in OpenSearch, missing numbers at the end of a row keep their width.
-  return `${columns.at(-1)?.isRightAligned === true ? line.slice(0, -1) : line.trimEnd()}\n`;
+  return `${line.trimEnd()}\n`;
 }
 
 /** A size or duration, whose unit the client can choose with the parameter `bytes` or `time`. */

@@ -150,3 +150,15 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(headers.get("warning")).toContain("reset it in [persistent]");
   });
 });
+
+describe("as in release 0.6, and unlike in OpenSearch", () => {
+  it("an index can be sorted by each type of number", async () => {
+    await http.start();
+    for (const type of "byte short integer long unsigned_long half_float float double".split(" ")) {
+      await accepted(`PUT /${type}?wait_for_active_shards=0`, {
+        settings: { "index.sort.field": "a" },
+        mappings: { properties: { a: { type } } },
+      });
+    }
+  });
+});
