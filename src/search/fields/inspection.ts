@@ -114,10 +114,10 @@ export class Inspection {
     if (path.documentNumber !== this.#documentNumber) this.#pathsCount++;
     path.documentNumber = this.#documentNumber;
     const field = this.#check(name, path.field, value);
+    const problem = this.#problem;
     if (isJsonObject(value)) {
       if (hasMembers(path.field)) this.#visitMembers(`${name}.`, value);
     } else if (field.is === "value" && field.rule.name === name) {
-      const problem = this.#problem;
       this.#checkCopies(field.rule.copyTargets, value);
       if (field.rule.isGuessed && this.#problem !== problem) {
         this.#problem = problem;
@@ -126,6 +126,8 @@ export class Inspection {
     } else if (field.is === "stored") {
       this.#checkCopies(this.#mapping.copyTargetsOf(name), value);
     }
+    // As in release 0.6, a nested object accepts any names and values.
+    if (path.field.is === "stored") this.#problem = problem;
   }
 
   #checkCopies(targets: readonly string[], value: unknown): void {

@@ -24,8 +24,19 @@ it.each([{}, { copy_to: "all" }])("finds copies of values that were written with
   expect(shard.rules.mapping).toEqual(mappingWith({ copy_to: "all" }));
 });
 
-it("rejects a value that does not fit the target", () => {
-  const shard = openShard({ mapping: mappingWith({ copy_to: "count" }) });
-  expect(shard.write("a", { tags: { name: "7" } })).toBe("written");
-  expect(shard.write("b", { tags: { name: "red" } })).toContain("failed to parse field [count]");
+it.each([
+  { format: 1, createdFormat: 1 },
+  { format: 2, createdFormat: 1 },
+  { format: 2, createdFormat: 2 },
+] as const)("accepts any value in a nested object with %j", (formats) => {
+  const mapping = { ...mappingWith({ copy_to: ["count", "unmapped"] }), dynamic: "strict" };
+  const shard = openShard({ ...formats, mapping }, formats.format);
+  const values = [{ name: "7" }, { name: "red" }, { "": 1, "a..b": 2 }, { ["x".repeat(5000)]: 1 }];
+  for (const [at, tags] of values.entries()) expect(shard.write(`${at}`, { tags })).toBe("written");
+  expect(shard.write("dots", { "tags.group.name": "red" })).toBe("written");
+  expect(shard.write("bad", { count: "red", tags: values })).toContain("field [count]");
+  if (formats.format === 1) return;
+  shard.seal();
+  expect(shard.find({ term: { count: 7 } })).toBe("0");
+  expect(shard.find({ term: { _ignored: "count" } })).toBe("1 dots");
 });
