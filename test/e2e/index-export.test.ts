@@ -161,6 +161,28 @@ it("an import accepts values that the present mapping would reject", async () =>
   }
 });
 
+it.each([
+  ["fits", ["serial"], true],
+  ["misfit", "client.ip", false],
+  ["sibling", ["serial", "client.port"], false],
+])(
+  "an import reads a sorted index from the script of release 0.6: %s",
+  async (name, field, isKept) => {
+    const client = { properties: { ip: { type: "ip" }, port: { type: "long" } } };
+    const mappings = { properties: { client, serial: { type: "long" } } };
+    const header = { settings: { "index.sort.field": field }, mappings };
+    writeFileSync(
+      pathOf(name),
+      jsonLines([header, { index: { _id: "1" } }, { client: { ip: "-" } }]),
+    );
+    const { code, stderr } = await run(`import ${name} ${name}`);
+    expect(code, stderr).toBe(0);
+    expect(stderr.includes("index.sort.field")).toBe(!isKept);
+    expect(await call(`GET /${name}/_mapping`)).toMatchObject({ [name]: { mappings } });
+    expect(await call(`GET /${name}/_source/1`)).toEqual({ client: { ip: "-" } });
+  },
+);
+
 it("an import notices each truncation before it creates the index", async () => {
   for (const bytes of [Buffer.from(small.trimEnd()), gzipSync(small)]) {
     for (let length = 0; length < bytes.length; length++) {

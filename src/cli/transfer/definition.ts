@@ -1,8 +1,10 @@
 /** Reads the settings and the mapping of an index, and adapts the settings to a new index. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
+import { fieldAt } from "../../state/mappings/requested-mapping.js";
 import { knownSetting } from "../../state/opensearch/known-settings.js";
 import { isAcceptedSetting } from "../../state/settings/requested-settings.js";
+import { listOf } from "../../state/settings/setting-values.js";
 import { pathOf, type RestClient } from "./rest-client.js";
 
 export interface Definition {
@@ -41,17 +43,29 @@ export function withoutInternalSettings(settings: JsonObject): JsonObject {
   return Object.fromEntries(kept);
 }
 
-/** Returns the settings for a new index, and the names of omitted ones that a user had set. */
-export function importedSettings(definition: Definition): {
+/**
+ * Returns the settings for a new index, and the names of omitted ones that a user had set.
+ *
+ * @param firstMappings The part of the mapping with which the index is created.
+ */
+export function importedSettings(
+  definition: Definition,
+  firstMappings: JsonObject,
+): {
   readonly settings: JsonObject;
   readonly omitted: readonly string[];
 } {
   const settings: Record<string, unknown> = {};
   const omitted: string[] = [];
+  const sortPaths = listOf(
+    [definition.settings["index.sort.field"] ?? []].flat().map(String).join(),
+  );
+  const canSort = sortPaths.every((path) => fieldAt(firstMappings, path.split(".")) !== undefined);
   for (const [name, value] of Object.entries(withoutInternalSettings(definition.settings))) {
     const isKnown =
       knownSetting("index", name) !== undefined || isAcceptedSetting("index", name, String(value));
-    if (isKnown && !localSettings.test(name)) settings[name] = value;
+    const isPossible = canSort || !name.startsWith("index.sort.");
+    if (isKnown && isPossible && !localSettings.test(name)) settings[name] = value;
     else omitted.push(name);
   }
   // Guessed fields do not count when a client extends a mapping, but their copies are declared.

@@ -95,11 +95,11 @@ class Import {
 
   async #create(): Promise<void> {
     const { client, index } = this.#target;
-    const { settings, omitted } = importedSettings(this.#file);
+    const mappings = this.#file.earlyMappings ?? this.#file.mappings;
+    const { settings, omitted } = importedSettings(this.#file, mappings);
     if (omitted.length > 0) {
       warn([`omitted settings of the old cluster: ${omitted.join(", ")}`], this.#context);
     }
-    const mappings = this.#file.earlyMappings ?? this.#file.mappings;
     await this.#save({});
     try {
       await client.send(`PUT ${pathOf(index)}`, { settings, mappings });
