@@ -100,6 +100,8 @@ export const accessCheckMs = 1000;
 export const forwardIdleMs = 600_000;
 /** Time that `_refresh` waits for the masters to update their statistics. */
 export const refreshWaitMs = 1_000;
+/** After that wait has timed out, `_refresh` skips the masters for this time. */
+export const refreshPauseMs = 5_000;
 /** A forwarded request is given up earlier if its master fails this many checks in a row. */
 export const masterChecksCountMax = 2;
 export const forwardedCountMax = 512;

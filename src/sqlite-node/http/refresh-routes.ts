@@ -2,7 +2,7 @@
 import { once } from "node:events";
 
 import { selectionParameters } from "../../rest/index-expressions.js";
-import { refreshWaitMs } from "../limits.js";
+import { refreshPauseMs, refreshWaitMs } from "../limits.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 
 export const refreshRoutes: readonly Route[] = [
@@ -22,9 +22,13 @@ export const refreshRoutes: readonly Route[] = [
   },
 ];
 
+/** For each node, the monotonic time until which `_refresh` skips the masters. */
+const pausedUntilMs = new WeakMap<RouteDeps, number>();
+
 /** Lets the masters update their document counts, but also succeeds without masters. */
 async function refresh(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const response = await countCopies(request, deps);
+  if (deps.clock.monotonicMs() < (pausedUntilMs.get(deps) ?? -Infinity)) return response;
   const selection = new URLSearchParams();
   for (const name of selectionParameters) {
     const value = request.query[name];
@@ -35,6 +39,7 @@ async function refresh(request: RouteRequest, deps: RouteDeps): Promise<RouteRes
   const updated = request.getFromMaster(path, signal).then((reply) => reply.toArray());
   // The signal does not end the search for a master that responds.
   await Promise.race([updated.catch(() => undefined), once(signal, "abort")]);
+  if (signal.aborted) pausedUntilMs.set(deps, deps.clock.monotonicMs() + refreshPauseMs);
   return response;
 }
 
