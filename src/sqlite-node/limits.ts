@@ -23,6 +23,10 @@ export const copyPointsCountMax = 500;
 export const nodePointsCountMax = 10_000;
 /** Per node: size of the queries and positions of the open scrolls. */
 export const nodeNotesBytesMax: number = 32 * 2 ** 20;
+/** Per node: number, usual size and age of the pages of scrolls that are read in advance. */
+export const readAheadCountMax = 8;
+export const readAheadLengthMax: number = 4 * 2 ** 20;
+export const readAheadMs = 1000;
 /** Time for which an unused scroll or point in time stays open. */
 export const keepAliveMsMin = 1000;
 export const keepAliveMsMax: number = 24 * 3_600_000;

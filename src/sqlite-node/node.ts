@@ -21,6 +21,7 @@ import { coordinationLingerMs, masterCallMs, searchMsMax } from "./limits.js";
 import { createMetrics } from "./metrics.js";
 import { IndexNames } from "./requests/index-names.js";
 import { MemoryBudget } from "./requests/memory-budget.js";
+import { ReadAhead } from "./scrolls/read-ahead.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
 
 export interface RunningNode {
@@ -149,6 +150,7 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
     peers: node.peers,
     stopping: node.stopping,
     tasks: new Tasks(node.handle.nodeId, clock, log),
+    readAhead: new ReadAhead(clock, budget),
     mappings: new Mappings(node),
     names: new IndexNames(node),
     forwarder: new Forwarder(node),

@@ -12,6 +12,11 @@ interface PageTable {
   readonly byteEnds: Uint32Array;
 }
 
+export interface PlacedPage {
+  readonly page: Page;
+  readonly firstSlot: number;
+}
+
 export class Segment {
   readonly bytes: SegmentBytes;
   readonly facts: SegmentFacts;
@@ -71,7 +76,7 @@ export class Segment {
   }
 
   /** Reads the pages from the one with this slot on, without the cache. */
-  *pages(slot = 0): Generator<{ readonly page: Page; readonly firstSlot: number }> {
+  *pages(slot = 0): Generator<PlacedPage> {
     const table = this.#pageTable;
     for (let at = pageOf(table, slot); at < table.slotEnds.length; at++) {
       yield {

@@ -1,7 +1,7 @@
 /** Reads the documents that a search has selected. */
 import { Buffer } from "node:buffer";
 import { assertDefined } from "../../base/assert.js";
-import { parsedSourceOf, sourceTextOf } from "../blocks/body.js";
+import { parsedSourceOf } from "../blocks/body.js";
 import { numberOfKey } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import { ignoredFieldsFinder } from "../fields/source-walker.js";
@@ -9,6 +9,7 @@ import { resultBytesMax } from "../limits.js";
 import { type Hit, type ShardRequest, tooLarge } from "../queries/messages.js";
 import { type SortKey, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
+import { HitReader } from "./hit-reader.js";
 import type { Candidate } from "./top-hits.js";
 
 type FoundDocument = Pick<Hit, "id" | "sequence"> & { readonly body: Uint8Array };
@@ -27,30 +28,34 @@ export interface HitOptions {
 /** @throws RequestError if the hits are too large */
 export function hitsOf(
   candidates: readonly Candidate[],
-  { includesSources, hitsBytesMax = Infinity }: ShardRequest,
+  request: ShardRequest,
   { mapping, keys, scoreAt, score: sharedScore, detailsOf }: HitOptions,
 ): Hit[] {
+  const { includesSources, hitsBytesMax = Infinity } = request;
+  const reader = new HitReader(candidates, request);
   const parts = [...new Set(candidates.map(({ part }) => part))];
   const ignoring = new Set(parts.filter(({ fields }) => fields.mayIgnoreValues()));
   const ignoredIn = ignoredFieldsFinder(mapping);
   const hits: Hit[] = [];
   let [sourcesBytes, keysBytes] = [0, 0];
   for (const candidate of candidates) {
-    const { part, slot } = candidate;
+    const { part } = candidate;
     part.checkTime();
-    const { id, sequence, term, version, body: stored } = part.marked.segment.documentAt(slot);
+    const { id, sequence, term, version, body: stored } = reader.documentOf(candidate);
     const body = assertDefined(stored, "a search finds no marker");
     const details = detailsOf && textOfDetails(detailsOf(candidate, { id, sequence, body }));
     if (details !== undefined) sourcesBytes += Buffer.byteLength(details);
     if (includesSources) sourcesBytes += body.length;
     if (sourcesBytes > hitsBytesMax) break;
-    const sort = keys.map((key, at) => sortValueOf(key, candidate.keyAt(at)));
+    const sort = keys.map((key, at) =>
+      key.by === "_doc" ? sequence : sortValueOf(key, candidate.keyAt(at)),
+    );
     for (const value of sort) if (typeof value === "string") keysBytes += value.length;
     if (Math.max(sourcesBytes, keysBytes) > resultBytesMax) throw tooLarge();
     const score =
       scoreAt < 0 ? sharedScore : shortFloatOf(Number(numberOfKey(candidate.keyAt(scoreAt) ?? "")));
-    const source = includesSources ? sourceTextOf(body) : undefined;
-    const hit = { id, sequence, term, version, score, sort, source, details };
+    const { source, rawSource } = reader.sourceOf(body);
+    const hit = { id, sequence, term, version, score, sort, source, rawSource, details };
     const ignored = ignoring.has(part) ? ignoredIn(parsedSourceOf(body)) : [];
     hits.push(ignored.length === 0 ? hit : { ...hit, ignored });
   }

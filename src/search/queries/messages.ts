@@ -83,6 +83,8 @@ export interface Hit {
   readonly version: number;
   /** The JSON text that the client sent. */
   readonly source?: string | undefined;
+  /** Can replace `source` until the result is encoded, if the request accepts raw sources. */
+  readonly rawSource?: Uint8Array | undefined;
   /** The declared fields with a value that does not fit. */
   readonly ignored?: readonly string[];
   /** A JSON object with at least one of `fields`, `highlight` and `matched_queries`. */
@@ -140,19 +142,46 @@ const separator = "\0";
 export function encodeResult(result: ShardResult, request?: ShardRequest): Uint8Array {
   const isRaw = result.kind === "hits" && request?.acceptsRawSources === true;
   const text = isRaw ? piecesOf(result).join(separator) : JSON.stringify(result);
+  const sources = isRaw
+    ? result.hits.map(({ rawSource }) => rawSource).filter((one) => one !== undefined)
+    : [];
+  const length = sources.reduce((sum, one) => sum + 1 + one.length, Buffer.byteLength(text));
   // Its own memory lets a thread send the result without a copy.
-  const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
-  bytes.write(text);
+  const bytes = Buffer.allocUnsafeSlow(length);
+  let end = bytes.write(text);
+  for (const source of sources) {
+    bytes[end] = separator.charCodeAt(0);
+    bytes.set(source, end + 1);
+    end += 1 + source.length;
+  }
   return bytes;
 }
 
-/** The order is a separate piece, because its large numbers need the slow parser. */
-function piecesOf({ hits, order, ...others }: Extract<ShardResult, { kind: "hits" }>): string[] {
-  const plain = hits.map(({ id, sequence, term, version, score, sort, ignored, details }) => {
-    return { id, sequence, term, version, score, sort, ignored, details };
-  });
+/** Lists are faster to write and to parse than objects. */
+type HitRow = readonly [
+  id: string,
+  sequence: number,
+  term: number,
+  version: number,
+  score: Hit["score"],
+  sort: Hit["sort"],
+  rare?: Partial<Pick<Hit, "ignored" | "details">>,
+];
+
+function rowOf({ id, sequence, term, version, score, sort, ignored, details }: Hit): HitRow {
+  if ((ignored ?? details) === undefined) return [id, sequence, term, version, score, sort];
+  return [id, sequence, term, version, score, sort, { ...(ignored && { ignored }), details }];
+}
+
+function hitOf([id, sequence, term, version, score, sort, rare]: HitRow, source?: string): Hit {
+  const hit = { id, sequence, term, version, score, sort, source };
+  return rare === undefined ? hit : { ...hit, ...rare };
+}
+
+/** The hits are a separate piece, because large numbers in the order need the slow parser. */
+function piecesOf({ hits, ...others }: Extract<ShardResult, { kind: "hits" }>): string[] {
   const sources = hits.map(({ source }) => source).filter((source) => source !== undefined);
-  return [JSON.stringify({ ...others, hits: plain }), JSON.stringify({ order }), ...sources];
+  return [JSON.stringify(others), JSON.stringify(hits.map(rowOf)), ...sources];
 }
 
 export function decodeResult(bytes: Uint8Array): ShardResult {
@@ -165,11 +194,10 @@ export function decodeResult(bytes: Uint8Array): ShardResult {
     return buffer.toString("utf8", from, start - 1);
   };
   const result = parseJson(next()) as ShardResult;
-  if (start < buffer.length) Object.assign(result, parseJson(next()));
-  if (result.kind === "hits" && start < buffer.length) {
-    for (const hit of result.hits) (hit as { source?: string }).source = next();
-  }
-  return result;
+  if (result.kind !== "hits" || start >= buffer.length) return result;
+  const rows = parseJson(next()) as HitRow[];
+  const hasSources = start < buffer.length;
+  return { ...result, hits: rows.map((row) => hitOf(row, hasSources ? next() : undefined)) };
 }
 
 export function tooLarge(): RequestError {

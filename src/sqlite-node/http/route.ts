@@ -11,10 +11,12 @@ import type { Tasks } from "../changes/tasks.js";
 import type { Mappings } from "../cluster/mappings.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import type { Hold } from "../requests/memory-budget.js";
+import type { ReadAhead } from "../scrolls/read-ahead.js";
 
 export interface RouteDeps extends ChangeDeps {
   readonly tasks: Tasks;
   readonly mappings: Mappings;
+  readonly readAhead: ReadAhead;
 }
 
 export interface RouteRequest {

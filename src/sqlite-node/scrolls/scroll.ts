@@ -73,6 +73,12 @@ export class Scroll {
     return { ...first.found, hits, total: positions.reduce((sum, { total }) => sum + total, 0) };
   }
 
+  copy(): Scroll {
+    const copy = new Scroll(this.#deps, this.shards, this.request);
+    copy.positions = this.positions;
+    return copy;
+  }
+
   async close(): Promise<void> {
     await closePoints(this.#deps, this.shards);
   }

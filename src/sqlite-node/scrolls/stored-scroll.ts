@@ -10,6 +10,7 @@ import type { ShardRequest } from "../../search/queries/messages.js";
 import type { SearchedIndex } from "../requests/index-names.js";
 import { type Found, searchShards } from "../requests/searches.js";
 import { idOf, type NoteDeps, placeOf, type Reader, readNote, writeNote } from "./notes.js";
+import type { ReadAhead } from "./read-ahead.js";
 import { Scroll, type ScrollOptions } from "./scroll.js";
 
 export interface Page<Format> {
@@ -54,7 +55,7 @@ export async function firstPage<Format>(
 
 /** @throws RestError */
 export async function nextPage<Format>(
-  deps: NoteDeps,
+  deps: NoteDeps & { readonly readAhead?: ReadAhead | undefined },
   id: string,
   reader: Reader,
 ): Promise<Page<Format>> {
@@ -77,7 +78,8 @@ export async function nextPage<Format>(
   }
   const scroll = new Scroll(deps, note.shards, request);
   scroll.positions = isRepeated ? before : after;
-  const found = await scroll.next(reader.hold, reader.signal);
+  const found = await (deps.readAhead?.next(scroll, reader) ??
+    scroll.next(reader.hold, reader.signal));
   if (isRepeated) return { id: idOf(note), found, format };
   const content: Content<Format> = {
     request,

@@ -119,7 +119,10 @@ export class LocalShard {
     try {
       const connection = this.#connection(searcher);
       return decodeResult(
-        encodeResult(formatAt(this.#path).search(connection, request, this.#parsed, options)),
+        encodeResult(
+          formatAt(this.#path).search(connection, request, this.#parsed, options),
+          request,
+        ),
       );
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -18,10 +18,12 @@ import { copyPointsCountMax } from "../../../src/sqlite-node/limits.js";
 import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
 import { HeldPoints } from "../../../src/sqlite-node/points/held-points.js";
 import type { SearchedIndex } from "../../../src/sqlite-node/requests/index-names.js";
+import { MemoryBudget } from "../../../src/sqlite-node/requests/memory-budget.js";
 import { type Found, searchShards, shardsOf } from "../../../src/sqlite-node/requests/searches.js";
 import { idOf, type NoteDeps } from "../../../src/sqlite-node/scrolls/notes.js";
 import { searchPoints } from "../../../src/sqlite-node/scrolls/point-search.js";
 import { closePoints, openPoints } from "../../../src/sqlite-node/scrolls/points.js";
+import { ReadAhead } from "../../../src/sqlite-node/scrolls/read-ahead.js";
 import { Scroll } from "../../../src/sqlite-node/scrolls/scroll.js";
 import { firstPage, nextPage } from "../../../src/sqlite-node/scrolls/stored-scroll.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
@@ -90,6 +92,8 @@ it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", 
   const random = createRandom(count);
   const shards = await filledShards(count, random);
   const { deps, indices } = clusterOf(shards);
+  const budget = new MemoryBudget();
+  const readAhead = new ReadAhead(nodeClock, budget);
   const runs = new Set<{ scroll: Scroll; expected: string[]; lines: string[] }>();
   for (let step = 0; step < requests.length || runs.size > 0; step++) {
     if (step < requests.length) {
@@ -104,7 +108,7 @@ it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", 
     await change(shards, random, 1 + random.below(8));
     for (const run of runs) {
       const { scroll, expected, lines } = run;
-      const page = await scroll.next(reader.hold);
+      const page = await readAhead.next(scroll, reader);
       expect(page.total).toBe(expected.length);
       expect(page.hits).toHaveLength(Math.min(scroll.request.size, page.total - lines.length));
       lines.push(...linesOf(page));
@@ -117,6 +121,7 @@ it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", 
     }
   }
   for (const { store } of shards) await store.check();
+  await vi.waitUntil(() => budget.heldBytes === 0, 20_000);
 });
 
 it.each(["asc", "DESC"])("_shard_doc in the order %s pages through equal values", async (order) => {

@@ -3,6 +3,7 @@ import type { Random } from "../../../../src/base/random.js";
 import { RestError } from "../../../../src/rest/errors.js";
 import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
 import { itemError } from "../../../../src/sqlite-node/requests/errors.js";
+import { ReadAhead } from "../../../../src/sqlite-node/scrolls/read-ahead.js";
 import { firstPage, nextPage } from "../../../../src/sqlite-node/scrolls/stored-scroll.js";
 import { chance, exponential, pick } from "../../seeded.js";
 import { idsIn } from "../clients.js";
@@ -23,6 +24,10 @@ export async function runScroll(
   const request = { size: pick(random, [3, 8, 100]), sort, includesSources: true };
   const indices = [{ index: viewOf(scene.index), filters: [] }];
   const options = { ...reader, request, format: undefined };
+  const nodes = coordinators.map((one) => ({
+    ...one,
+    readAhead: new ReadAhead(scene.cluster.clock, one.budget),
+  }));
   let page = await firstPage(pick(random, coordinators), indices, options).catch(itemError);
   for (let pagesCount = 1, hitsCount = 0; !(page instanceof RestError); pagesCount += 1) {
     const { id, found } = page;
@@ -37,7 +42,7 @@ export async function runScroll(
     }
     await scene.wait(exponential(random, 200));
     const next = (): Promise<typeof page> =>
-      nextPage<undefined>(pick(random, coordinators), id, reader).catch(itemError);
+      nextPage<undefined>(pick(random, nodes), id, reader).catch(itemError);
     page = await next();
     // The first ID always gives the next page.
     if (pagesCount === 1 || !chance(random, page instanceof RestError ? 1 : 0.1)) continue;
