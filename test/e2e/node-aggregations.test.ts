@@ -49,6 +49,18 @@ it("top_hits sorts by score, and has the parts of ordinary hits", async () => {
   });
 });
 
+it.each(["late", "late>_count", "late._count"])("the path %s names a count", async (path) => {
+  const inner = {
+    late: { filter: { range: { n: { gte: 3 } } } },
+    total: { cumulative_sum: { buckets_path: path } },
+  };
+  const body = { aggs: { a: { histogram: { field: "n", interval: 2 }, aggs: inner } } };
+  const buckets = [0, 1, 2].map((value) => ({ total: { value } }));
+  expect(await call("POST /lines/_search", body)).toMatchObject({
+    aggregations: { a: { buckets } },
+  });
+});
+
 it("only the first page of a scroll has aggregations", async () => {
   const first = await call("POST /lines/_search?scroll=1m", { size: 1, aggs });
   expect(first["aggregations"]).toEqual({ sum: { value: 10 } });

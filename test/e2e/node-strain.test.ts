@@ -17,6 +17,7 @@ import { formatQueries, generatedNodeInputs, largeDocuments } from "../bench/sta
 import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
 import { casesCount, isLongRun } from "../support/cases.js";
 import { metricOf } from "../support/node/cluster-requests.js";
+import { explodingDocuments, explodingSearches } from "../support/node/exploding-searches.js";
 import { type Response, sendTo, sendWithoutReading } from "../support/node/strained-cluster.js";
 import { callWithBytes, StrainedCluster } from "../support/node/strained-cluster.js";
 import { eventually } from "../support/processes.js";
@@ -61,6 +62,26 @@ describe("a data node", { timeout: patienceMs }, () => {
     }
     expect(inputs.length * stride).toBeGreaterThan(1000);
     expect(problems).toEqual([]);
+  });
+});
+
+describe("a data node with a search that explodes", { timeout: patienceMs }, () => {
+  beforeAll(async () => {
+    for (const request of explodingDocuments) {
+      expect(problemOf(await sendTo(cluster.nodes[0] ?? expect.unreachable(), request))).toEqual(
+        [],
+      );
+    }
+  }, patienceMs);
+
+  it.each(explodingSearches)("responds to %s, and to another search", async (_, text, body) => {
+    const node = cluster.nodes[1] ?? expect.unreachable();
+    const [response, other] = await Promise.all([
+      sendTo(node, { method: "POST", path: "/exploding/_search?size=0", body }),
+      sendTo(node, { method: "GET", path: "/exploding/_search" }),
+    ]);
+    expect(response.start).toContain(text);
+    expect([response.hasFailedPart, other.status]).toEqual([false, 200]);
   });
 });
 

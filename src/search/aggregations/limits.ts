@@ -6,6 +6,10 @@ export const aggregationLevelsMax = 20;
 export const listedItemsCountMax = 30_000;
 /** Maximum number of fields in the key of `multi_terms` or `composite`. */
 export const keyFieldsCountMax = 32;
+/** Combinations of array values that `multi_terms` counts in one segment. */
+export const combinationsCountMax = 100_000;
+/** Each document raises that limit by this number. */
+export const combinationsPerDocumentCountMax = 100;
 export const formatLengthMax = 256;
 export const rangesCountMax = 2000;
 /** The default of the cluster setting `search.max_buckets`. */

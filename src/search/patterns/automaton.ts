@@ -35,6 +35,8 @@ export function compiled(
   if (source.length > patternLengthMax) {
     throw invalidValue(`a pattern has more than ${patternLengthMax} characters; shorten it`);
   }
+  // Some patterns take long to read, but build almost nothing.
+  budget.stepsCount += source.length;
   const expressions = new Expressions(budget, ignoresCase);
   const automaton = automatonOf(parse(expressions), expressions);
   return { start: startOf(automaton), matches: matcherOf(automaton) };

@@ -6,6 +6,7 @@ import type { Aggregation, Context, Documents, Result, ShardScope } from "../cor
 import { bucketOf, bucketsByKey, firstSteps, type KeyedBucket } from "../core/buckets.js";
 import { mergeBucket } from "../core/buckets.js";
 import { documentsByKey, type Groups, groupsOf, withoutValues } from "../core/groups.js";
+import { withValues } from "../core/groups.js";
 import type { Options } from "../core/options.js";
 import { compareIn, type Dimension, dimensionsOf, shownOf } from "./composite-sources.js";
 
@@ -47,7 +48,15 @@ export function composite(options: Options, context: Context): Aggregation<Keyed
       const after = options.has("after")
         ? dimensions.map(({ afterKeyOf, source }) => afterKeyOf(scope.formatOf(source)))
         : undefined;
-      fill({ dimensions, size, scope, buckets, add }, [], documents, after);
+      // Otherwise, all combinations of the earlier fields could be visited in vain.
+      const required = dimensions.slice(1).filter(({ missing }) => missing === undefined);
+      const fields = required.map(({ source }) => scope.fieldOf(source));
+      fill(
+        { dimensions, size, scope, buckets, add },
+        [],
+        withValues(documents, fields, scope),
+        after,
+      );
       return buckets;
     },
     *merge(summaries, scope) {

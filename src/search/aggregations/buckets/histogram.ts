@@ -28,6 +28,7 @@ interface Scale {
   readonly textOf: (key: number) => string;
 }
 
+const sampledPeriodsCount = 1000;
 const commonKeys = ["min_doc_count", "extended_bounds", "hard_bounds", "order", "keyed"];
 
 export function histogram(options: Options, context: Context): Aggregation {
@@ -154,8 +155,13 @@ function* fillGaps(
   // A low estimate rejects a huge range at once. Of two periods, one has about the usual length.
   if (first < last)
     budget.requireBuckets(Math.floor((last - first) / (next(next(first)) - first) / 2));
+  let count = 0;
   for (let key = first; key <= last; key = key < last ? next(key) : Infinity) {
     if (!byKey.has(key)) budget.requireBuckets(byKey.set(key, []).size);
+    // Periods in a time zone are slow to compute, so a closer estimate follows.
+    if (count++ === sampledPeriodsCount) {
+      budget.requireBuckets(Math.floor((0.95 * count * (last - first)) / (key - first)));
+    }
     yield;
   }
 }

@@ -1,12 +1,13 @@
 /** `multi_terms`: a bucket for each of the most frequent combinations of values. */
 import { type Key, numberOfKey } from "../../fields/keys.js";
 import type { Aggregation, Context, Documents, Field, ShardScope } from "../core/aggregation.js";
-import { documentsByKey, forEachCount, groupsOf } from "../core/groups.js";
+import { documentsByKey, forEachCount, groupsOf, withValues } from "../core/groups.js";
 import { doubleText } from "../core/number-format.js";
 import type { Options } from "../core/options.js";
 import { anyValues, sourceKeys, sourceOf } from "../core/source.js";
 import type { ValueFormat } from "../core/value-format.js";
 import { keyFieldsCountMax } from "../limits.js";
+import { requireFewCombinations } from "./combinations.js";
 import { termFilterOf } from "./term-filter.js";
 import { topTerms, topTermsKeys } from "./top-terms.js";
 import { appended, keysOfTuple } from "./tuples.js";
@@ -38,11 +39,17 @@ export function multiTerms(options: Options, context: Context): Aggregation {
   return {
     type: "multi_terms",
     ...topTerms(options, context, {
-      termsOf(documents, uncounted, scope) {
+      termsOf(matches, others, scope) {
         const levels = parts.map(({ source, filterOf }) => ({
           field: scope.fieldOf(source),
           isIncluded: filterOf(scope.formatOf(source)),
         }));
+        const fields = levels.map(({ field }) => field);
+        const documents = withValues(matches, fields, scope);
+        const uncounted = withValues(others, fields, scope);
+        for (const piece of [...documents, ...uncounted]) {
+          requireFewCombinations(piece, fields, options);
+        }
         return {
           forEach(use) {
             forEachTuple(levels, { start: "", documents, uncounted }, scope, use);

@@ -32,7 +32,7 @@ function singleBucket(
   const children = context.children();
   return {
     type,
-    readerOf: readerOfMembers("doc_count"),
+    readerOf: (key) => readerOfMembers("doc_count")(key === "_count" ? undefined : key),
     evaluate: (documents, scope) => bucketOf(children, select(documents, scope), scope),
     merge: (buckets, scope) => mergeBucket({}, children, buckets, scope),
   };

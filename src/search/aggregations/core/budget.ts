@@ -82,9 +82,12 @@ export class Budget {
     return result;
   }
 
-  /** Returns a budget for steps whose result is not kept. */
+  /** Returns a budget for steps whose result is not kept. They keep the time limit. */
   separate(): Budget {
-    return new Budget({ ...this.#limits, check: () => undefined });
+    const check = (): void => {
+      this.#limits.check(0);
+    };
+    return new Budget({ ...this.#limits, check });
   }
 }
 

@@ -230,6 +230,24 @@ export function selected(
   );
 }
 
+/** Returns the documents that have a value in each of the fields. */
+export function withValues(
+  documents: Documents,
+  fields: readonly Field[],
+  scope: ShardScope,
+): Documents {
+  return selected(documents, scope, ({ part, slots }) => {
+    let rest = slots;
+    for (const field of fields) {
+      const values = field.valuesIn(part);
+      if (values === undefined) return undefined;
+      const { starts } = values;
+      if (starts !== undefined) rest = rest.filter((slot) => starts[slot] !== starts[slot + 1]);
+    }
+    return rest;
+  });
+}
+
 export function withoutValues(documents: Documents, field: Field, scope: ShardScope): Documents {
   return selected(documents, scope, ({ part, slots }) => {
     const values = field.valuesIn(part);

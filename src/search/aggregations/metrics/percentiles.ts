@@ -28,17 +28,21 @@ export function percentiles(options: Options, context: Context): Aggregation<Sum
   const percents = percentsOf(options);
   const isKeyed = options.flag("keyed") ?? true;
   const { type, share, round, valueAt } = options.has("hdr") ? hdrOf(options) : digestOf(options);
-  const valuesOf = (all: Distribution): number[] => {
+  /** Sorting merges every candidate bucket, so it computes only the percents that paths name. */
+  const namedPositions = new Set<number>();
+  const valuesOf = (all: Distribution, wanted = percents): number[] => {
     const total = all[1].at(-1);
-    return total === undefined ? [] : percents.map((one) => valueAt(all, (one * total) / 100));
+    return total === undefined ? [] : wanted.map((one) => valueAt(all, (one * total) / 100));
   };
   return {
     type,
     readerOf(key) {
       const at = percents.indexOf(Number(key));
       if (at < 0) return undefined;
+      namedPositions.add(at);
       if (isKeyed) return ({ values }) => (values as Result)[doubleText(Number(key))];
-      return ({ values }) => (values as Result[])[at]?.["value"];
+      return ({ values }) =>
+        (values as Result[]).find((one) => one["key"] === percents[at])?.["value"];
     },
     evaluate(documents, scope) {
       const samples = documents.map(({ part, slots }): Distribution => {
@@ -56,11 +60,15 @@ export function percentiles(options: Options, context: Context): Aggregation<Sum
     },
     *merge(summaries, scope) {
       const { print } = scope.formatOf(source);
-      scope.budget.addResult((2 * bytesPerNumber + (print?.(0).length ?? 0)) * percents.length);
+      const positions = [...(scope.mergeHits === undefined ? namedPositions : percents.keys())];
+      const wanted = positions.map((at) => percents[at] ?? NaN);
+      scope.budget.addResult((2 * bytesPerNumber + (print?.(0).length ?? 0)) * wanted.length);
       const samples = summaries.filter((one) => "all" in one).map(({ all }) => all);
       const final = summaries.find((one) => "values" in one);
-      const values = final?.values ?? valuesOf(yield* unionSteps(samples));
-      const pairs = percents.map((key, at) => [key, values[at] ?? NaN] as const);
+      const values = final
+        ? positions.map((at) => final.values[at])
+        : valuesOf(yield* unionSteps(samples), wanted);
+      const pairs = wanted.map((key, at) => [key, values[at] ?? NaN] as const);
       if (!isKeyed) {
         return {
           values: pairs.map(([key, value]) => ({ key, ...numbersResult({ value }, print) })),
