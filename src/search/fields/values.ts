@@ -82,12 +82,15 @@ function typedNumberOf(rule: Rule, given: Scalar): Key | undefined {
   const isTrimmed = typeof given === "string" && !rule.isGuessed && !rule.type.endsWith("long");
   const value = exactValueOf(isTrimmed ? given.trim() : given);
   if (value === undefined) return undefined;
-  if (rule.isGuessed) return keyOfNumber(value);
+  return rule.isGuessed ? keyOfNumber(value) : declaredNumberOf(rule, given, value);
+}
+
+function declaredNumberOf(rule: Rule, given: Scalar, value: number | bigint): Key | undefined {
   if (!rule.coerces && typeof given === "string") return undefined;
-  const large = rule.coerces ? largeDecimalOf(rule, given) : undefined;
+  const large = largeDecimalOf(rule, given);
   const rounded = roundedFor(rule, large?.whole ?? value);
   if (rounded === undefined) return undefined;
-  const losesFraction = rounded !== value && integerRanges.has(rule.type);
+  const losesFraction = large?.hasFraction ?? (rounded !== value && integerRanges.has(rule.type));
   return losesFraction && !rule.coerces ? undefined : keyOfNumber(rounded);
 }
 

@@ -1,6 +1,7 @@
 /** A field of 64-bit integers never rounds a decimal number to a double. */
 import { expect, it } from "vitest";
 
+import { ExactNumber } from "../../../src/base/exact-number.js";
 import { declaring, openShard, withValues } from "./opened-shard.js";
 
 it.each([
@@ -19,4 +20,11 @@ it.each([
   expect(shard.find({ term: { a: `${whole}.9` } })).toBe("");
   for (const [key, ids] of Object.entries({ lt: below, lte: below, gt: above, gte: above }))
     expect(shard.find({ range: { a: { [key]: `${whole}.5` } } })).toBe(ids);
+});
+
+it.each([10n ** 15n, 2n ** 53n + 1n])("without coerce, only zeros can follow %s", (whole) => {
+  const a = new ExactNumber(`${whole}.0`);
+  const shard = withValues(openShard(declaring({ type: "long", coerce: false })), [a]);
+  for (const term of [{ a }, { a: `${whole}` }]) expect(shard.find({ term })).toBe("0");
+  expect(shard.write("1", { a: new ExactNumber(`${whole}.01`) })).not.toBe("written");
 });
