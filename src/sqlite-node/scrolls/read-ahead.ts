@@ -15,9 +15,10 @@ interface Page {
 }
 
 interface Expected {
-  /** Resolves to undefined after an error. The request then reads its page itself. */
+  /** Resolves to undefined if it fails or is large. The request then reads its page itself. */
   readonly page: Promise<Page | undefined> | undefined;
   readonly lease: Lease;
+  readonly aborter: AbortController;
   readonly timer: TimerHandle;
 }
 
@@ -36,9 +37,15 @@ export class ReadAhead {
     const key = keyOf(scroll);
     const expected = this.#expected.get(key);
     expected?.timer.cancel();
+    const forget = (): void => {
+      this.#forget(key);
+    };
+    signal?.addEventListener("abort", forget);
     const page = await expected?.page;
-    this.#forget(key);
-    if (page !== undefined) {
+    signal?.removeEventListener("abort", forget);
+    forget();
+    // A client that has disconnected would never get this page.
+    if (page !== undefined && signal?.aborted !== true) {
       hold(page.heldBytes);
       scroll.positions = page.positions;
       // This search also renews the points, in place of the one that the request has saved.
@@ -59,13 +66,15 @@ export class ReadAhead {
     const timer = this.#clock.after(readAheadMs, () => {
       this.#forget(key);
     });
-    const page = reads ? pageOf(scroll.copy(), lease).catch(() => undefined) : undefined;
-    this.#expected.set(key, { page, lease, timer });
+    const aborter = new AbortController();
+    const page = reads ? pageOf(scroll.copy(), lease, aborter.signal) : undefined;
+    this.#expected.set(key, { page, lease, aborter, timer });
   }
 
   #forget(key: string): void {
     const expected = this.#expected.get(key);
     expected?.timer.cancel();
+    expected?.aborter.abort();
     expected?.lease.release();
     this.#expected.delete(key);
   }
@@ -76,15 +85,24 @@ function keyOf({ shards, positions }: Scroll): string {
 }
 
 function isSmall({ hits }: Found): boolean {
-  return hits.reduce((sum, { source = "" }) => sum + source.length, 0) <= readAheadLengthMax;
+  let length = 0;
+  for (const { source = "", details = "" } of hits) length += source.length + details.length;
+  return length <= readAheadLengthMax;
 }
 
-async function pageOf(scroll: Scroll, lease: Lease): Promise<Page> {
+async function pageOf(
+  scroll: Scroll,
+  lease: Lease,
+  signal: AbortSignal,
+): Promise<Page | undefined> {
   let heldBytes = 0;
   const hold: Hold = (bytes) => {
     lease.hold(bytes);
     heldBytes += bytes;
   };
-  const found = await scroll.next(hold);
-  return { found, positions: scroll.positions, heldBytes };
+  const found = await scroll.next(hold, signal).catch(() => undefined);
+  if (found !== undefined && isSmall(found))
+    return { found, positions: scroll.positions, heldBytes };
+  lease.release();
+  return undefined;
 }
