@@ -63,7 +63,7 @@ export function* fieldPage(
   function* collect(parent: JsonObject, prefix: string): Steps<void> {
     for (const [name, field] of childrenOf(parent)) {
       const path = `${prefix}${name}`;
-      // A multi-field has no mark of its own.
+      // A multi-field uses the mark of its parent.
       const isGuessed = markOf(parent["fields"] === undefined ? field : parent) !== undefined;
       if (path.includes(find)) found.push([path, field, isGuessed]);
       yield;

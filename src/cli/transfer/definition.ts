@@ -18,15 +18,18 @@ export interface ExistingIndex extends Definition {
   readonly uuid: string;
 }
 
-/** `wanted` can be an alias of one index. */
-export async function readIndex(client: RestClient, wanted: string): Promise<ExistingIndex> {
-  const route = `GET ${pathOf(wanted)}?flat_settings=true`;
+/** `givenName` can be an alias of one index. */
+export async function readIndex(client: RestClient, givenName: string): Promise<ExistingIndex> {
+  const route = `GET ${pathOf(givenName)}?flat_settings=true`;
   const found = Object.entries(await client.call<Record<string, Partial<Definition>>>(route));
   const [name = "", { settings, mappings = {} } = {}] = found[0] ?? [];
   if (found.length === 1 && settings !== undefined) {
     return { name, uuid: String(settings["index.uuid"]), settings, mappings };
   }
-  throw new FatalError(refusedExit, `${wanted} stands for ${found.length} indices; name only one`);
+  throw new FatalError(
+    refusedExit,
+    `${givenName} stands for ${found.length} indices; name only one`,
+  );
 }
 
 /** These describe the history or the state of one index. */

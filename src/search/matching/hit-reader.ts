@@ -38,9 +38,9 @@ export class HitReader {
 
   /** A raw source keeps its whole page in memory, so it suits only consecutive hits. */
   sourceOf(body: Uint8Array): Pick<Hit, "source" | "rawSource"> {
-    const { includesSources, acceptsRawSources } = this.#request;
+    const { includesSources, acceptsPieces } = this.#request;
     if (!includesSources) return {};
-    const isRaw = this.#areConsecutive && acceptsRawSources === true;
+    const isRaw = this.#areConsecutive && acceptsPieces === true;
     return isRaw ? { rawSource: sourceOf(body) } : { source: sourceTextOf(body) };
   }
 }

@@ -5,7 +5,7 @@ import type { Expression, Expressions } from "./expressions.js";
 import { groupLevelsMax } from "./limits.js";
 
 export interface RegexpOptions extends PatternOptions {
-  /** Those of the optional operators `&~#@<` that count as plain characters. */
+  /** The operators among `&~#@<` that count as plain characters. */
   readonly disabledOperators?: string | undefined;
 }
 

@@ -18,8 +18,8 @@ export interface ShardRequest {
   /** The sum of the client's `from` and `size`. With 0, the shard only counts. */
   readonly size: number;
   readonly includesSources: boolean;
-  /** If true, the sources may follow the JSON of the result, which saves escaping them. */
-  readonly acceptsRawSources?: boolean;
+  /** If true, the hits and their sources may follow the JSON of the result, which is faster. */
+  readonly acceptsPieces?: boolean;
   /** If given, the hits end before their sources exceed this size. */
   readonly hitsBytesMax?: number;
   /** If given, the shard can stop counting at this total. */
@@ -83,7 +83,7 @@ export interface Hit {
   readonly version: number;
   /** The JSON text that the client sent. */
   readonly source?: string | undefined;
-  /** Can replace `source` until the result is encoded, if the request accepts raw sources. */
+  /** Can replace `source` until the result is encoded, if the request accepts pieces. */
   readonly rawSource?: Uint8Array | undefined;
   /** The declared fields with a value that does not fit. */
   readonly ignored?: readonly string[];
@@ -140,7 +140,7 @@ export function decodeRequest(bytes: Uint8Array): ShardRequest {
 const separator = "\0";
 
 export function encodeResult(result: ShardResult, request?: ShardRequest): Uint8Array {
-  const isRaw = result.kind === "hits" && request?.acceptsRawSources === true;
+  const isRaw = result.kind === "hits" && request?.acceptsPieces === true;
   const text = isRaw ? piecesOf(result).join(separator) : JSON.stringify(result);
   const sources = isRaw
     ? result.hits.map(({ rawSource }) => rawSource).filter((one) => one !== undefined)

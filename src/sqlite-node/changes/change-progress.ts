@@ -37,7 +37,7 @@ export class ChangeProgress {
     retries: { bulk: 0, search: 0 },
     throttled_millis: 0,
   };
-  /** Those with the highest status, so that conflicts cannot hide an unknown outcome. */
+  /** The failures with the highest status, so that conflicts cannot hide an unknown outcome. */
   readonly failures: ChangeFailure[] = [];
   readonly #skipsConflicts: boolean;
 

@@ -151,7 +151,7 @@ function senderOf(deps: SearchDeps, request: ShardRequest, { hold, signal }: Sea
     nowMs: Date.now(),
     ...request,
     searchId,
-    acceptsRawSources: true,
+    acceptsPieces: true,
   });
   const { timeoutMs } = request;
   const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, timeoutMs ?? Infinity);

@@ -43,7 +43,7 @@ export async function openPoints(
   throw errors[0];
 }
 
-/** Returns the number of closed points. Those on unreachable nodes expire. */
+/** Returns the number of closed points. Points on unreachable nodes expire. */
 export async function closePoints(
   deps: SearchDeps,
   shards: readonly PointShard[],

@@ -1,6 +1,6 @@
 /**
- * Requests of programs that the tests do not install. Those of Grafana and Telegraf follow their
- * source code. Those of Fluent Bit and Vector are only typical. `e2e/node-opensearch` is a faster
+ * Requests of programs that the tests do not install. Requests of Grafana and Telegraf follow their
+ * source code. Requests of Fluent Bit and Vector are only typical. `e2e/node-opensearch` is a faster
  * test of single requests.
  */
 import { gzipSync } from "node:zlib";
