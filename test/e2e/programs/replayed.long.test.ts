@@ -1,6 +1,6 @@
 /**
  * Requests of programs that the tests do not install. Requests of Grafana and Telegraf follow their
- * source code. Requests of Fluent Bit and Vector are only typical. `e2e/node-opensearch` is a faster
+ * source code. Fluent Bit and Vector have only typical ones. `e2e/node-opensearch` is a faster
  * test of single requests.
  */
 import { gzipSync } from "node:zlib";
