@@ -28,7 +28,7 @@ export function presenceFilter(part: Part, columns: readonly Column[]): Filter |
   };
 }
 
-/** Reads no values if none or all of the keys in the segment are wanted. */
+/** Reads no values if none or all of the keys in the segment match. */
 export function valuesFilter(part: Part, column: Column, wanted: WantedKeys): Filter | undefined {
   const { length, keys } = column.head;
   const all = ordinalsOf(part, column, wanted);
