@@ -114,8 +114,10 @@ async function rollThrough(
     const isKilled = at === 1;
     if (isKilled) await node.kill();
     // An older devnode does not find all new copies that a killed one leaves: see
-    // docs/go-nodes-and-protocol.md.
-    if (isKilled && name === "quidditch-devnode") await startAgain(cluster, node);
+    // docs/go-nodes-and-protocol.md. An older quidditch-node logs an error for an unfinished copy.
+    if (isKilled && (name === "quidditch-devnode" || hasUnfinishedCopy(cluster, node))) {
+      await startAgain(cluster, node);
+    }
     await exchange(node, oldProgram);
     say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);
   }
@@ -135,6 +137,11 @@ async function rollThrough(
       .map((line) => `${node.name} logged ${line}`),
   );
   return [...(await clients.judge()), ...found];
+}
+
+function hasUnfinishedCopy(cluster: ProcessCluster, node: ManagedProcess): boolean {
+  const shards = join(cluster.directory, node.name, "shards");
+  return readdirSync(shards).some((name) => !existsSync(join(shards, name, "shard.json")));
 }
 
 /** Upgrades nodes of the old build, and kills one of them after its first conversion. */

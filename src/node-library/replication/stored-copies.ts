@@ -18,6 +18,7 @@ import type { StoredIndex } from "../copies/index-file.js";
 import { unlessMissing } from "../files.js";
 import { openingCopiesCountMax } from "./limits.js";
 import { type CopyDeps, StoredCopy } from "./stored-copy.js";
+import { isUnfinishedCopy } from "./unfinished-copy.js";
 
 export class StoredCopies extends CopyRegistry<StoredCopy> {
   readonly #deps: CopyDeps;
@@ -37,10 +38,11 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     const { files } = this.#deps;
     await files.makeDirectory(this.#directory);
     await files.syncDirectory(this.#directory);
-    await forEachLimited(await files.list(this.#directory), openingCopiesCountMax, async (name) => {
-      if (name.startsWith(trashPrefix)) await files.remove(join(this.#directory, name));
-      else if (name.startsWith("i-")) await this.#load(name, logger);
-    });
+    const names = await files.list(this.#directory);
+    const trash = names.filter((name) => name.startsWith(trashPrefix));
+    const folders = names.filter((name) => name.startsWith("i-"));
+    for (const name of trash) await files.remove(join(this.#directory, name));
+    await forEachLimited(folders, openingCopiesCountMax, (name) => this.#load(name, logger));
   }
 
   /** The folder can already have documents, if its record was lost. */
@@ -112,6 +114,7 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await this.#deps.files.syncDirectory(folder);
     const record = await StoredCopy.recordIn(this.#deps.files, folder);
     if (record === undefined) {
+      if (await isUnfinishedCopy(this.#deps, folder)) return this.#discard(name);
       const text = "ignored a folder whose file shard.json is missing or damaged";
       logger.error({ event: "shard-not-loaded", folder }, text);
       return;
@@ -120,6 +123,13 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await copy.indexFile.read();
     await copy.open({ mayCreate: false });
     this.copies.set(folderName(record.indexUuid, record.shard), copy);
+  }
+
+  /** Renames the folder first, because a part of a store would look like damage. */
+  async #discard(name: string): Promise<void> {
+    const trash = join(this.#directory, `${trashPrefix}${name}`);
+    await this.#deps.files.rename(join(this.#directory, name), trash);
+    await this.#deps.files.remove(trash);
   }
 }
 

@@ -2,7 +2,7 @@
  * A killed process leaves names that it has not synced. The next process sees them, so it must
  * make them durable before it relies on them.
  */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { Fence } from "../../../src/node-library/copies/fence.js";
@@ -34,6 +34,7 @@ const record: ShardRecord = {
 async function start(
   files: NodeFiles,
   stores: MemoryStore[],
+  logger = silentLogger,
 ): Promise<{ fence: Fence; copies: StoredCopies }> {
   await files.makeDirectory(dataDir);
   const engine = createMemoryEngine({ files, stores });
@@ -43,7 +44,7 @@ async function start(
     dataDir,
   );
   const fence = await Fence.open(files, dataDir);
-  await copies.load(silentLogger);
+  await copies.load(logger);
   return { fence, copies };
 }
 
@@ -73,4 +74,37 @@ it("a data node that restarted after being killed loses no shard metadata in a l
     }
   }
   expect(at).toBeGreaterThan(20);
+});
+
+it.each(["process", "power"] as const)(
+  "a crash (%s) at any step of a creation leaves a whole copy or nothing, and no error",
+  async (kind) => {
+    const logger = { ...silentLogger, error: vi.fn() };
+    for (let at = 1, hasCrashed = true; hasCrashed; at += 1) {
+      const random = createRandom(at);
+      const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
+      const stores: MemoryStore[] = [];
+      const point = { at, kind, isAfter: true };
+      hasCrashed = await crashAtCall(disk, point, (files) => work(files, stores));
+      const files = disk.mount();
+      const { copies } = await start(files, stores, logger);
+      expect(await files.list(`${dataDir}/shards`), `call ${at}`).toHaveLength(copies.size);
+    }
+    expect(logger.error).not.toHaveBeenCalled();
+  },
+);
+
+it("a folder with documents whose record is lost is kept and reported", async () => {
+  const random = createRandom(1);
+  const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
+  const files = disk.mount();
+  const stores: MemoryStore[] = [];
+  const { log, folder } = await (await start(files, stores)).copies.create(record, "empty");
+  const documents = [{ id: "a", sequence: 0, term: 1, version: 1, body: Buffer.from("{}") }];
+  await log.exclusively(() => log.change({ repair: { ids: ["a"], documents } }));
+  await files.remove(`${folder}/shard.json`);
+  const logger = { ...silentLogger, error: vi.fn() };
+  await start(files, stores, logger);
+  expect(await files.list(folder)).toEqual(["store"]);
+  expect(logger.error).toHaveBeenCalledOnce();
 });
