@@ -2,17 +2,13 @@
 import type { JsonObject } from "../../base/canonical-json.js";
 import { parsedSourceOf } from "../blocks/body.js";
 import type { Clause } from "../queries/leaves.js";
+import type { DetailsRequest } from "../queries/messages.js";
 import type { QueryContext } from "../queries/targets.js";
 import { Budget } from "./budget.js";
 import { highlightedFieldsOf } from "./highlight-options.js";
 import { highlightsOf } from "./highlights.js";
-import { fieldsOf, type FieldsRequest, type HitDocument, requestedFieldsOf } from "./hit-fields.js";
+import { fieldsOf, type HitDocument, requestedFieldsOf } from "./hit-fields.js";
 import { SourceValues } from "./source-values.js";
-
-/** Each member is the JSON of the request. */
-export interface DetailsRequest extends FieldsRequest {
-  readonly highlight?: unknown;
-}
 
 /**
  * The fields can contain an `ExactNumber`. All calls of the result share one limit of their size.

@@ -2,6 +2,7 @@
 import { isJsonObject } from "../../base/canonical-json.js";
 import type { Mapping } from "../fields/mapping.js";
 import { isDate, type Rule, textOf } from "../fields/rule.js";
+import type { DetailsRequest } from "../queries/messages.js";
 import { optionsOf, scalarOf, syntaxError } from "../queries/syntax.js";
 import { invalidValue } from "../request-error.js";
 import type { Budget } from "./budget.js";
@@ -9,12 +10,6 @@ import { type FieldPattern, fieldPatternOf, requireFewFields } from "./field-pat
 import { indexLimitOf } from "./limits.js";
 import { type FieldValue, mappedRuleOf, type SourceValues } from "./source-values.js";
 import { columnPrinterOf, sourcePrinterOf } from "./value-printers.js";
-
-export interface FieldsRequest {
-  readonly fields?: unknown;
-  readonly docvalueFields?: unknown;
-  readonly storedFields?: readonly string[] | undefined;
-}
 
 export interface HitDocument {
   readonly id: string;
@@ -32,7 +27,7 @@ interface RequestedField extends FieldPattern {
 const unsupportedMetadata = ["_index", "_version", "_routing", "_source", "_ignored"];
 
 /** @throws RequestError */
-export function requestedFieldsOf(request: FieldsRequest, mapping: Mapping): RequestedField[] {
+export function requestedFieldsOf(request: DetailsRequest, mapping: Mapping): RequestedField[] {
   const columns = parseFields("docvalue_fields", request.docvalueFields);
   const countMax = indexLimitOf(mapping.rules.settings, "index.max_docvalue_fields_search");
   if (columns.length > countMax) {

@@ -20,7 +20,7 @@ import {
 import { itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import type { NotWritten, Write, Written } from "../requests/writes.js";
-import { causeOf } from "./errors.js";
+import { causeOf } from "../requests/search-failures.js";
 import {
   countInBodyOf,
   objectOf,

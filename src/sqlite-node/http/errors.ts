@@ -6,8 +6,6 @@ import { AssertionError } from "../../base/assert.js";
 import type { Logger } from "../../base/log.js";
 import { restErrorOf } from "../requests/errors.js";
 
-export { causeOf } from "../requests/search-failures.js";
-
 export function errorBodyOf({ statusCode, type, message: reason, details }: RestError): ErrorBody {
   return shortened(errorBody(statusCode, { type, reason }, details));
 }

@@ -15,7 +15,7 @@ import type { TaskReport } from "../changes/tasks.js";
 import { requestBytes } from "../limits.js";
 import { unsupported } from "../requests/errors.js";
 import { wordOf } from "../requests/options.js";
-import { causeOf } from "./errors.js";
+import { causeOf } from "../requests/search-failures.js";
 import { forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { onResponseEnd } from "./response-end.js";
