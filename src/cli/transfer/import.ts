@@ -86,9 +86,10 @@ class Import {
     } catch (thrown) {
       throw this.#canSave ? resumable(thrown) : thrown;
     }
+    const { uuid } = await readIndex(client, index);
     await this.#forget();
     // A write creates a missing index, so a deletion causes no other error.
-    if ((await readIndex(client, index)).uuid === this.#progress.uuid) return this.#progress;
+    if (uuid === this.#progress.uuid) return this.#progress;
     const text = `${index} was deleted during the import; delete it again, and repeat the command`;
     throw new FatalError(refusedExit, text);
   }
@@ -100,10 +101,17 @@ class Import {
     if (omitted.length > 0) {
       warn([`omitted settings of the old cluster: ${omitted.join(", ")}`], this.#context);
     }
+    const earlier = await loadProgress<Progress>(this.#progressPath);
+    const wasRequested = earlier?.digest === this.#file.digest && earlier.uuid === undefined;
     await this.#save({});
     try {
       await client.send(`PUT ${pathOf(index)}`, { settings, mappings });
     } catch (thrown) {
+      // The request of an interrupted run can take effect late.
+      if (wasRequested && errorText(thrown).includes("resource_already_exists_exception")) {
+        await this.#resume((await readIndex(client, index)).uuid);
+        return;
+      }
       if (thrown instanceof FatalError && thrown.exit === refusedExit) await this.#forget();
       throw thrown;
     }
