@@ -1,5 +1,5 @@
 /** Requests reports outside the routine, for clients that need current document counts. */
-import { primaryOf } from "../../state/model/model.js";
+import { type ClusterState, primaryOf } from "../../state/model/model.js";
 import { limits } from "../limits.js";
 import type { Session } from "../session.js";
 import type { NodeTracker } from "./node-tracker.js";
@@ -15,29 +15,58 @@ export class FreshReports {
 
   /**
    * Resolves when each reachable node with a primary of these indices has sent a new report, or
-   * after `freshReportWaitMs`. An empty list means all indices.
+   * after `freshReportWaitMs`. An empty list means all indices. Primaries can move, and nodes can
+   * return, during the wait.
    */
   request(indexNames: readonly string[]): Promise<void> {
-    const { clock, wake } = this.#session;
-    const missing = new Set(this.#nodesOf(indexNames).filter((one) => one.liveness.reachable));
-    if (missing.size === 0) return Promise.resolve();
+    const { clock, signal, view, wake } = this.#session;
+    const missing = new Set<NodeTracker>();
+    const reported = new Set<NodeTracker>();
+    let { state } = view;
     return new Promise((resolve) => {
-      const timer = clock.after(limits.freshReportWaitMs, () => {
-        for (const tracker of missing) tracker.reportListeners.delete(onReport);
-        resolve();
-      });
-      const onReport = (tracker: NodeTracker): void => {
-        missing.delete(tracker);
-        if (missing.size > 0) return;
+      const finish = (): void => {
         timer.cancel();
+        for (const tracker of missing) tracker.reportListeners.delete(onProbeEnd);
         resolve();
       };
-      for (const tracker of missing) {
-        if (tracker.reportListeners.size === 0) this.#schedule(tracker);
-        tracker.reportListeners.add(onReport);
-      }
-      wake();
+      const requestMissing = (): void => {
+        for (const tracker of this.#nodesOf(indexNames)) {
+          if (signal.aborted || !tracker.liveness.reachable || reported.has(tracker)) continue;
+          if (tracker.reportListeners.size === 0) this.#schedule(tracker);
+          tracker.reportListeners.add(onProbeEnd);
+          missing.add(tracker);
+        }
+        if (missing.size === 0) finish();
+        else wake();
+      };
+      const onProbeEnd = (tracker: NodeTracker): void => {
+        missing.delete(tracker);
+        if (tracker.liveness.reachable) reported.add(tracker);
+        if (missing.size > 0) return;
+        // A copy that has become the primary may have been incomplete in its node's report.
+        for (const promoted of this.#promotedSince(state, indexNames)) reported.delete(promoted);
+        ({ state } = view);
+        requestMissing();
+      };
+      const timer = clock.after(limits.freshReportWaitMs, finish);
+      requestMissing();
     });
+  }
+
+  *#promotedSince(before: ClusterState, indexNames: readonly string[]): Generator<NodeTracker> {
+    const { trackers, view } = this.#session;
+    const { indices } = view.state;
+    if (indices === before.indices) return;
+    for (const name of indexNames.length === 0 ? indices.keys() : new Set(indexNames)) {
+      const oldShards = before.indices.get(name)?.shards;
+      const shards = indices.get(name)?.shards;
+      if (oldShards === undefined || shards === undefined || oldShards === shards) continue;
+      const oldIds = new Set(oldShards.map((shard) => primaryOf(shard)?.allocationId));
+      yield* shards
+        .flatMap((shard) => primaryOf(shard) ?? [])
+        .filter(({ allocationId }) => !oldIds.has(allocationId))
+        .flatMap(({ nodeId }) => trackers.get(nodeId) ?? []);
+    }
   }
 
   #nodesOf(indexNames: readonly string[]): readonly NodeTracker[] {
