@@ -15,6 +15,7 @@ import { MasterClient, unary } from "../support/master-client.js";
 import { callTimeoutMs } from "./limits.js";
 import { outcomeOfError, type Outcome } from "./outcome.js";
 import type { Recorder } from "./recorder.js";
+import { transferPrefix } from "./transfers.js";
 
 const markSetting = "index.mark";
 
@@ -64,7 +65,9 @@ export async function readMany(
       client.raw.GetClusterState(request, { deadline }, callback);
     }, callTimeoutMs);
     const indices = Object.fromEntries(
-      state.indices.map((index) => [index.index_name, viewOf(index)]),
+      state.indices
+        .filter((index) => !index.index_name.startsWith(transferPrefix))
+        .map((index) => [index.index_name, viewOf(index)]),
     );
     const read = { client: 0, calledAt, version: state.version, indices };
     recorder.recordRead(names === undefined ? read : { ...read, names });

@@ -287,6 +287,7 @@ export class ChaosCluster {
       ...args,
       ...["--node-id", nodeId, "--config", this.#configFile, "--bind-addr", place.address],
       ...["--raft-port", String(raftPort), "--grpc-port", String(grpcPort)],
+      "--http-writes",
       ...["--http-port", String(httpPort), "--data-dir", dataDirectory(place), ...extra],
     ];
     const log = join(this.#directory, `${nodeId}.log`);

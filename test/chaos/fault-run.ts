@@ -69,7 +69,7 @@ export async function runFaults(
   print(`${again}; delays by ${places.delayKind}; logs in ${directory}`);
   let problems: readonly string[];
   try {
-    problems = await runAndJudge({ options, cluster, nodes, recorder, print });
+    problems = await runAndJudge({ options, cluster, nodes, recorder, directory, print });
   } catch (thrown) {
     const what = thrown instanceof Error ? describeError(thrown) : String(thrown);
     problems = [what, ...recorder.findings, ...cluster.findings, ...nodes.findings];
@@ -124,6 +124,7 @@ interface Run {
   readonly cluster: ChaosCluster;
   readonly nodes: ChaosDataNodes;
   readonly recorder: Recorder;
+  readonly directory: string;
   readonly print: (line: string) => void;
 }
 
@@ -162,11 +163,11 @@ async function runAndJudge(run: Run): Promise<readonly string[]> {
 }
 
 async function documentsOf(run: Run): Promise<DevNodeDocuments | HttpDocuments> {
-  const { options, cluster, nodes, recorder } = run;
+  const { options, cluster, nodes, recorder, directory } = run;
   const { seed, devnode } = options;
   if (devnode)
     return new DevNodeDocuments({ nodes, recorder, seed, addresses: () => addressesOf(run) });
-  const documents = new HttpDocuments({ cluster, nodes, recorder, seed });
+  const documents = new HttpDocuments({ cluster, nodes, recorder, directory, seed });
   await documents.prepare();
   return documents;
 }

@@ -26,6 +26,7 @@ import { activeIdsCount, backOffMs, callsPerIdMax, healWithinMs } from "./limits
 import { httpClientsCount, httpTimeoutMs, thinkMs } from "./limits.js";
 import type { Recorder } from "./recorder.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
+import { Transfers } from "./transfers.js";
 
 /** Numbers of replicas. With two, a shard survives a second promotion. */
 const indices = { paired: 1, tripled: 2 };
@@ -38,12 +39,14 @@ export interface HttpDocumentsDeps {
   readonly cluster: ChaosCluster;
   readonly nodes: ChaosDataNodes;
   readonly recorder: Recorder;
+  readonly directory: string;
   readonly seed: number;
 }
 
 export class HttpDocuments {
   readonly #deps: HttpDocumentsDeps;
   readonly #random: Random;
+  readonly #transfers: Transfers;
   readonly #client = new JsonClient(httpTimeoutMs);
   readonly #history: Operation<DocumentCall, DocumentAnswer>[] = [];
   /** The last term and sequence number that a client has seen, by ID. */
@@ -56,6 +59,7 @@ export class HttpDocuments {
   constructor(deps: HttpDocumentsDeps) {
     this.#deps = deps;
     this.#random = createRandom(deps.seed);
+    this.#transfers = new Transfers(deps.nodes, deps.directory, deps.seed);
   }
 
   /** Responses that no fault explains. */
@@ -84,12 +88,14 @@ export class HttpDocuments {
         await wait(answer === undefined ? backOffMs : thinkMs);
       }
     };
-    await Promise.all(Array.from({ length: httpClientsCount }, runClient));
+    const clients = Array.from({ length: httpClientsCount }, runClient);
+    await Promise.all([...clients, this.#transfers.run(stop)]);
   }
 
   /** Reads each document once more, kills the nodes, and returns the problems. */
   async check(): Promise<readonly string[]> {
-    await this.#untilStarted();
+    const [ofTransfers] = await Promise.all([this.#transfers.check(), this.#untilStarted()]);
+    for (const problem of ofTransfers) this.#findings.add(problem);
     let presentCount = 0;
     for (const id of new Set(this.#history.map(({ input }) => input.id))) {
       const call = { action: "read", id, text: "", expected: undefined } as const;
@@ -108,7 +114,8 @@ export class HttpDocuments {
     const results = ["created", "updated", "deleted", "conflict", "found", "missing", undefined];
     const counts = results.map((one) => `${String(this.#countOf(one))} ${one ?? "unknown"}`);
     const sealed = `${String(this.#sealedCopiesCount)} copies have sealed segments`;
-    return `documents: ${counts.join(", ")}; ${this.#verdict}; ${sealed}`;
+    const documents = `documents: ${counts.join(", ")}; ${this.#verdict}; ${sealed}`;
+    return `${documents}\n${this.#transfers.summary()}`;
   }
 
   close(): void {

@@ -58,6 +58,16 @@ export const documentWaitMs = 2000;
 /** Longer than a node repeats a request, so that none is still running at the end. */
 export const httpTimeoutMs = 45_000;
 
+/** An import of this many documents has three bulk requests. */
+export const transferDocumentsCount = 10_100;
+/** Later rounds only export, so that a long run does not fill the disks. */
+export const importsCountMax = 8;
+export const transferPauseMs = 1000;
+/** An import or export is killed after a random number of changes to its files, up to this one. */
+export const fileChangesCountMax = 50;
+/** It is also killed after this many repeated requests. */
+export const retriesCountMax = 4;
+
 /** Deadline of one request for the routing, and the wait for a new primary in it. */
 export const routingTimeoutMs = 1000;
 export const promotionPollMs = 5;
