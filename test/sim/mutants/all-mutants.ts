@@ -1,6 +1,7 @@
 /** All mutants that the simulator must find. */
 import { chartMutants } from "./chart-mutants.js";
 import { coreMutants } from "./core-mutants.js";
+import { countMutants } from "./count-mutants.js";
 import { incarnationMutants } from "./incarnation-mutants.js";
 import { kubernetesMutants } from "./kubernetes-mutants.js";
 import { lostMastersMutants } from "./lost-masters-mutants.js";
@@ -28,6 +29,7 @@ export const allMutants: readonly Mutant[] = [
   ...replicationMutants,
   ...formatMutants,
   ...queryMutants,
+  ...countMutants,
   ...recoveryMutants,
   ...timelineMutants,
 ];

@@ -31,6 +31,7 @@ import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
 import { drawFormatStory, Formats, type FormatStory, requiredOfFormats } from "./formats.js";
+import { countedIndex } from "./queries/fresh-counts.js";
 import { destination } from "./queries/observed-change.js";
 import { QueryClients, requiredOfQueries } from "./queries/query-clients.js";
 
@@ -126,6 +127,8 @@ async function simulateQueries(
   const { scene } = await openScene(seed, config);
   await scene.cluster.createIndex(destination, 2, 1);
   await until(scene, "the destination starts", () => scene.cluster.isComplete(destination));
+  await scene.cluster.createIndex(countedIndex, 2, 1);
+  await until(scene, "the counted index starts", () => scene.cluster.isComplete(countedIndex));
   const history: History = [];
   const clients = clientsOf(scene, seed, history);
   const queries = new QueryClients(scene, seed, history);

@@ -5,6 +5,7 @@ import { chance, exponential, pick, streamOf } from "../../seeded.js";
 import { type History, readerNumber } from "../clients.js";
 import type { Scene } from "../scene.js";
 import { coordinatorOf } from "./coordinator.js";
+import { FreshCounts, requiredOfCounts } from "./fresh-counts.js";
 import { ObservedChange } from "./observed-change.js";
 import { runScroll } from "./scrolling.js";
 
@@ -16,6 +17,7 @@ export const requiredOfQueries: readonly string[] = [
   "scroll: page repeated",
   "write by query: conflict",
   "write by query: unknown",
+  ...requiredOfCounts,
 ];
 
 export class QueryClients {
@@ -44,7 +46,7 @@ export class QueryClients {
         await this.#run(kind, random, chance(random, 0.8));
       }
     });
-    await Promise.all(runs);
+    await Promise.all([...runs, new FreshCounts(scene, this.#seed).runUntil(endMs)]);
   }
 
   /** Without faults, each request must succeed, at least after the last move of a primary. */
