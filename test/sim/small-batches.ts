@@ -117,6 +117,7 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "loss: copy discarded",
       "old disk",
       "recovery: later stored page",
+      "search: partial response",
     ],
   },
 };

@@ -1,4 +1,4 @@
-/** Bugs in scrolls and changes by query, which the mode `documents` must find. */
+/** Bugs in searches, scrolls and changes by query, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
 const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
@@ -62,6 +62,20 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     find: "Buffer.from(selected)",
     replace: "Buffer.from(selected.slice(0, 6))",
     foundBy: "reindex",
+  },
+  {
+    name: "search-hides-a-failed-shard",
+    file: "sqlite-node/requests/searches.ts",
+    find: "failures[shardRank] = { ...shard, error: result };",
+    replace: "if (shard.point) failures[shardRank] = { ...shard, error: result };",
+    foundBy: "missing shard",
+  },
+  {
+    name: "search-repeats-a-successful-shard",
+    file: "sqlite-node/requests/searches.ts",
+    find: "if (overload !== undefined) postponed",
+    replace: "if (firstOverload !== undefined) postponed",
+    foundBy: "plain scan",
   },
 ];
 

@@ -23,7 +23,7 @@ import {
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
 import { compareIds } from "../../../src/node-library/replication/shard-log.js";
 import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
-import { type MemoryPointsDeps, memoryPointsOf } from "./memory-points.js";
+import { type MemoryPointsDeps, memoryPointsOf, searchDocuments } from "./memory-points.js";
 
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
@@ -180,10 +180,7 @@ function asShardStore(
       const sent = decodeCommand(query);
       if (points && sent && sent.command.is !== "cancel")
         return points.run(sent.command, sent.payload);
-      return readFromDisk(() => {
-        if (query.length === 0) throw new Error("the query is empty");
-        return Buffer.from(JSON.stringify(documentLinesOf(store.documents.values())));
-      });
+      return readFromDisk(() => searchStore(store, query));
     },
     get format() {
       return store.format ?? 1;
@@ -217,6 +214,13 @@ function asShardStore(
       return Promise.resolve();
     },
   };
+}
+
+/** A query that is not a JSON object finds all documents. */
+function searchStore({ documents }: MemoryStore, query: Uint8Array): Uint8Array {
+  if (query.length === 0) throw new Error("the query is empty");
+  if (query[0] === "{".charCodeAt(0)) return searchDocuments([...documents.values()], query);
+  return Buffer.from(JSON.stringify(documentLinesOf(documents.values())));
 }
 
 /** Each store has its own order, as with a real engine. */

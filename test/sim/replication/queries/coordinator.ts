@@ -1,4 +1,4 @@
-/** The parts of a node that scrolls and changes by query need, over the simulated network. */
+/** The parts of a node that searches and changes by query need, over the simulated network. */
 import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../../../../src/node-library/call-error.js";
@@ -30,6 +30,8 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
   // No index is created or deleted in the storm, so the names need no updates.
   const view: Partial<ChangeDeps["view"]> = {
     indices: new Map(scene.state.indices.sortedValues().map((one) => [one.name, viewOf(one)])),
+    isKnown: true,
+    settings: {},
     activeNodeIds: () => [],
   };
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };

@@ -1,4 +1,4 @@
-/** Two clients that scroll, and one for each kind of change by query. */
+/** Two clients that scroll, and one for each kind of search and of change by query. */
 import type { Random } from "../../../../src/base/random.js";
 import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
 import { chance, exponential, pick, streamOf } from "../../seeded.js";
@@ -8,13 +8,17 @@ import { coordinatorOf } from "./coordinator.js";
 import { FreshCounts, requiredOfCounts } from "./fresh-counts.js";
 import { ObservedChange } from "./observed-change.js";
 import { runScroll } from "./scrolling.js";
+import { SearchClient } from "./search-client.js";
 
-const kinds = ["scroll", "outdated scroll", "delete", "update", "copy"] as const;
+const searches = ["search", "multiSearch", "pointInTime"] as const;
+const kinds = ["scroll", "outdated scroll", "delete", "update", "copy", ...searches] as const;
 type Kind = (typeof kinds)[number];
 
 export const requiredOfQueries: readonly string[] = [
   ...kinds.flatMap((kind) => [`query: ${kind} succeeds`, `query: ${kind} fails`]),
   "scroll: page repeated",
+  "search: partial response",
+  "search: overloaded shard",
   "write by query: conflict",
   "write by query: unknown",
   ...requiredOfCounts,
@@ -65,10 +69,13 @@ export class QueryClients {
     if (kind === "scroll") succeeds = await runScroll(context, this.#coordinators, random);
     else if (kind === "outdated scroll")
       succeeds = await runScroll(context, [this.#outdated], random);
-    else {
+    else if (kind === "delete" || kind === "update" || kind === "copy") {
       const change = new ObservedChange(context, pick(random, this.#coordinators), kind);
       succeeds = await change.run(random, skipsConflicts);
       if (succeeds && kind === "copy") this.#reindexes.push(change);
+    } else {
+      const coordinators = [...this.#coordinators, this.#outdated];
+      succeeds = await new SearchClient(context, coordinators, random)[kind]();
     }
     const event = `query: ${kind} ${succeeds ? "succeeds" : "fails"}`;
     scene.note(event);

@@ -1,0 +1,67 @@
+/** A random search with aggregations and highlighting, and its response by a plain scan. */
+import { isJsonObject, type JsonObject } from "../../../../src/base/canonical-json.js";
+import type { CopyState } from "../../../support/node-library/memory-segments.js";
+import { jsonSourceOf, titleWords } from "../../../support/node-library/memory-segments.js";
+import { diceOf } from "../../../support/node/dice.js";
+import { aggregationOf } from "../../../unit/search/aggregations/plain-aggregations.js";
+import { randomQuery } from "../../../unit/search/model/inputs.js";
+import { testOf } from "../../../unit/search/model/plain-scan.js";
+import { valuesOf } from "../../../unit/search/model/plain-values.js";
+import { documentIds } from "../clients.js";
+
+interface PlainSearch {
+  /** Depends only on the seed. */
+  readonly body: JsonObject;
+  readonly response: JsonObject;
+}
+
+/** The name of an aggregation, which identifies a search in the requests to the shards. */
+export function nameOf(seed: number): string {
+  return `search-${seed}-all`;
+}
+
+export function plainSearchOf(seed: number, state: CopyState = []): PlainSearch {
+  const dice = diceOf(seed);
+  const all = state
+    .filter(({ source }) => source !== undefined)
+    .map((hit) => ({ ...hit, json: jsonSourceOf(hit) }))
+    .sort((one, other) => one.json.id - other.json.id);
+  const filter = randomQuery(dice, 0, () => dice.pick(documentIds));
+  const test = testOf({}, filter);
+  const matches = all.filter((one) => test({ ...one, values: valuesOf({}, one.json) }));
+  const sources = all.map(({ json }) => json);
+  const aggregation = aggregationOf(dice, sources);
+  const [word, from, size] = [dice.pick(titleWords), dice.below(2), dice.pick([0, 3, 100])];
+  const hits = matches.slice(from, from + size).map(({ id, json }) => {
+    const marked = json.title.replaceAll(word, "<em>$&</em>");
+    const highlight = marked === json.title ? undefined : { title: [marked] };
+    return { _id: id, _source: json, highlight };
+  });
+  return {
+    body: {
+      query: { bool: { filter, should: { match: { title: word } } } },
+      aggs: { random: aggregation.json, [nameOf(seed)]: { global: {} } },
+      highlight: { fields: { title: {} } },
+      sort: "id",
+      from,
+      size,
+    },
+    response: {
+      hits: { total: { value: matches.length }, hits },
+      aggregations: {
+        random: aggregation.scan(matches.map(({ json }) => json)),
+        [nameOf(seed)]: { doc_count: all.length },
+      },
+    },
+  };
+}
+
+/** True if the values are equal, except for further members in the found objects. */
+export function isMatch(found: unknown, expected: unknown): boolean {
+  if (Array.isArray(expected)) {
+    if (!Array.isArray(found) || found.length !== expected.length) return false;
+    return expected.every((item, at) => isMatch(found[at], item));
+  }
+  if (!isJsonObject(expected) || !isJsonObject(found)) return found === expected;
+  return Object.entries(expected).every(([key, value]) => isMatch(found[key], value));
+}

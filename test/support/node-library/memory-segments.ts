@@ -1,0 +1,75 @@
+/**
+ * The real search for the engine in memory. The documents of that engine are plain texts, so each
+ * text is the seed of a JSON source.
+ */
+import { crc32 } from "node:zlib";
+
+import { bodyOf } from "../../../src/search/blocks/body.js";
+import { bufferOf } from "../../../src/search/blocks/bytes.js";
+import { MarkedSegment } from "../../../src/search/blocks/marked-segment.js";
+import { encodePage, Page } from "../../../src/search/blocks/page.js";
+import { PartCache } from "../../../src/search/blocks/part-cache.js";
+import { buildSegments } from "../../../src/search/blocks/segment-builder.js";
+import { SegmentBytes } from "../../../src/search/blocks/segment-bytes.js";
+import { Segment } from "../../../src/search/blocks/segment.js";
+import { emptyRules } from "../../../src/search/fields/index-rules.js";
+import { Mapping } from "../../../src/search/fields/mapping.js";
+import { defaultBlockSizes } from "../../../src/search/limits.js";
+import { searchSegments } from "../../../src/search/matching/shard-search.js";
+import type { Hit, ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
+import { type Source, sourceOf } from "../../unit/search/aggregations/plain-aggregations.js";
+import { randomSource } from "../../unit/search/model/inputs.js";
+import { diceOf } from "../node/dice.js";
+
+/** All documents of a copy at one time, with their texts. A deletion marker has no source. */
+export type CopyState = readonly Hit[];
+/** The coordinator ignores the state. A test computes the expected response from it. */
+export type ResultWithState = ShardResult & { readonly state?: CopyState };
+
+export const titleWords: readonly string[] = ["broom", "snitch", "goal"];
+const long = { type: "long" };
+/** The fields of `randomSource` stay unmapped, so no random query is rejected. */
+const properties = {
+  id: long,
+  one: long,
+  many: long,
+  word: { type: "keyword" },
+  title: { type: "text" },
+};
+const mapping = new Mapping({ ...emptyRules, mapping: { properties } });
+const segmentSlotsMax = 16;
+
+export function jsonSourceOf({ id, source }: Hit): Source & { readonly title: string } {
+  const dice = diceOf(crc32(`${id} ${source}`));
+  const title = dice.some(1, 3, () => dice.pick(titleWords)).join(" ");
+  return { ...randomSource(dice, 0), ...sourceOf(dice, crc32(id)), title };
+}
+
+export function searchState(state: CopyState, request: ShardRequest): ResultWithState {
+  const shard = {
+    segments: [...segmentsOf(state)],
+    documentsCount: state.filter(({ source }) => source !== undefined).length,
+    mapping,
+    nowMs: 0,
+    checkTime: (): void => undefined,
+  };
+  return { ...searchSegments(shard, request), state };
+}
+
+function* segmentsOf(state: CopyState): Generator<MarkedSegment> {
+  const cache = new PartCache(Infinity);
+  const all = state.map((hit, number) => {
+    if (hit.source === undefined) return { ...hit, number, body: undefined };
+    return { ...hit, number, body: bodyOf(Buffer.from(JSON.stringify(jsonSourceOf(hit)))) };
+  });
+  // The builder reuses a page of this size instead of compressing it again.
+  const sizes = { ...defaultBlockSizes, pageBytesTarget: 1 };
+  while (all.length > 0) {
+    const documents = all.splice(0, segmentSlotsMax);
+    const page = new Page(encodePage(documents));
+    for (const built of buildSegments([{ page, documents }], mapping, sizes)) {
+      const bytes = SegmentBytes.inMemory(cache, bufferOf(built.bytes));
+      yield new MarkedSegment(new Segment(bytes, built));
+    }
+  }
+}
