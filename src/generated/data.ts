@@ -9,6 +9,10 @@ import type { BulkIndexItem as _quidditch_data_BulkIndexItem, BulkIndexItem__Out
 import type { BulkIndexItemResponse as _quidditch_data_BulkIndexItemResponse, BulkIndexItemResponse__Output as _quidditch_data_BulkIndexItemResponse__Output } from './quidditch/data/BulkIndexItemResponse.js';
 import type { BulkIndexRequest as _quidditch_data_BulkIndexRequest, BulkIndexRequest__Output as _quidditch_data_BulkIndexRequest__Output } from './quidditch/data/BulkIndexRequest.js';
 import type { BulkIndexResponse as _quidditch_data_BulkIndexResponse, BulkIndexResponse__Output as _quidditch_data_BulkIndexResponse__Output } from './quidditch/data/BulkIndexResponse.js';
+import type { CallRepositoryRequest as _quidditch_data_CallRepositoryRequest, CallRepositoryRequest__Output as _quidditch_data_CallRepositoryRequest__Output } from './quidditch/data/CallRepositoryRequest.js';
+import type { CallRepositoryResponse as _quidditch_data_CallRepositoryResponse, CallRepositoryResponse__Output as _quidditch_data_CallRepositoryResponse__Output } from './quidditch/data/CallRepositoryResponse.js';
+import type { ChainOrder as _quidditch_data_ChainOrder, ChainOrder__Output as _quidditch_data_ChainOrder__Output } from './quidditch/data/ChainOrder.js';
+import type { ChainReport as _quidditch_data_ChainReport, ChainReport__Output as _quidditch_data_ChainReport__Output } from './quidditch/data/ChainReport.js';
 import type { CompareCopyRequest as _quidditch_data_CompareCopyRequest, CompareCopyRequest__Output as _quidditch_data_CompareCopyRequest__Output } from './quidditch/data/CompareCopyRequest.js';
 import type { CompareCopyResponse as _quidditch_data_CompareCopyResponse, CompareCopyResponse__Output as _quidditch_data_CompareCopyResponse__Output } from './quidditch/data/CompareCopyResponse.js';
 import type { ConnectionProblem as _quidditch_data_ConnectionProblem, ConnectionProblem__Output as _quidditch_data_ConnectionProblem__Output } from './quidditch/data/ConnectionProblem.js';
@@ -35,10 +39,14 @@ import type { GetShardInfoRequest as _quidditch_data_GetShardInfoRequest, GetSha
 import type { GetShardStatsRequest as _quidditch_data_GetShardStatsRequest, GetShardStatsRequest__Output as _quidditch_data_GetShardStatsRequest__Output } from './quidditch/data/GetShardStatsRequest.js';
 import type { IndexDocumentRequest as _quidditch_data_IndexDocumentRequest, IndexDocumentRequest__Output as _quidditch_data_IndexDocumentRequest__Output } from './quidditch/data/IndexDocumentRequest.js';
 import type { IndexDocumentResponse as _quidditch_data_IndexDocumentResponse, IndexDocumentResponse__Output as _quidditch_data_IndexDocumentResponse__Output } from './quidditch/data/IndexDocumentResponse.js';
+import type { LeaderIdentity as _quidditch_data_LeaderIdentity, LeaderIdentity__Output as _quidditch_data_LeaderIdentity__Output } from './quidditch/data/LeaderIdentity.js';
 import type { LoadReport as _quidditch_data_LoadReport, LoadReport__Output as _quidditch_data_LoadReport__Output } from './quidditch/data/LoadReport.js';
 import type { PeerCopy as _quidditch_data_PeerCopy, PeerCopy__Output as _quidditch_data_PeerCopy__Output } from './quidditch/data/PeerCopy.js';
 import type { RefreshShardRequest as _quidditch_data_RefreshShardRequest, RefreshShardRequest__Output as _quidditch_data_RefreshShardRequest__Output } from './quidditch/data/RefreshShardRequest.js';
 import type { RefreshShardResponse as _quidditch_data_RefreshShardResponse, RefreshShardResponse__Output as _quidditch_data_RefreshShardResponse__Output } from './quidditch/data/RefreshShardResponse.js';
+import type { Repository as _quidditch_data_Repository, Repository__Output as _quidditch_data_Repository__Output } from './quidditch/data/Repository.js';
+import type { RestoreTestOrder as _quidditch_data_RestoreTestOrder, RestoreTestOrder__Output as _quidditch_data_RestoreTestOrder__Output } from './quidditch/data/RestoreTestOrder.js';
+import type { RestoreTestReport as _quidditch_data_RestoreTestReport, RestoreTestReport__Output as _quidditch_data_RestoreTestReport__Output } from './quidditch/data/RestoreTestReport.js';
 import type { SearchHit as _quidditch_data_SearchHit, SearchHit__Output as _quidditch_data_SearchHit__Output } from './quidditch/data/SearchHit.js';
 import type { SearchHits as _quidditch_data_SearchHits, SearchHits__Output as _quidditch_data_SearchHits__Output } from './quidditch/data/SearchHits.js';
 import type { SearchRequest as _quidditch_data_SearchRequest, SearchRequest__Output as _quidditch_data_SearchRequest__Output } from './quidditch/data/SearchRequest.js';
@@ -46,10 +54,14 @@ import type { SearchResponse as _quidditch_data_SearchResponse, SearchResponse__
 import type { ShardInfo as _quidditch_data_ShardInfo, ShardInfo__Output as _quidditch_data_ShardInfo__Output } from './quidditch/data/ShardInfo.js';
 import type { ShardOrder as _quidditch_data_ShardOrder, ShardOrder__Output as _quidditch_data_ShardOrder__Output } from './quidditch/data/ShardOrder.js';
 import type { ShardSearchStats as _quidditch_data_ShardSearchStats, ShardSearchStats__Output as _quidditch_data_ShardSearchStats__Output } from './quidditch/data/ShardSearchStats.js';
+import type { ShardSnapshot as _quidditch_data_ShardSnapshot, ShardSnapshot__Output as _quidditch_data_ShardSnapshot__Output } from './quidditch/data/ShardSnapshot.js';
 import type { ShardStats as _quidditch_data_ShardStats, ShardStats__Output as _quidditch_data_ShardStats__Output } from './quidditch/data/ShardStats.js';
+import type { SnapshotSource as _quidditch_data_SnapshotSource, SnapshotSource__Output as _quidditch_data_SnapshotSource__Output } from './quidditch/data/SnapshotSource.js';
 import type { StoreIndexRequest as _quidditch_data_StoreIndexRequest, StoreIndexRequest__Output as _quidditch_data_StoreIndexRequest__Output } from './quidditch/data/StoreIndexRequest.js';
 import type { StoreIndexResponse as _quidditch_data_StoreIndexResponse, StoreIndexResponse__Output as _quidditch_data_StoreIndexResponse__Output } from './quidditch/data/StoreIndexResponse.js';
 import type { StoredIndex as _quidditch_data_StoredIndex, StoredIndex__Output as _quidditch_data_StoredIndex__Output } from './quidditch/data/StoredIndex.js';
+import type { SyncSnapshotsRequest as _quidditch_data_SyncSnapshotsRequest, SyncSnapshotsRequest__Output as _quidditch_data_SyncSnapshotsRequest__Output } from './quidditch/data/SyncSnapshotsRequest.js';
+import type { SyncSnapshotsResponse as _quidditch_data_SyncSnapshotsResponse, SyncSnapshotsResponse__Output as _quidditch_data_SyncSnapshotsResponse__Output } from './quidditch/data/SyncSnapshotsResponse.js';
 import type { TotalHits as _quidditch_data_TotalHits, TotalHits__Output as _quidditch_data_TotalHits__Output } from './quidditch/data/TotalHits.js';
 import type { UpdateShardRequest as _quidditch_data_UpdateShardRequest, UpdateShardRequest__Output as _quidditch_data_UpdateShardRequest__Output } from './quidditch/data/UpdateShardRequest.js';
 import type { UpdateShardResponse as _quidditch_data_UpdateShardResponse, UpdateShardResponse__Output as _quidditch_data_UpdateShardResponse__Output } from './quidditch/data/UpdateShardResponse.js';
@@ -74,6 +86,10 @@ export interface ProtoGrpcType {
       BulkIndexItemResponse: MessageTypeDefinition<_quidditch_data_BulkIndexItemResponse, _quidditch_data_BulkIndexItemResponse__Output>
       BulkIndexRequest: MessageTypeDefinition<_quidditch_data_BulkIndexRequest, _quidditch_data_BulkIndexRequest__Output>
       BulkIndexResponse: MessageTypeDefinition<_quidditch_data_BulkIndexResponse, _quidditch_data_BulkIndexResponse__Output>
+      CallRepositoryRequest: MessageTypeDefinition<_quidditch_data_CallRepositoryRequest, _quidditch_data_CallRepositoryRequest__Output>
+      CallRepositoryResponse: MessageTypeDefinition<_quidditch_data_CallRepositoryResponse, _quidditch_data_CallRepositoryResponse__Output>
+      ChainOrder: MessageTypeDefinition<_quidditch_data_ChainOrder, _quidditch_data_ChainOrder__Output>
+      ChainReport: MessageTypeDefinition<_quidditch_data_ChainReport, _quidditch_data_ChainReport__Output>
       CompareCopyRequest: MessageTypeDefinition<_quidditch_data_CompareCopyRequest, _quidditch_data_CompareCopyRequest__Output>
       CompareCopyResponse: MessageTypeDefinition<_quidditch_data_CompareCopyResponse, _quidditch_data_CompareCopyResponse__Output>
       ConnectionProblem: MessageTypeDefinition<_quidditch_data_ConnectionProblem, _quidditch_data_ConnectionProblem__Output>
@@ -100,11 +116,15 @@ export interface ProtoGrpcType {
       GetShardStatsRequest: MessageTypeDefinition<_quidditch_data_GetShardStatsRequest, _quidditch_data_GetShardStatsRequest__Output>
       IndexDocumentRequest: MessageTypeDefinition<_quidditch_data_IndexDocumentRequest, _quidditch_data_IndexDocumentRequest__Output>
       IndexDocumentResponse: MessageTypeDefinition<_quidditch_data_IndexDocumentResponse, _quidditch_data_IndexDocumentResponse__Output>
+      LeaderIdentity: MessageTypeDefinition<_quidditch_data_LeaderIdentity, _quidditch_data_LeaderIdentity__Output>
       LoadReport: MessageTypeDefinition<_quidditch_data_LoadReport, _quidditch_data_LoadReport__Output>
       PeerCopy: MessageTypeDefinition<_quidditch_data_PeerCopy, _quidditch_data_PeerCopy__Output>
       RecoverySource: EnumTypeDefinition
       RefreshShardRequest: MessageTypeDefinition<_quidditch_data_RefreshShardRequest, _quidditch_data_RefreshShardRequest__Output>
       RefreshShardResponse: MessageTypeDefinition<_quidditch_data_RefreshShardResponse, _quidditch_data_RefreshShardResponse__Output>
+      Repository: MessageTypeDefinition<_quidditch_data_Repository, _quidditch_data_Repository__Output>
+      RestoreTestOrder: MessageTypeDefinition<_quidditch_data_RestoreTestOrder, _quidditch_data_RestoreTestOrder__Output>
+      RestoreTestReport: MessageTypeDefinition<_quidditch_data_RestoreTestReport, _quidditch_data_RestoreTestReport__Output>
       SearchHit: MessageTypeDefinition<_quidditch_data_SearchHit, _quidditch_data_SearchHit__Output>
       SearchHits: MessageTypeDefinition<_quidditch_data_SearchHits, _quidditch_data_SearchHits__Output>
       SearchRequest: MessageTypeDefinition<_quidditch_data_SearchRequest, _quidditch_data_SearchRequest__Output>
@@ -112,10 +132,14 @@ export interface ProtoGrpcType {
       ShardInfo: MessageTypeDefinition<_quidditch_data_ShardInfo, _quidditch_data_ShardInfo__Output>
       ShardOrder: MessageTypeDefinition<_quidditch_data_ShardOrder, _quidditch_data_ShardOrder__Output>
       ShardSearchStats: MessageTypeDefinition<_quidditch_data_ShardSearchStats, _quidditch_data_ShardSearchStats__Output>
+      ShardSnapshot: MessageTypeDefinition<_quidditch_data_ShardSnapshot, _quidditch_data_ShardSnapshot__Output>
       ShardStats: MessageTypeDefinition<_quidditch_data_ShardStats, _quidditch_data_ShardStats__Output>
+      SnapshotSource: MessageTypeDefinition<_quidditch_data_SnapshotSource, _quidditch_data_SnapshotSource__Output>
       StoreIndexRequest: MessageTypeDefinition<_quidditch_data_StoreIndexRequest, _quidditch_data_StoreIndexRequest__Output>
       StoreIndexResponse: MessageTypeDefinition<_quidditch_data_StoreIndexResponse, _quidditch_data_StoreIndexResponse__Output>
       StoredIndex: MessageTypeDefinition<_quidditch_data_StoredIndex, _quidditch_data_StoredIndex__Output>
+      SyncSnapshotsRequest: MessageTypeDefinition<_quidditch_data_SyncSnapshotsRequest, _quidditch_data_SyncSnapshotsRequest__Output>
+      SyncSnapshotsResponse: MessageTypeDefinition<_quidditch_data_SyncSnapshotsResponse, _quidditch_data_SyncSnapshotsResponse__Output>
       TotalHits: MessageTypeDefinition<_quidditch_data_TotalHits, _quidditch_data_TotalHits__Output>
       UpdateShardRequest: MessageTypeDefinition<_quidditch_data_UpdateShardRequest, _quidditch_data_UpdateShardRequest__Output>
       UpdateShardResponse: MessageTypeDefinition<_quidditch_data_UpdateShardResponse, _quidditch_data_UpdateShardResponse__Output>

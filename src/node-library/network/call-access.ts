@@ -32,6 +32,8 @@ const dataPermissions: ReadonlyMap<string, NodePermission> = new Map([
   ["StoreIndex", "administer"],
   ["DescribeIndex", "administer"],
   ["CompareCopy", "administer"],
+  ["CallRepository", "administer"],
+  ["SyncSnapshots", "administer"],
   ["GetNodeStats", "administer"],
   ["GetShardInfo", "read"],
   ["GetShardStats", "read"],

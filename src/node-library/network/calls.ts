@@ -55,6 +55,9 @@ export type RecordCalls = UnaryCalls<
   "StoreIndex" | "DescribeIndex" | "CompareCopy"
 >;
 
+/** The calls of a node with the capability `snapshots`. */
+export type SnapshotCalls = UnaryCalls<DataServiceHandlers, "CallRepository" | "SyncSnapshots">;
+
 /** DataService: the calls of the masters, and of clients that search. */
 export type DataCalls = UnaryCalls<DataServiceHandlers, CopyMethod | StatsMethod | "Search">;
 

@@ -64,6 +64,8 @@ import { DirectoryFormat } from "./directory-format.js";
 import { GuessedFields } from "./guessed-fields.js";
 import type { IndexVersions } from "../routing/cluster-view.js";
 import type { ResponseOf } from "../../net/protocol/methods.js";
+import type { StoreFinder } from "../../repository/object-store.js";
+import type { SnapshotTuning } from "../snapshots/limits.js";
 
 export interface ReplicatingNodeDeps {
   readonly options: Pick<NodeOptions, "nodeId" | "dataDir" | "maxShards">;
@@ -79,6 +81,9 @@ export interface ReplicatingNodeDeps {
   readonly problems: Pick<ConnectionProblems, "all">;
   readonly hostLoad: () => Promise<HostLoad>;
   readonly isDiskFull: () => Promise<boolean>;
+  /** If omitted, the node lacks the capability `snapshots`. */
+  readonly findStore?: StoreFinder | undefined;
+  readonly snapshotTuning?: Partial<SnapshotTuning> | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }

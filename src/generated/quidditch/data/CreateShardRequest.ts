@@ -4,6 +4,7 @@ import type { ShardOrder as _quidditch_data_ShardOrder, ShardOrder__Output as _q
 import type { RecoverySource as _quidditch_data_RecoverySource, RecoverySource__Output as _quidditch_data_RecoverySource__Output } from '../../quidditch/data/RecoverySource.js';
 import type { PeerCopy as _quidditch_data_PeerCopy, PeerCopy__Output as _quidditch_data_PeerCopy__Output } from '../../quidditch/data/PeerCopy.js';
 import type { StoredIndex as _quidditch_data_StoredIndex, StoredIndex__Output as _quidditch_data_StoredIndex__Output } from '../../quidditch/data/StoredIndex.js';
+import type { SnapshotSource as _quidditch_data_SnapshotSource, SnapshotSource__Output as _quidditch_data_SnapshotSource__Output } from '../../quidditch/data/SnapshotSource.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface CreateShardRequest {
@@ -19,9 +20,11 @@ export interface CreateShardRequest {
   'stored_index'?: (_quidditch_data_StoredIndex | null);
   'allowed_disk_format'?: (number);
   'index_disk_format'?: (number);
+  'snapshot'?: (_quidditch_data_SnapshotSource | null);
   '_shard_version'?: "shard_version";
   '_allowed_disk_format'?: "allowed_disk_format";
   '_index_disk_format'?: "index_disk_format";
+  '_snapshot'?: "snapshot";
 }
 
 export interface CreateShardRequest__Output {
@@ -37,7 +40,9 @@ export interface CreateShardRequest__Output {
   'stored_index': (_quidditch_data_StoredIndex__Output | null);
   'allowed_disk_format'?: (number);
   'index_disk_format'?: (number);
+  'snapshot'?: (_quidditch_data_SnapshotSource__Output | null);
   '_shard_version'?: "shard_version";
   '_allowed_disk_format'?: "allowed_disk_format";
   '_index_disk_format'?: "index_disk_format";
+  '_snapshot'?: "snapshot";
 }

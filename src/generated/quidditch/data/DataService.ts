@@ -4,6 +4,8 @@ import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { BulkIndexRequest as _quidditch_data_BulkIndexRequest, BulkIndexRequest__Output as _quidditch_data_BulkIndexRequest__Output } from '../../quidditch/data/BulkIndexRequest.js';
 import type { BulkIndexResponse as _quidditch_data_BulkIndexResponse, BulkIndexResponse__Output as _quidditch_data_BulkIndexResponse__Output } from '../../quidditch/data/BulkIndexResponse.js';
+import type { CallRepositoryRequest as _quidditch_data_CallRepositoryRequest, CallRepositoryRequest__Output as _quidditch_data_CallRepositoryRequest__Output } from '../../quidditch/data/CallRepositoryRequest.js';
+import type { CallRepositoryResponse as _quidditch_data_CallRepositoryResponse, CallRepositoryResponse__Output as _quidditch_data_CallRepositoryResponse__Output } from '../../quidditch/data/CallRepositoryResponse.js';
 import type { CompareCopyRequest as _quidditch_data_CompareCopyRequest, CompareCopyRequest__Output as _quidditch_data_CompareCopyRequest__Output } from '../../quidditch/data/CompareCopyRequest.js';
 import type { CompareCopyResponse as _quidditch_data_CompareCopyResponse, CompareCopyResponse__Output as _quidditch_data_CompareCopyResponse__Output } from '../../quidditch/data/CompareCopyResponse.js';
 import type { CountRequest as _quidditch_data_CountRequest, CountRequest__Output as _quidditch_data_CountRequest__Output } from '../../quidditch/data/CountRequest.js';
@@ -34,6 +36,8 @@ import type { ShardInfo as _quidditch_data_ShardInfo, ShardInfo__Output as _quid
 import type { ShardStats as _quidditch_data_ShardStats, ShardStats__Output as _quidditch_data_ShardStats__Output } from '../../quidditch/data/ShardStats.js';
 import type { StoreIndexRequest as _quidditch_data_StoreIndexRequest, StoreIndexRequest__Output as _quidditch_data_StoreIndexRequest__Output } from '../../quidditch/data/StoreIndexRequest.js';
 import type { StoreIndexResponse as _quidditch_data_StoreIndexResponse, StoreIndexResponse__Output as _quidditch_data_StoreIndexResponse__Output } from '../../quidditch/data/StoreIndexResponse.js';
+import type { SyncSnapshotsRequest as _quidditch_data_SyncSnapshotsRequest, SyncSnapshotsRequest__Output as _quidditch_data_SyncSnapshotsRequest__Output } from '../../quidditch/data/SyncSnapshotsRequest.js';
+import type { SyncSnapshotsResponse as _quidditch_data_SyncSnapshotsResponse, SyncSnapshotsResponse__Output as _quidditch_data_SyncSnapshotsResponse__Output } from '../../quidditch/data/SyncSnapshotsResponse.js';
 import type { UpdateShardRequest as _quidditch_data_UpdateShardRequest, UpdateShardRequest__Output as _quidditch_data_UpdateShardRequest__Output } from '../../quidditch/data/UpdateShardRequest.js';
 import type { UpdateShardResponse as _quidditch_data_UpdateShardResponse, UpdateShardResponse__Output as _quidditch_data_UpdateShardResponse__Output } from '../../quidditch/data/UpdateShardResponse.js';
 
@@ -46,6 +50,15 @@ export interface DataServiceClient extends grpc.Client {
   bulkIndex(argument: _quidditch_data_BulkIndexRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_BulkIndexResponse__Output>): grpc.ClientUnaryCall;
   bulkIndex(argument: _quidditch_data_BulkIndexRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_BulkIndexResponse__Output>): grpc.ClientUnaryCall;
   bulkIndex(argument: _quidditch_data_BulkIndexRequest, callback: grpc.requestCallback<_quidditch_data_BulkIndexResponse__Output>): grpc.ClientUnaryCall;
+  
+  CallRepository(argument: _quidditch_data_CallRepositoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  CallRepository(argument: _quidditch_data_CallRepositoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  CallRepository(argument: _quidditch_data_CallRepositoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  CallRepository(argument: _quidditch_data_CallRepositoryRequest, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  callRepository(argument: _quidditch_data_CallRepositoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  callRepository(argument: _quidditch_data_CallRepositoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  callRepository(argument: _quidditch_data_CallRepositoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
+  callRepository(argument: _quidditch_data_CallRepositoryRequest, callback: grpc.requestCallback<_quidditch_data_CallRepositoryResponse__Output>): grpc.ClientUnaryCall;
   
   CompareCopy(argument: _quidditch_data_CompareCopyRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_CompareCopyResponse__Output>): grpc.ClientUnaryCall;
   CompareCopy(argument: _quidditch_data_CompareCopyRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_CompareCopyResponse__Output>): grpc.ClientUnaryCall;
@@ -182,6 +195,15 @@ export interface DataServiceClient extends grpc.Client {
   storeIndex(argument: _quidditch_data_StoreIndexRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_StoreIndexResponse__Output>): grpc.ClientUnaryCall;
   storeIndex(argument: _quidditch_data_StoreIndexRequest, callback: grpc.requestCallback<_quidditch_data_StoreIndexResponse__Output>): grpc.ClientUnaryCall;
   
+  SyncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  SyncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  SyncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  SyncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  syncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  syncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  syncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  syncSnapshots(argument: _quidditch_data_SyncSnapshotsRequest, callback: grpc.requestCallback<_quidditch_data_SyncSnapshotsResponse__Output>): grpc.ClientUnaryCall;
+  
   UpdateShard(argument: _quidditch_data_UpdateShardRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_UpdateShardResponse__Output>): grpc.ClientUnaryCall;
   UpdateShard(argument: _quidditch_data_UpdateShardRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_data_UpdateShardResponse__Output>): grpc.ClientUnaryCall;
   UpdateShard(argument: _quidditch_data_UpdateShardRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_data_UpdateShardResponse__Output>): grpc.ClientUnaryCall;
@@ -195,6 +217,8 @@ export interface DataServiceClient extends grpc.Client {
 
 export interface DataServiceHandlers extends grpc.UntypedServiceImplementation {
   BulkIndex: grpc.handleUnaryCall<_quidditch_data_BulkIndexRequest__Output, _quidditch_data_BulkIndexResponse>;
+  
+  CallRepository: grpc.handleUnaryCall<_quidditch_data_CallRepositoryRequest__Output, _quidditch_data_CallRepositoryResponse>;
   
   CompareCopy: grpc.handleUnaryCall<_quidditch_data_CompareCopyRequest__Output, _quidditch_data_CompareCopyResponse>;
   
@@ -226,12 +250,15 @@ export interface DataServiceHandlers extends grpc.UntypedServiceImplementation {
   
   StoreIndex: grpc.handleUnaryCall<_quidditch_data_StoreIndexRequest__Output, _quidditch_data_StoreIndexResponse>;
   
+  SyncSnapshots: grpc.handleUnaryCall<_quidditch_data_SyncSnapshotsRequest__Output, _quidditch_data_SyncSnapshotsResponse>;
+  
   UpdateShard: grpc.handleUnaryCall<_quidditch_data_UpdateShardRequest__Output, _quidditch_data_UpdateShardResponse>;
   
 }
 
 export interface DataServiceDefinition extends grpc.ServiceDefinition {
   BulkIndex: MethodDefinition<_quidditch_data_BulkIndexRequest, _quidditch_data_BulkIndexResponse, _quidditch_data_BulkIndexRequest__Output, _quidditch_data_BulkIndexResponse__Output>
+  CallRepository: MethodDefinition<_quidditch_data_CallRepositoryRequest, _quidditch_data_CallRepositoryResponse, _quidditch_data_CallRepositoryRequest__Output, _quidditch_data_CallRepositoryResponse__Output>
   CompareCopy: MethodDefinition<_quidditch_data_CompareCopyRequest, _quidditch_data_CompareCopyResponse, _quidditch_data_CompareCopyRequest__Output, _quidditch_data_CompareCopyResponse__Output>
   Count: MethodDefinition<_quidditch_data_CountRequest, _quidditch_data_CountResponse, _quidditch_data_CountRequest__Output, _quidditch_data_CountResponse__Output>
   CreateShard: MethodDefinition<_quidditch_data_CreateShardRequest, _quidditch_data_CreateShardResponse, _quidditch_data_CreateShardRequest__Output, _quidditch_data_CreateShardResponse__Output>
@@ -247,5 +274,6 @@ export interface DataServiceDefinition extends grpc.ServiceDefinition {
   RefreshShard: MethodDefinition<_quidditch_data_RefreshShardRequest, _quidditch_data_RefreshShardResponse, _quidditch_data_RefreshShardRequest__Output, _quidditch_data_RefreshShardResponse__Output>
   Search: MethodDefinition<_quidditch_data_SearchRequest, _quidditch_data_SearchResponse, _quidditch_data_SearchRequest__Output, _quidditch_data_SearchResponse__Output>
   StoreIndex: MethodDefinition<_quidditch_data_StoreIndexRequest, _quidditch_data_StoreIndexResponse, _quidditch_data_StoreIndexRequest__Output, _quidditch_data_StoreIndexResponse__Output>
+  SyncSnapshots: MethodDefinition<_quidditch_data_SyncSnapshotsRequest, _quidditch_data_SyncSnapshotsResponse, _quidditch_data_SyncSnapshotsRequest__Output, _quidditch_data_SyncSnapshotsResponse__Output>
   UpdateShard: MethodDefinition<_quidditch_data_UpdateShardRequest, _quidditch_data_UpdateShardResponse, _quidditch_data_UpdateShardRequest__Output, _quidditch_data_UpdateShardResponse__Output>
 }

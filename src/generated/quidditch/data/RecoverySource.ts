@@ -5,6 +5,7 @@ export const RecoverySource = {
   RECOVERY_SOURCE_EMPTY: 'RECOVERY_SOURCE_EMPTY',
   RECOVERY_SOURCE_PEER: 'RECOVERY_SOURCE_PEER',
   RECOVERY_SOURCE_STALE: 'RECOVERY_SOURCE_STALE',
+  RECOVERY_SOURCE_SNAPSHOT: 'RECOVERY_SOURCE_SNAPSHOT',
 } as const;
 
 export type RecoverySource =
@@ -16,5 +17,7 @@ export type RecoverySource =
   | 2
   | 'RECOVERY_SOURCE_STALE'
   | 3
+  | 'RECOVERY_SOURCE_SNAPSHOT'
+  | 4
 
 export type RecoverySource__Output = typeof RecoverySource[keyof typeof RecoverySource]

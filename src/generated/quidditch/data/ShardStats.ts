@@ -27,6 +27,8 @@ export interface ShardStats {
   'disk_format'?: (number);
   'converted_docs_count'?: (number | string | Long);
   'conversion_problem'?: (string);
+  'restored_bytes'?: (number | string | Long);
+  'restore_total_bytes'?: (number | string | Long);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -40,6 +42,8 @@ export interface ShardStats {
   '_disk_format'?: "disk_format";
   '_converted_docs_count'?: "converted_docs_count";
   '_conversion_problem'?: "conversion_problem";
+  '_restored_bytes'?: "restored_bytes";
+  '_restore_total_bytes'?: "restore_total_bytes";
 }
 
 export interface ShardStats__Output {
@@ -66,6 +70,8 @@ export interface ShardStats__Output {
   'disk_format'?: (number);
   'converted_docs_count'?: (number);
   'conversion_problem'?: (string);
+  'restored_bytes'?: (number);
+  'restore_total_bytes'?: (number);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -79,4 +85,6 @@ export interface ShardStats__Output {
   '_disk_format'?: "disk_format";
   '_converted_docs_count'?: "converted_docs_count";
   '_conversion_problem'?: "conversion_problem";
+  '_restored_bytes'?: "restored_bytes";
+  '_restore_total_bytes'?: "restore_total_bytes";
 }
