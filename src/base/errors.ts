@@ -11,6 +11,14 @@ export type ErrorCode =
   | "alias_not_found"
   | "template_not_found"
   | "token_not_found"
+  | "repository_not_found"
+  | "snapshot_not_found"
+  | "policy_not_found"
+  | "invalid_snapshot_name"
+  | "snapshot_in_use"
+  | "repository_failed"
+  | "repository_unverified"
+  | "restore_rejected"
   | "index_already_exists"
   | "not_leader"
   | "no_leader"
@@ -74,6 +82,19 @@ export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   alias_not_found: row(grpcStatus.notFound, 404, "aliases_not_found_exception", false),
   template_not_found: row(grpcStatus.notFound, 404, "index_template_missing_exception", false),
   token_not_found: row(grpcStatus.notFound, 404, "resource_not_found_exception", false),
+  repository_not_found: row(grpcStatus.notFound, 404, "repository_missing_exception", false),
+  snapshot_not_found: row(grpcStatus.notFound, 404, "snapshot_missing_exception", false),
+  policy_not_found: row(grpcStatus.notFound, 404, "status_exception", false),
+  invalid_snapshot_name: row(
+    grpcStatus.invalidArgument,
+    400,
+    "invalid_snapshot_name_exception",
+    false,
+  ),
+  snapshot_in_use: row(grpcStatus.aborted, 503, "concurrent_snapshot_execution_exception", false),
+  repository_failed: row(grpcStatus.aborted, 500, "repository_exception", false),
+  repository_unverified: row(grpcStatus.aborted, 500, "repository_verification_exception", false),
+  restore_rejected: row(grpcStatus.aborted, 500, "snapshot_restore_exception", false),
   index_already_exists: row(
     grpcStatus.alreadyExists,
     400,

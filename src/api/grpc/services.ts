@@ -1,4 +1,4 @@
-/** Builds the masters' three gRPC services from the table of methods. */
+/** Builds the masters' gRPC services from the table of methods. */
 import type {
   ServiceDefinition,
   UntypedHandleCall,
@@ -27,6 +27,7 @@ export const serviceNames: readonly string[] = [
   "quidditch.master.MasterService",
   "quidditch.master.AdminService",
   "quidditch.master.AllocationAdmin",
+  "quidditch.master.SnapshotAdmin",
 ];
 
 interface ServiceDeps extends HandlerDeps {

@@ -7,6 +7,7 @@ import {
   type ResponseOf,
   type UnaryMethod,
 } from "../../net/protocol/methods.js";
+import { MasterError } from "../../base/errors.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "../call-context.js";
 import type { AtLeader, LeaderContext, LeaderMethod } from "./leader-calls.js";
@@ -83,6 +84,10 @@ type Handler<M extends UnaryMethod> = (
   deps: DepsOf<M>,
 ) => Result<M> | Promise<Result<M>>;
 
+function unimplemented(): never {
+  throw new MasterError("unimplemented", "this master does not support snapshots");
+}
+
 const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   GetClusterState: getClusterState,
   CreateIndex: createIndex,
@@ -126,6 +131,22 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   ListDeletedIndices: listDeletedIndices,
   UndeleteIndex: undeleteIndex,
   PurgeIndex: purgeIndex,
+  PutRepository: unimplemented,
+  ListRepositories: unimplemented,
+  DeleteRepository: unimplemented,
+  VerifyRepository: unimplemented,
+  CleanUpRepository: unimplemented,
+  CreateSnapshot: unimplemented,
+  ListSnapshots: unimplemented,
+  DeleteSnapshots: unimplemented,
+  RestoreSnapshot: unimplemented,
+  GetRestore: unimplemented,
+  TestSnapshot: unimplemented,
+  GetSnapshotTest: unimplemented,
+  PutSnapshotPolicy: unimplemented,
+  ListSnapshotPolicies: unimplemented,
+  EnableSnapshotPolicy: unimplemented,
+  DeleteSnapshotPolicy: unimplemented,
   ListMembers: listMembers,
   AddMember: addMember,
   PromoteMember: promoteMember,

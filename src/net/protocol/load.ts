@@ -14,6 +14,7 @@ import type { ProtoGrpcType as DataTypes } from "../../generated/data.js";
 import type { ProtoGrpcType as DevnodeTypes } from "../../generated/devnode.js";
 import type { ProtoGrpcType as MasterTypes } from "../../generated/master.js";
 import type { ProtoGrpcType as RaftTypes } from "../../generated/raft.js";
+import type { ProtoGrpcType as SnapshotTypes } from "../../generated/snapshots.js";
 
 /** This path is valid from src/ and from dist/. */
 const protoDirectory: string = fileURLToPath(new URL("../../../proto", import.meta.url));
@@ -27,6 +28,7 @@ const protoFiles = [
   "master.proto",
   "admin.proto",
   "allocation.proto",
+  "snapshots.proto",
   "data.proto",
   "devnode.proto",
   "raft.proto",
@@ -47,6 +49,7 @@ export function loadProtos(files: string[]): unknown {
 const types = loadProtos(protoFiles) as MasterTypes &
   AdminTypes &
   AllocationTypes &
+  SnapshotTypes &
   DataTypes &
   DevnodeTypes &
   RaftTypes;
@@ -62,6 +65,7 @@ export const wire: {
   readonly MasterService: MasterTypes["quidditch"]["master"]["MasterService"];
   readonly AdminService: AdminTypes["quidditch"]["master"]["AdminService"];
   readonly AllocationAdmin: AllocationTypes["quidditch"]["master"]["AllocationAdmin"];
+  readonly SnapshotAdmin: SnapshotTypes["quidditch"]["master"]["SnapshotAdmin"];
   readonly DataService: DataTypes["quidditch"]["data"]["DataService"];
   readonly DocumentService: DevnodeTypes["quidditch"]["devnode"]["DocumentService"];
   readonly FaultService: DevnodeTypes["quidditch"]["devnode"]["FaultService"];
@@ -70,6 +74,7 @@ export const wire: {
   MasterService: types.quidditch.master.MasterService,
   AdminService: types.quidditch.master.AdminService,
   AllocationAdmin: types.quidditch.master.AllocationAdmin,
+  SnapshotAdmin: types.quidditch.master.SnapshotAdmin,
   DataService: types.quidditch.data.DataService,
   DocumentService: types.quidditch.devnode.DocumentService,
   FaultService: types.quidditch.devnode.FaultService,

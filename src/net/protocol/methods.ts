@@ -1,17 +1,20 @@
-/** The facts and types of each method of the masters' three gRPC services. */
+/** The facts and types of each method of the masters' gRPC services. */
 import type { AdminServiceHandlers } from "../../generated/quidditch/master/AdminService.js";
 import type { AllocationAdminHandlers } from "../../generated/quidditch/master/AllocationAdmin.js";
 import type { MasterServiceHandlers } from "../../generated/quidditch/master/MasterService.js";
+import type { SnapshotAdminHandlers } from "../../generated/quidditch/master/SnapshotAdmin.js";
 import { wire } from "./load.js";
 
 type Definitions = typeof wire.MasterService.service &
   typeof wire.AllocationAdmin.service &
+  typeof wire.SnapshotAdmin.service &
   typeof wire.AdminService.service;
 
-/** Paths, encoders and decoders. A master serves all three services on one port. */
+/** Paths, encoders and decoders. A master serves all services on one port. */
 export const methodDefinitions: Definitions = {
   ...wire.MasterService.service,
   ...wire.AllocationAdmin.service,
+  ...wire.SnapshotAdmin.service,
   ...wire.AdminService.service,
 };
 
@@ -21,7 +24,10 @@ export type MethodName = keyof {
   ]: 0;
 };
 
-type GrpcHandlers = MasterServiceHandlers & AllocationAdminHandlers & AdminServiceHandlers;
+type GrpcHandlers = MasterServiceHandlers &
+  AllocationAdminHandlers &
+  SnapshotAdminHandlers &
+  AdminServiceHandlers;
 
 /** The methods that respond with a stream. Their handlers in grpc-js take no callback. */
 export type StreamMethod = {
@@ -147,6 +153,46 @@ const table = {
   ListDeletedIndices: { permission: "read", runsOn: "member", retry: "by-client" },
   UndeleteIndex: { permission: "operate", runsOn: "member", isLocal: true },
   PurgeIndex: { permission: "operate", runsOn: "member" },
+  // SnapshotAdmin
+  PutRepository: { permission: "administer", runsOn: "leader", retry: "by-master", isLocal: true },
+  ListRepositories: { permission: "read", runsOn: "member", retry: "always", isLocal: true },
+  DeleteRepository: { permission: "administer", runsOn: "leader", isLocal: true },
+  VerifyRepository: { permission: "administer", runsOn: "leader", retry: "always", isLocal: true },
+  CleanUpRepository: { permission: "administer", runsOn: "leader", isLocal: true },
+  CreateSnapshot: { permission: "operate", runsOn: "leader", isLocal: true },
+  ListSnapshots: {
+    permission: "read",
+    runsOn: "leader",
+    retry: "always",
+    isLocal: true,
+    isUncharted: true,
+  },
+  DeleteSnapshots: { permission: "administer", runsOn: "leader", isLocal: true },
+  RestoreSnapshot: { permission: "operate", runsOn: "leader", isLocal: true },
+  GetRestore: {
+    permission: "read",
+    runsOn: "leader",
+    retry: "always",
+    isLocal: true,
+    isUncharted: true,
+  },
+  TestSnapshot: { permission: "operate", runsOn: "leader", retry: "always", isLocal: true },
+  GetSnapshotTest: {
+    permission: "read",
+    runsOn: "leader",
+    retry: "always",
+    isLocal: true,
+    isUncharted: true,
+  },
+  PutSnapshotPolicy: { permission: "administer", runsOn: "leader", isLocal: true },
+  ListSnapshotPolicies: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
+  EnableSnapshotPolicy: {
+    permission: "administer",
+    runsOn: "leader",
+    retry: "always",
+    isLocal: true,
+  },
+  DeleteSnapshotPolicy: { permission: "administer", runsOn: "leader", isLocal: true },
   // AdminService
   ListMembers: { permission: "read", runsOn: "receiver", retry: "by-client" },
   AddMember: { permission: "administer", runsOn: "receiver" },

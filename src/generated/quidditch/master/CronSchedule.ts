@@ -1,0 +1,12 @@
+// Original file: proto/snapshots.proto
+
+
+export interface CronSchedule {
+  'expression'?: (string);
+  'timezone'?: (string);
+}
+
+export interface CronSchedule__Output {
+  'expression': (string);
+  'timezone': (string);
+}

@@ -1,0 +1,10 @@
+// Original file: proto/snapshots.proto
+
+
+export interface DeleteRepositoryRequest {
+  'names'?: (string)[];
+}
+
+export interface DeleteRepositoryRequest__Output {
+  'names': (string)[];
+}

@@ -1,0 +1,10 @@
+// Original file: proto/snapshots.proto
+
+
+export interface VerifyRepositoryRequest {
+  'name'?: (string);
+}
+
+export interface VerifyRepositoryRequest__Output {
+  'name': (string);
+}
