@@ -22,6 +22,8 @@ import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { replicationService } from "../../../src/node-library/replication/messages.js";
 import { ReplicatingNode } from "../../../src/node-library/replication/replicating-node.js";
 import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
+import type { SnapshotTuning } from "../../../src/node-library/snapshots/limits.js";
+import type { StoreFinder } from "../../../src/repository/object-store.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { ProcessLifetime } from "../devnode/process-lifetime.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
@@ -75,6 +77,11 @@ export interface Format2Options {
   readonly onUnmarked: () => void;
 }
 
+export interface SnapshotOptions {
+  readonly findStore: StoreFinder;
+  readonly snapshotTuning?: Partial<SnapshotTuning>;
+}
+
 const viewIntervalMs = 250;
 
 export class LibraryNode {
@@ -94,6 +101,8 @@ export class LibraryNode {
   preparerOf: Engine["preparerOf"];
   /** Gives the engine of the next start disk format 2. */
   format2: Format2Options | undefined;
+  /** Gives the next start access to snapshot repositories. */
+  snapshots: SnapshotOptions | undefined;
   /** If true, only conversions fail. */
   lacksSpaceToConvert = false;
   /** Number of calls of AddGuessedFields. */
@@ -213,6 +222,7 @@ export class LibraryNode {
         ...(this.preparerOf && { preparerOf: this.preparerOf }),
       },
       view,
+      ...(this.snapshots && whileAlive(this.snapshots, lifetime)),
       peers: linksOver(network, clock),
       problems: { all: [] }, // No connection problems to report.
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
@@ -314,6 +324,22 @@ export class LibraryNode {
   #randomDiskMs(): number {
     return this.diskMsMin + (this.#random.below(1000) * this.diskMsMax) / 1000;
   }
+}
+
+/** A process that has crashed sends no request to a store, and receives no response. */
+function whileAlive(options: SnapshotOptions, lifetime: ProcessLifetime): SnapshotOptions {
+  const call = <Result>(send: () => Promise<Result>): Promise<Result> =>
+    lifetime.hasEnded ? new Promise(() => undefined) : lifetime.whileAlive(send());
+  const findStore: StoreFinder = (location) => {
+    const store = options.findStore(location);
+    return {
+      write: (...parameters) => call(() => store.write(...parameters)),
+      read: (...parameters) => call(() => store.read(...parameters)),
+      list: (...parameters) => call(() => store.list(...parameters)),
+      delete: (...parameters) => call(() => store.delete(...parameters)),
+    };
+  };
+  return { ...options, findStore };
 }
 
 /** Has a numeric code, as in some databases. The library must not take 10 for gRPC's ABORTED. */

@@ -11,9 +11,20 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { settledProbe } from "../virtual-clock.js";
-import { LibraryNode, type LibraryNodeOptions, type Format2Options } from "./library-node.js";
+import {
+  LibraryNode,
+  type LibraryNodeOptions,
+  type Format2Options,
+  type SnapshotOptions,
+} from "./library-node.js";
 import { documentLinesOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
+
+interface Features {
+  readonly format2?: Format2Options;
+  readonly snapshots?: SnapshotOptions;
+  readonly featureVersion?: number;
+}
 
 export class ScriptedShard {
   readonly cluster: DevNodeCluster;
@@ -50,10 +61,7 @@ export class ScriptedShard {
   static async open(
     nodesCount: number,
     tuning: Partial<Tuning> = {},
-    {
-      format2,
-      featureVersion = featureVersionMax,
-    }: { readonly format2?: Format2Options; readonly featureVersion?: number } = {},
+    { format2, snapshots, featureVersion = featureVersionMax }: Features = {},
   ): Promise<ScriptedShard> {
     // Seed 1 and no nodes, because the constructor adds `LibraryNode`s.
     const cluster = await DevNodeCluster.withNodes(1, 0);
@@ -61,6 +69,7 @@ export class ScriptedShard {
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
     for (const node of shard.nodes) {
       node.format2 = format2;
+      node.snapshots = snapshots;
       shard.start(node);
     }
     await cluster.clock.advance(1000); // Lets the nodes register.
