@@ -15,6 +15,9 @@ import type {
 } from "./model/model.js";
 import type { Absence } from "./nodes/node-facts.js";
 import type { Template } from "./model/template.js";
+import type { Repository } from "./model/repository.js";
+import type { SnapshotJob } from "./model/snapshot-job.js";
+import type { SnapshotPolicy } from "./model/snapshot-policy.js";
 
 /** `before` is undefined if the record is new, and `after` if it is deleted. */
 interface RecordChange<Value> {
@@ -54,6 +57,9 @@ export type Change =
       readonly key: string;
     })
   | (RecordChange<AccessToken> & { readonly kind: "token"; readonly name: string })
+  | (RecordChange<Repository> & { readonly kind: "repository"; readonly name: string })
+  | (RecordChange<SnapshotJob> & { readonly kind: "snapshotJob"; readonly id: string })
+  | (RecordChange<SnapshotPolicy> & { readonly kind: "snapshotPolicy"; readonly name: string })
   | (RecordChange<Template> & {
       readonly kind: "template";
       /** From `templateKey`. */
@@ -75,6 +81,9 @@ const bookkeepingKinds = [
   "losses",
   "token",
   "template",
+  "repository",
+  "snapshotJob",
+  "snapshotPolicy",
   "move",
 ] as const;
 export type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
@@ -95,7 +104,17 @@ export interface StateDelta {
 
 export type StateHead = Omit<
   ClusterState,
-  "nodes" | "absences" | "indices" | "tombstones" | "intents" | "tokens" | "templates" | "moves"
+  | "nodes"
+  | "absences"
+  | "indices"
+  | "tombstones"
+  | "intents"
+  | "tokens"
+  | "templates"
+  | "moves"
+  | "repositories"
+  | "snapshotJobs"
+  | "snapshotPolicies"
 >;
 
 /**

@@ -48,6 +48,9 @@ import { indexSettings } from "./settings/settings-table.js";
 import type { History } from "./indices/shard-copies.js";
 import { sharedMappings } from "./encoding/state-size.js";
 import type { Template } from "./model/template.js";
+import type { Repository } from "./model/repository.js";
+import type { SnapshotJob } from "./model/snapshot-job.js";
+import type { SnapshotPolicy } from "./model/snapshot-policy.js";
 import { isEnabled } from "./versions.js";
 import { natural, optional, string, type Fields } from "./encoding/codec.js";
 
@@ -112,6 +115,14 @@ export class Draft {
 
   index(name: string): IndexRecord | undefined {
     return this.#edited.get(name)?.record ?? this.#next.indices.get(name);
+  }
+
+  repository(name: string): Repository | undefined {
+    return this.#next.repositories.get(name);
+  }
+
+  snapshotPolicy(name: string): SnapshotPolicy | undefined {
+    return this.#next.snapshotPolicies.get(name);
   }
 
   get tombstones(): PersistentMap<Tombstone> {
@@ -202,6 +213,24 @@ export class Draft {
     this.#changes.set(`template/${key}`, { kind: "template", key, before, after });
   }
 
+  setRepository(name: string, after: Repository | undefined): void {
+    const before = this.before.repositories.get(name);
+    this.#next.repositories = withValue(this.#next.repositories, name, after);
+    this.#changes.set(`repository/${name}`, { kind: "repository", name, before, after });
+  }
+
+  setSnapshotJob(id: string, after: SnapshotJob | undefined): void {
+    const before = this.before.snapshotJobs.get(id);
+    this.#next.snapshotJobs = withValue(this.#next.snapshotJobs, id, after);
+    this.#changes.set(`snapshotJob/${id}`, { kind: "snapshotJob", id, before, after });
+  }
+
+  setSnapshotPolicy(name: string, after: SnapshotPolicy | undefined): void {
+    const before = this.before.snapshotPolicies.get(name);
+    this.#next.snapshotPolicies = withValue(this.#next.snapshotPolicies, name, after);
+    this.#changes.set(`snapshotPolicy/${name}`, { kind: "snapshotPolicy", name, before, after });
+  }
+
   /**
    * `histories` maps shard numbers to the first events of their history, such as the assignment of
    * copies by the same command.
@@ -219,7 +248,9 @@ export class Draft {
     const after = { ...record, mappings, shards, version: this.version };
     const { name } = record;
     this.#next.indices = this.#next.indices.set(name, after);
-    this.#changes.set(`index/${name}`, { kind: "index", name, before: undefined, after });
+    // The deletion of an index that this one replaces stays a separate, earlier change.
+    const key = this.before.indices.has(name) ? `replacement/${name}` : `index/${name}`;
+    this.#changes.set(key, { kind: "index", name, before: undefined, after });
   }
 
   /**

@@ -118,6 +118,18 @@ export const limits = {
   absencesCountMax: 2_000,
   purgesCountMax: 200,
   lossesCountMax: 200,
+  repositoriesCountMax: 100,
+  snapshotPoliciesCountMax: 100,
+  /** Snapshots that wait or run in one repository. */
+  snapshotCreationsCountMax: 32,
+  /** With this many jobs in the cluster, no further deletion begins. */
+  snapshotJobsCountMax: 10_000,
+  /** For each repository. */
+  endedJobsCountMax: 64,
+  /** For snapshots, repositories and policies. The name of a snapshot can contain other names. */
+  snapshotNameLengthMax: 1_024,
+  /** A repository, a policy, or the metadata of a snapshot, as JSON. */
+  snapshotSpecLengthMax: 65_536,
   /** Longer names and values in the record of a lost change are shortened. */
   lostPropertyLengthMax: 300,
   /** A larger record of an index would not fit into a request to a data node. */

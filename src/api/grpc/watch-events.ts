@@ -199,15 +199,7 @@ function statePieces(change: Change, after: StateHead): TypedPiece[] {
       return [indexChangePiece(change)];
     case "shard":
       return shardChangePieces(change);
-    case "backups":
-    case "purges":
-    case "losses":
-    case "absence":
-    case "tombstone":
-    case "intent":
-    case "token":
-    case "template":
-    case "move":
+    default:
       return [];
   }
 }

@@ -190,6 +190,7 @@ const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["index_uuids", "undelete"],
   ["index_records", "renaming"],
   ["disk_format_2", "diskFormats"],
+  ["snapshots", "snapshots"],
 ]);
 
 function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {

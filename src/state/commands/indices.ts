@@ -390,8 +390,18 @@ export function newIndexConflict(
 ): Rejection | undefined {
   return (
     nameConflict(draft, index) ??
+    aliasNameConflict(draft, index) ??
     newAliasesConflict(draft.before, index, changed) ??
     sizeProblem(draft, index.settings)
+  );
+}
+
+/** Like {@link newIndexConflict}, for an index that replaces the one with its name. */
+export function replacementConflict(draft: Draft, index: NewIndex): Rejection | undefined {
+  return (
+    aliasNameConflict(draft, index) ??
+    newAliasesConflict(draft.before, index) ??
+    copiesProblem(draft, copiesCountOf(index.settings))
   );
 }
 
@@ -416,7 +426,7 @@ export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
   };
 }
 
-function nameConflict(draft: Draft, { name, aliases }: NewIndex): Rejection | undefined {
+function nameConflict(draft: Draft, { name }: NewIndex): Rejection | undefined {
   const existing = draft.index(name);
   if (existing !== undefined) {
     const details = { index: name, indexUuid: existing.uuid };
@@ -428,6 +438,10 @@ function nameConflict(draft: Draft, { name, aliases }: NewIndex): Rejection | un
     const text = `index name [${name}] is an alias of index [${owner}]; choose another name`;
     return rejection("invalid_argument", text, { index: name });
   }
+  return undefined;
+}
+
+function aliasNameConflict(draft: Draft, { name, aliases }: NewIndex): Rejection | undefined {
   const taken = Object.keys(aliases).find((alias) => draft.index(alias) !== undefined);
   if (taken === undefined) return undefined;
   const text = `alias [${taken}] of index [${name}] is the name of an index; choose another alias`;

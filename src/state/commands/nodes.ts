@@ -142,6 +142,9 @@ export const nodeCommands: CommandTable<
       engineKindProblem(command.engineKind),
     apply: register,
     since: (state, { engineKind, capabilities }) =>
+      (capabilities.includes("snapshots")
+        ? upgradeNeeded(state, "snapshots", "the capability snapshots")
+        : undefined) ??
       (capabilities.includes("disk_format_2")
         ? upgradeNeeded(state, "diskFormats", "the capability disk_format_2")
         : undefined) ??

@@ -38,6 +38,9 @@ import { purgesCodec } from "../model/purge-record.js";
 import { noSettingsHistory, settingsHistoryCodec } from "../settings/settings-history.js";
 import { MappingPool } from "../mappings/shared-mappings.js";
 import { type Template, templateCodec, templateKey } from "../model/template.js";
+import { type Repository, repositoryCodec } from "../model/repository.js";
+import { type SnapshotJob, snapshotJobCodec } from "../model/snapshot-job.js";
+import { type SnapshotPolicy, snapshotPolicyCodec } from "../model/snapshot-policy.js";
 import { featureVersionProblem } from "../versions.js";
 
 /** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
@@ -72,6 +75,9 @@ interface Records {
   readonly intent: NodeIntent;
   readonly token: AccessToken;
   readonly template: Template;
+  readonly repository: Repository;
+  readonly snapshotJob: SnapshotJob;
+  readonly snapshotPolicy: SnapshotPolicy;
   readonly move: MoveRecord;
 }
 
@@ -85,6 +91,9 @@ const formats: { readonly [Kind in keyof Records]: Format<Records[Kind]> } = {
   intent: [intentCodec, ({ kind, nodeId }) => intentKey(kind, nodeId)],
   token: [tokenCodec, ({ name }) => name],
   template: [templateCodec, ({ kind, name }) => templateKey(kind, name)],
+  repository: [repositoryCodec, ({ name }) => name],
+  snapshotJob: [snapshotJobCodec, ({ id }) => id],
+  snapshotPolicy: [snapshotPolicyCodec, ({ name }) => name],
   move: [moveCodec, ({ seq }) => moveKey(seq)],
 };
 
@@ -121,7 +130,14 @@ export function* lazyItemsOf(
   for (const intent of state.intents.values()) yield recordItem("intent", intent);
   for (const token of state.tokens.values()) yield recordItem("token", token);
   for (const template of state.templates.values()) yield recordItem("template", template);
+  yield* snapshotItems(state);
   for (const move of state.moves.values()) yield recordItem("move", move);
+}
+
+function* snapshotItems(state: ClusterState): Generator<LazyItem, undefined> {
+  for (const record of state.repositories.values()) yield recordItem("repository", record);
+  for (const record of state.snapshotJobs.values()) yield recordItem("snapshotJob", record);
+  for (const record of state.snapshotPolicies.values()) yield recordItem("snapshotPolicy", record);
 }
 
 /** Undefined on the side on which the item does not exist. */
@@ -293,6 +309,9 @@ export class StateParts {
     intent: new Map(),
     token: new Map(),
     template: new Map(),
+    repository: new Map(),
+    snapshotJob: new Map(),
+    snapshotPolicy: new Map(),
     move: new Map(),
   };
   readonly #shards = new Map<string, ShardRecord[]>();
@@ -350,6 +369,9 @@ export class StateParts {
       intents: PersistentMap.from(this.#records.intent),
       tokens: PersistentMap.from(this.#records.token),
       templates: PersistentMap.from(this.#records.template),
+      repositories: PersistentMap.from(this.#records.repository),
+      snapshotJobs: PersistentMap.from(this.#records.snapshotJob),
+      snapshotPolicies: PersistentMap.from(this.#records.snapshotPolicy),
       moves: PersistentMap.from(this.#records.move),
     };
     return { ok: true, state };

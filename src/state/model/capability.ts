@@ -9,6 +9,7 @@ export const capabilityNames = [
   "index_uuids",
   "index_records",
   "disk_format_2",
+  "snapshots",
 ] as const;
 /**
  * Optional abilities of a data node. The older data node, written in Go, has none of them.
@@ -22,6 +23,7 @@ export const capabilityNames = [
  * - `index_uuids`: can store copies of several indices that have the same name but different UUIDs.
  * - `index_records`: stores the record of its index with each copy, and accepts a new name for it.
  * - `disk_format_2`: its engine can create disk format 2, and convert copies to it.
+ * - `snapshots`: writes shards to repositories, and restores them from there.
  */
 export type Capability = (typeof capabilityNames)[number];
 export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);

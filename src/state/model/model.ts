@@ -44,6 +44,10 @@ import { type RolloverRecord, rolloverRecordCodec } from "./rollover-record.js";
 import { noSettingsHistory, type SettingsHistory } from "../settings/settings-history.js";
 import { type DanglingShard, type ShardRef, shardRefCodec, shardRefFields } from "./shard-ref.js";
 import type { Template } from "./template.js";
+import type { Repository } from "./repository.js";
+import type { SnapshotJob } from "./snapshot-job.js";
+import type { SnapshotPolicy } from "./snapshot-policy.js";
+import { type RestoreOrigin, restoreOriginCodec } from "./restore-origin.js";
 import {
   type GuessSpan,
   guessSpanCodec,
@@ -228,6 +232,7 @@ export interface IndexRecord {
   /** Omitted while the index has disk format 1 (disk-formats.ts). */
   readonly formats?: IndexFormats | undefined;
   readonly guessSpan?: GuessSpan | undefined;
+  readonly restoredFrom?: RestoreOrigin | undefined;
   /** `shards[n].number` is `n`. */
   readonly shards: readonly ShardRecord[];
 }
@@ -249,6 +254,7 @@ const indexMetadataFields: Fields<IndexMetadata> = {
   engineKind: optional(string),
   formats: optional(indexFormatsCodec),
   guessSpan: optional(guessSpanCodec),
+  restoredFrom: optional(restoreOriginCodec),
 };
 export const indexMetadataCodec: Codec<IndexMetadata> = object(indexMetadataFields);
 
@@ -574,6 +580,12 @@ export interface ClusterState extends WithBackend {
   readonly tokens: PersistentMap<AccessToken>;
   /** By kind and name (`templateKey` in template.ts). */
   readonly templates: PersistentMap<Template>;
+  /** By name. */
+  readonly repositories: PersistentMap<Repository>;
+  /** By snapshot ID. */
+  readonly snapshotJobs: PersistentMap<SnapshotJob>;
+  /** By name. */
+  readonly snapshotPolicies: PersistentMap<SnapshotPolicy>;
   /**
    * History of copies, as a ring buffer keyed by {@link moveKey}. Records are overwritten, never
    * deleted.
@@ -607,6 +619,9 @@ export function initialState(): ClusterState {
     intents: PersistentMap.empty(),
     tokens: PersistentMap.empty(),
     templates: PersistentMap.empty(),
+    repositories: PersistentMap.empty(),
+    snapshotJobs: PersistentMap.empty(),
+    snapshotPolicies: PersistentMap.empty(),
     moves: PersistentMap.empty(),
     lastMoveSeq: 0,
   };

@@ -112,6 +112,42 @@ const failedItem = fields(
   { byPrimary: fc.record({ allocationId: text, primaryTerm: count }), process },
 );
 
+const location = fc.oneof(
+  fc.record({ type: literal("fs"), path: text }),
+  fields(
+    { type: literal("s3"), client: text, bucket: text, basePath: text },
+    { storageClass: text },
+  ),
+);
+const snapshotOptions = { includesGlobalState: flag, allowsPartial: flag, metadataJson: text };
+const schedule = fields({ cron: text, timeZone: text }, { timeLimitMs: count });
+const deletion = fields(
+  { cron: text, timeZone: text, countMin: count },
+  { timeLimitMs: count, ageMsMax: count, countMax: count, snapshotPattern: text },
+);
+const policy = fields(
+  {
+    name: text,
+    description: text,
+    isEnabled: flag,
+    repository: text,
+    indices: shortList(text),
+    ignoresUnavailable: flag,
+    ...snapshotOptions,
+    dateFormat: text,
+    dateTimeZone: text,
+    sourceJson: text,
+  },
+  { creation: schedule, deletion, test: schedule },
+);
+const task = fc.constantFrom("creation", "extra", "deletion", "test");
+const run = fc.record({ epoch: count, policy: text, policyVersion: count, task, runsCount: count });
+const snapshotRef = { snapshotId: text, snapshotName: text };
+const origin = fields(
+  { repository: text, ...snapshotRef, manifestFolder: text, indexName: text, indexUuid: text },
+  { until: fc.oneof(count, literal("latest")) },
+);
+
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
 
 /** Generators of all fields except `kind`. The compiler requires one for each kind of command. */
@@ -272,6 +308,57 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     expectedUuid: text,
     checkedVersion: count,
   }),
+  "index.restore": fields(
+    { ...newIndex, origin, checkedVersion: count, engineKind: text, createdAtMs: count },
+    { aliasOptions: dictionary(aliasOptions), formats },
+  ),
+  "repository.set": fc.record({
+    repository: fc.record({
+      name: text,
+      location,
+      isReadOnly: flag,
+      snapshotBytesPerSecondMax: count,
+      restoreBytesPerSecondMax: count,
+      keepDeletedMs: count,
+      settings: dictionary(text),
+    }),
+  }),
+  "repository.delete": fc.record({ name: text }),
+  "snapshot.create": fields(
+    {
+      snapshot: fc.record({
+        repository: text,
+        name: text,
+        indices: shortList(fc.record({ name: text, uuid: text })),
+        ...snapshotOptions,
+      }),
+      checkedVersion: count,
+    },
+    { run },
+  ),
+  "snapshot.start": fc.record({ epoch: count, id: text }),
+  "snapshot.finish": fc.record({
+    epoch: count,
+    id: text,
+    outcome: fc.constantFrom("success", "partial", "failed", "abandoned"),
+    detail: text,
+  }),
+  "snapshot.delete": fields(
+    {
+      repository: text,
+      snapshots: shortList(fc.record({ id: text, name: text })),
+      checkedVersion: count,
+    },
+    { run },
+  ),
+  "snapshot.deleted": fc.record({ epoch: count, ids: shortList(text) }),
+  "snapshotPolicy.set": fields({ policy }, { expectedVersion: count }),
+  "snapshotPolicy.enable": fc.record({ name: text, isEnabled: flag }),
+  "snapshotPolicy.delete": fc.record({ name: text }),
+  "snapshotPolicy.ran": fields(
+    { run },
+    { result: fc.record({ isSuccess: flag, startedAtMs: count, ...snapshotRef, detail: text }) },
+  ),
   "token.set": fc.record({
     name: text,
     role,
