@@ -276,6 +276,12 @@ export const healthWaitMaxMs = 60_000;
 /** Default timeout of `/_cluster/health`, as in OpenSearch. */
 export const healthWaitDefaultMs = 30_000;
 export const healthWaitersMax = 256;
+/** With `wait_for_completion`: the duration of a poll at the leader, and the pause after it. */
+export const completionPollMs = 2_000;
+export const completionPauseMs = 100;
+/** That wait ends if all polls fail for this time. */
+export const completionOutageMsMax = 300_000;
+export const snapshotMetadataLengthMax = 1_024;
 /** Maximum number of rows of a sorted HTTP table, because sorting needs all rows in memory. */
 export const sortedRowsMax = 10_000;
 /** Number of rows of a JSON table that are written without a pause. */

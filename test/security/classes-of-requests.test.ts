@@ -33,6 +33,14 @@ const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
   [/^DELETE \/_dangling\/:index_uuid$/, "DiscardIndex"],
   [/ \/_cluster\/voting_config_exclusions(\/:node_name)?$/, "TransferLeadership"],
   [/ \/_cluster\/(decommission|routing)\//, "UpdateClusterSettings"],
+  [/^(PUT|POST) \/_snapshot\/:repository$/, "PutRepository"],
+  [/^DELETE \/_snapshot\/:repository$/, "DeleteRepository"],
+  [/:repository\/_verify$/, "VerifyRepository"],
+  [/:repository\/_cleanup$/, "CleanUpRepository"],
+  [/^(PUT|POST) .*:snapshot$/, "CreateSnapshot"],
+  [/^DELETE .*:snapshot$/, "DeleteSnapshots"],
+  [/:snapshot\/_restore$/, "RestoreSnapshot CreateIndex DeleteIndex"],
+  [/ \/_plugins\/_sm\//, "PutSnapshotPolicy EnableSnapshotPolicy DeleteSnapshotPolicy"],
 ];
 
 /** Calls that combine the effects of other calls. */

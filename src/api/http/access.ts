@@ -32,7 +32,9 @@ declare module "fastify" {
      * Details for the audit log, such as the new cluster version, which the handler of a change
      * fills in.
      */
-    changeFacts?: ChangeFacts & { code?: string };
+    changeFacts?: ChangeFacts & { code?: string; isWritten?: boolean };
+    /** Records a successful change at once, instead of after the response. */
+    writeAuditLine?: () => void;
   }
 }
 
@@ -57,6 +59,7 @@ export function checkPermissions(
 ): void {
   app.decorateRequest("caller");
   app.decorateRequest("changeFacts");
+  app.decorateRequest("writeAuditLine");
   app.addHook("onRequest", (request, reply, done) => {
     const { method, routeOptions, raw } = request;
     try {
@@ -126,6 +129,9 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
       return;
     }
     request.changeFacts = {};
+    request.writeAuditLine = () => {
+      writeLine(request, 200, audit);
+    };
     const wait = audit.beforeChange();
     if (wait === undefined) done();
     else {
@@ -141,23 +147,28 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
   });
   app.addHook("onResponse", (request, { statusCode }, done) => {
     done();
-    const { caller, method, routeOptions, params, body, raw, changeFacts: facts = {} } = request;
-    const isDenied = statusCode === 401 || statusCode === 403;
-    const isRecorded = isDenied || isChange(request);
-    // `caller` is undefined, despite its type, if `Admission` rejected the request. `isElsewhere`
-    // is true if this master forwarded the change to the leader, which then records it.
-    if (!isRecorded || facts.isElsewhere === true || (caller as unknown) === undefined) return;
-    audit.write({
-      caller,
-      from: peerNameOf(raw.socket),
-      onBehalfOf: forwardedClientOf(request),
-      requestId: request.id,
-      call: `${method} ${routeOptions.url ?? ""}`,
-      request: { ...(body as object | undefined), ...(params as object) },
-      outcome: isDenied ? "denied" : statusCode >= 400 ? "failed" : "allowed",
-      code: facts.code,
-      version: facts.version,
-    });
+    if (request.changeFacts?.isWritten !== true) writeLine(request, statusCode, audit);
+  });
+}
+
+function writeLine(request: FastifyRequest, statusCode: number, audit: Audit): void {
+  const { caller, method, routeOptions, params, body, raw, changeFacts: facts = {} } = request;
+  const isDenied = statusCode === 401 || statusCode === 403;
+  const isRecorded = isDenied || isChange(request);
+  // `caller` is undefined, despite its type, if `Admission` rejected the request. `isElsewhere`
+  // is true if this master forwarded the change to the leader, which then records it.
+  if (!isRecorded || facts.isElsewhere === true || (caller as unknown) === undefined) return;
+  facts.isWritten = true;
+  audit.write({
+    caller,
+    from: peerNameOf(raw.socket),
+    onBehalfOf: forwardedClientOf(request),
+    requestId: request.id,
+    call: `${method} ${routeOptions.url ?? ""}`,
+    request: { ...(body as object | undefined), ...(params as object) },
+    outcome: isDenied ? "denied" : statusCode >= 400 ? "failed" : "allowed",
+    code: facts.code,
+    version: facts.version,
   });
 }
 

@@ -84,7 +84,7 @@ const pathParameters: Readonly<Record<string, string>> = {
   value: "Value of the attribute, such as the name of a zone",
   node_name: "Names of masters",
   repository: "A snapshot repository",
-  snapshot: "A snapshot",
+  snapshot: "A snapshot. GET and DELETE also accept comma-separated lists and `*` patterns",
   id: "An ID",
   index_uuid: "UUID or name of an index with dangling shards",
   fields: "Comma-separated field names or `*` patterns",

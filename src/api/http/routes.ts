@@ -15,6 +15,7 @@ import { catCount, catIndices } from "../opensearch/routes/cat-indices.js";
 import { catMaster, catNodeAttributes, catNodes } from "../opensearch/routes/cat-nodes.js";
 import { catRecovery } from "../opensearch/routes/cat-recovery.js";
 import { catShards } from "../opensearch/routes/cat-shards.js";
+import { catRepositories, catSnapshots } from "../opensearch/routes/cat-snapshots.js";
 import { catTemplates } from "../opensearch/routes/cat-templates.js";
 import { catThreadPool } from "../opensearch/routes/cat-thread-pool.js";
 import { clusterHealthRoutes } from "../opensearch/routes/cluster-health.js";
@@ -36,11 +37,14 @@ import { nodeStatsRoutes } from "../opensearch/routes/node-stats.js";
 import { nodeRoutes } from "../opensearch/routes/nodes.js";
 import { probeRoutes } from "./probes.js";
 import { recoveryRoutes } from "../opensearch/routes/recovery.js";
+import { repositoryRoutes } from "../opensearch/routes/repositories.js";
 import { resolveIndexRoutes } from "../opensearch/routes/resolve-index.js";
 import { rolloverRoutes } from "../opensearch/routes/rollover.js";
 import { rootRoutes } from "../opensearch/routes/root.js";
 import { searchRoutes } from "../opensearch/routes/search.js";
 import { shardStoreRoutes } from "../opensearch/routes/shard-stores.js";
+import { snapshotPolicyRoutes } from "../opensearch/routes/snapshot-policies.js";
+import { snapshotRoutes } from "../opensearch/routes/snapshots.js";
 import { taskRoutes } from "../opensearch/routes/tasks.js";
 import { templateRoutes } from "../opensearch/routes/templates.js";
 import { undeleteRoutes } from "../opensearch/routes/undelete.js";
@@ -95,7 +99,9 @@ export const routes: readonly ApiRoute[] = [
   catNodeAttributes,
   catNodes,
   catRecovery,
+  catRepositories,
   catShards,
+  catSnapshots,
   catTemplates,
   catThreadPool,
   ...catEmptyRoutes,
@@ -127,5 +133,8 @@ export const routes: readonly ApiRoute[] = [
   ...indexStatsRoutes,
   ...recoveryRoutes,
   ...searchRoutes,
+  ...repositoryRoutes,
+  ...snapshotRoutes,
+  ...snapshotPolicyRoutes,
   ...emptyRoutes,
 ];

@@ -195,11 +195,7 @@ const alternatives: readonly (readonly [paths: string, text: string])[] = [
       "index the documents again",
   ],
   ["_ingest", "coordination nodes manage pipelines at /api/v1/pipelines"],
-  [
-    "_snapshot",
-    "index snapshots are not supported; 'quidditch-admin backup create' saves the state of the " +
-      "cluster",
-  ],
+  ["_snapshot", "snapshots cannot be cloned; take another one, which stores only the changes"],
   ["_data_stream", "there are no data streams; use an index template and an alias"],
   [
     "_cache _forcemerge _upgrade",
@@ -217,5 +213,6 @@ const alternativesByPath: ReadonlyMap<string, string> = new Map(
 
 /** Returns advice from `alternatives`. There is none for documents, searches and served paths. */
 function alternativeTo(parts: readonly string[]): string | undefined {
+  if (parts[0] === "_snapshot" && !parts.includes("_clone")) return undefined;
   return alternativesByPath.get(parts.find((part) => part.startsWith("_")) ?? "");
 }

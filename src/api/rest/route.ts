@@ -69,7 +69,7 @@ interface Description {
   /** True if the parameter `human` adds readable sizes and durations. */
   readonly hasStats?: true;
   /** Status of a successful response, if it is not 200. */
-  readonly status?: 202 | 404;
+  readonly status?: 201 | 202 | 404;
   /** Status with which the route reports a problem, in the same body format as a success. */
   readonly problemStatus?: 408 | 503;
 }
@@ -111,6 +111,8 @@ export interface RouteRequest {
   readonly context: CallContext;
   /** Pauses long work, so that it does not block the event loop. */
   readonly slicer: Slicer;
+  /** Records the change before a long wait, during which the client may disconnect. */
+  readonly writeAuditLine: () => void;
 }
 
 export interface RouteResponse {
@@ -164,6 +166,7 @@ export function apiRoute({
         part: (name) => parts[name] ?? query[name] ?? "",
         body: received.body,
         slicer,
+        writeAuditLine: () => request.writeAuditLine?.(),
       });
       const { status = successStatus, warnings = [] } = response;
       const isReadable = route.hasStats === true && flagOf(query, "human");

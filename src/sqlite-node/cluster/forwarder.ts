@@ -92,7 +92,7 @@ export class Forwarder {
     const { host, port, hasTls } = master;
     const agent = (hasTls ? this.#tlsAgent : undefined) ?? this.#plainAgent;
     const request = send({ host, port, agent, method, path, headers, signal });
-    request.setTimeout(forwardIdleMs, () => request.destroy(new Error("it is silent")));
+    request.setTimeout(idleMsOf(path), () => request.destroy(new Error("it is silent")));
     request.on("error", () => undefined);
     this.#watch(request, master.link).catch(() => undefined);
     if (body !== undefined && body.length > 0) request.setHeader("content-length", body.length);
@@ -110,7 +110,7 @@ export class Forwarder {
     }
   }
 
-  /** A request can wait for minutes, but only for a master that responds to other calls. */
+  /** A request can wait for hours, but only for a master that responds to other calls. */
   async #watch(request: ClientRequest, link: GrpcMasterLink): Promise<void> {
     const ended = new AbortController();
     const limits = { deadlineMs: masterCallMs, signal: ended.signal };
@@ -144,6 +144,11 @@ export class Forwarder {
       throw new MasterError("no_leader", `no master responds to this data node: ${textOf(error)}`);
     }
   }
+}
+
+/** Returns 0 (no limit) for a request that waits for the end of a snapshot or a restore. */
+function idleMsOf(path: string): number {
+  return /^\/_snapshot\/.*[?&]wait_for_completion(=true|=)?(&|$)/.test(path) ? 0 : forwardIdleMs;
 }
 
 function identityOf({ socket, headers }: IncomingMessage): OutgoingHttpHeaders {

@@ -743,7 +743,7 @@ describe("OpenSearch APIs that masters do not serve", () => {
     ["POST", "/logs/_shrink/copy", "PUT /{index}"],
     ["PUT", "/logs/_split/copy", "PUT /{index}"],
     ["PUT", "/_ingest/pipeline/p", "coordination nodes manage pipelines at /api/v1/pipelines"],
-    ["PUT", "/_snapshot/r", "'quidditch-admin backup create'"],
+    ["PUT", "/_snapshot/r/s/_clone/copy", "snapshots cannot be cloned"],
     ["POST", "/logs/_forcemerge", "GET /_cat/shards"],
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],

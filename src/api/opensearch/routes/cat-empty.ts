@@ -1,5 +1,5 @@
 /**
- * `/_cat` tables for features that masters do not have, such as tasks and snapshots, and for
+ * `/_cat` tables for features that masters do not have, such as tasks and plugins, and for
  * details that data nodes do not report, such as segments. They have all columns, but no rows.
  */
 import { MasterError } from "../../../base/errors.js";
@@ -15,7 +15,7 @@ import {
   type Row,
   type Table,
 } from "../responses/cat-table.js";
-import { invalidRequest, RestError } from "../../../rest/errors.js";
+import { invalidRequest } from "../../../rest/errors.js";
 import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../../rest/parameters.js";
@@ -82,30 +82,6 @@ const detailedTasks = emptyTable(
   [...hiddenTaskColumns, "resource_stats"],
 );
 
-const snapshots = emptyTable(
-  [
-    "id id snapshot: unique snapshot",
-    "status s status: state of the snapshot",
-    "start_epoch ste startEpoch: start time in epoch seconds",
-    "start_time sti startTime: start time",
-    "end_epoch ete endEpoch: end time in epoch seconds",
-    "end_time eti endTime: end time",
-    right("duration dur duration: duration"),
-    right("indices i indices: number of indices"),
-    right("successful_shards ss successful_shards: complete shards"),
-    right("failed_shards fs failed_shards: failed shards"),
-    right("total_shards ts total_shards: number of shards"),
-    "reason r reason: reason for failures",
-  ],
-  ["reason"],
-  ({ part }) => {
-    const repository = part("repository");
-    if (repository === "") throw invalidRequest("repository is missing");
-    const text = `[${repository}] missing: index snapshots are not supported`;
-    throw new RestError(404, "repository_missing_exception", text);
-  },
-);
-
 const pointInTimeSegments = emptyTable(segmentColumns, ["id"], ({ body }) => {
   const { pit_id: given = [] } = (body ?? {}) as { readonly pit_id?: unknown };
   const [id] = (Array.isArray(given) ? given : [given]) as readonly unknown[];
@@ -140,17 +116,6 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
       ],
       ["id", "description"],
     ),
-  }),
-  tableRoute({
-    paths: ["/_cat/repositories"],
-    summary: "Snapshot repositories. Always empty",
-    ...emptyTable(["id id repoId: unique repository id", "type t type: type of the repository"]),
-  }),
-  tableRoute({
-    paths: ["/_cat/snapshots", "/_cat/snapshots/:repository"],
-    summary: "Snapshots of a repository. There are none",
-    parameters: ["ignore_unavailable", "repository"],
-    ...snapshots,
   }),
   readRoute({
     paths: ["/_cat/tasks"],

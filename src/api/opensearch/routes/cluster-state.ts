@@ -44,6 +44,7 @@ import { shownMapping } from "../responses/shown-mappings.js";
 import { routingNodes, routingTable } from "../responses/shard-routing.js";
 import { shownExclusions } from "./voting-exclusions.js";
 import { publicUuidOf } from "../../../state/model/adopted-cluster.js";
+import { repositoriesBody } from "./repositories.js";
 
 /** In the order of the response. */
 const metrics = [
@@ -330,7 +331,7 @@ function metadataBody(
     ["templates", isFiltered ? {} : templatesOf(state, "legacy")],
     ["indices", new LazyJson("{}", bodies())],
     ...(isFiltered ? [] : composableTemplateMembers(state)),
-    ["repositories", {}],
+    ["repositories", isFiltered ? {} : repositoriesBody(state, "_all")],
     ["index-graveyard", { tombstones: isFiltered ? [] : tombstonesOf(state) }],
   ]);
 }

@@ -1,8 +1,7 @@
 /**
- * Routes of OpenSearch features that masters do not have, such as snapshots and task queues.
+ * Routes of OpenSearch features that masters do not have, such as data streams and task queues.
  * Clients call them anyway, so the responses are empty.
  */
-import { RestError } from "../../../rest/errors.js";
 import { noSuchIndex, selectionParameters } from "../../../rest/index-expressions.js";
 import { plainNames } from "../requests/index-selection.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
@@ -23,41 +22,6 @@ export const emptyRoutes: readonly ApiRoute[] = [
     summary: "Pending changes. Always empty, because changes are applied immediately",
     response: responseBody("PendingTasks", object({ tasks: listOf(open) })),
     respond: () => ({ body: { tasks: [] } }),
-  }),
-  readRoute({
-    paths: ["/_snapshot", "/_snapshot/:repository"],
-    summary: "Snapshot repositories. There are none",
-    response: responseBody("Repositories", mapOf(open)),
-    respond: ({ part }) => {
-      const repository = part("repository");
-      if (repository === "" || repository === "_all") return { body: {} };
-      throw repositoryMissing(repository);
-    },
-  }),
-  readRoute({
-    paths: ["/_snapshot/:repository/:snapshot"],
-    summary: "A snapshot. There are none",
-    parameters: ["ignore_unavailable", "verbose"],
-    response: responseBody("Snapshots", mapOf(open)),
-    respond: ({ part }) => {
-      throw repositoryMissing(part("repository"));
-    },
-  }),
-  readRoute({
-    paths: ["/_snapshot/_status", "/_snapshot/:repository/_status"],
-    summary: "Running snapshots. Always empty",
-    parameters: ["ignore_unavailable"],
-    response: responseBody("SnapshotStatus", object({ snapshots: listOf(open) })),
-    respond: () => ({ body: { snapshots: [] } }),
-  }),
-  readRoute({
-    paths: ["/_snapshot/:repository/:snapshot/_status"],
-    summary: "A snapshot. There are none",
-    parameters: ["ignore_unavailable"],
-    response: responseBody("SnapshotStatus", object({ snapshots: listOf(open) })),
-    respond: ({ part }) => {
-      throw repositoryMissing(part("repository"));
-    },
   }),
   readRoute({
     paths: ["/_data_stream", "/_data_stream/:name"],
@@ -122,11 +86,6 @@ export const emptyRoutes: readonly ApiRoute[] = [
     respond: () => ({ body: { types_allowed: ["inline", "stored"], language_contexts: [] } }),
   }),
 ];
-
-function repositoryMissing(repository: string): RestError {
-  const [first = ""] = repository.split(",");
-  return new RestError(404, "repository_missing_exception", `[${first}] missing`);
-}
 
 /** There are no data streams, so any name that is not a pattern is missing. @throws RestError */
 function rejectStreams(expression: string): void {
