@@ -15,11 +15,13 @@ RUN npm run build && npm prune --omit=dev --no-audit --no-fund --loglevel=error
 # The pinned Node goes where the launcher looks first: the program alone, without its headers.
 RUN cp node_modules/node-linux-*/bin/node dist/node \
   && rm -rf node_modules/node-linux-* node_modules/.bin/node
+# The AWS SDK is in a bundle. Its package.json files stay for vulnerability scanners.
+RUN rm -rf node_modules/@aws-sdk/*/dist-* node_modules/@smithy/*/dist-*
 
 FROM ${BASE}
 RUN groupadd --system --gid 9300 quidditch \
   && useradd --system --uid 9300 --gid quidditch --no-create-home --home-dir /data quidditch \
-  && install -d -o quidditch -g quidditch -m 0700 /data
+  && install -d -o quidditch -g quidditch -m 0700 /data /snapshots
 WORKDIR /usr/lib/quidditch-master
 COPY --from=build /build/package.json ./
 COPY --from=build /build/node_modules node_modules

@@ -41,6 +41,13 @@ x-data-node: &data-node
     test: "[ -d /data/shards ] && [ ! -e /data/data-node.json ] || quidditch-node health"
   depends_on: [master-1, master-2, master-3]
 
+# The data nodes share a volume for snapshots. `down --volumes` deletes it, too.
+x-snapshots: &snapshots
+  QUIDDITCH_NODE_PATH_REPO: /snapshots
+  # For S3, mount a file with keys that the user 9300 can read, and set these:
+  # QUIDDITCH_NODE_S3_KEYS_FILE: /run/secrets/s3-keys
+  # QUIDDITCH_NODE_S3_ENDPOINT: https://s3.example.org
+
 services:
   master-1:
     <<: *master
@@ -67,20 +74,20 @@ services:
   data-1:
     <<: *data-node
     hostname: data-1
-    environment: { QUIDDITCH_NODE_ID: data-1 }
-    volumes: ["data-1:/data"]
+    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-1 }
+    volumes: ["data-1:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9200:9200"]
   data-2:
     <<: *data-node
     hostname: data-2
-    environment: { QUIDDITCH_NODE_ID: data-2 }
-    volumes: ["data-2:/data"]
+    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-2 }
+    volumes: ["data-2:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9201:9200"]
   data-3:
     <<: *data-node
     hostname: data-3
-    environment: { QUIDDITCH_NODE_ID: data-3 }
-    volumes: ["data-3:/data"]
+    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-3 }
+    volumes: ["data-3:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9202:9200"]
 
 volumes:
@@ -90,3 +97,4 @@ volumes:
   data-1:
   data-2:
   data-3:
+  snapshots:

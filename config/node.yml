@@ -67,3 +67,28 @@
 # calls of Go coordination nodes. node allows replication while the masters accept plain text, so
 # that nodes can switch to TLS one at a time. Default: none.
 #tls.plain_text_roles: [coordination]
+
+# Folders that can contain snapshot repositories. All data nodes must share them. With systemd, list
+# each one except /mnt/quidditch-snapshots in ReadWritePaths=. Default: none.
+#path_repo: [/mnt/quidditch-snapshots]
+
+# File with the keys for snapshots in S3. It has the lines aws_access_key_id = ID and
+# aws_secret_access_key = KEY. New keys need no restart. For further clients, replace s3. with
+# s3.client.NAME.. Default: none.
+#s3.keys_file: /etc/quidditch/s3-keys
+
+# Use the AWS role of the machine or pod instead of a file with keys. The node then reads AWS_*
+# variables and ~/.aws, and calls metadata services.
+#s3.find_credentials: false
+
+# Address of the S3 server. Default: Amazon S3.
+#s3.endpoint: https://s3.example.org
+
+# Region of the buckets.
+#s3.region: us-east-1
+
+# Put the bucket into the path instead of the host name. Default: true with an endpoint.
+#s3.path_style_access: true
+
+# Certificates of the accepted CAs for the S3 server. Default: public CAs.
+#s3.ca_file: /etc/quidditch/s3-ca.crt

@@ -79,6 +79,23 @@ dataNodes:
   zoneLabel: topology.kubernetes.io/zone
   # With tls.existingSecret: a Secret with ca.crt, and with POD.crt and POD.key for each data pod.
   existingSecret: ""
+  # Places for snapshots of documents. See docs/snapshots.md.
+  snapshots:
+    # A PersistentVolumeClaim with ReadWriteMany. The pods mount it at /snapshots.
+    existingClaim: ""
+    s3:
+      # A Secret whose entry `keys` has the lines aws_access_key_id and aws_secret_access_key.
+      keysSecret: ""
+      # true: use the AWS role of the pods instead of keysSecret.
+      findCredentials: false
+      # Default: Amazon S3.
+      endpoint: ""
+      # Default: us-east-1.
+      region: ""
+      # A Secret with ca.crt, if the server has a private CA.
+      caSecret: ""
+  # For an AWS role, such as { eks.amazonaws.com/role-arn: ARN }.
+  serviceAccountAnnotations: {}
   # More variables, such as QUIDDITCH_NODE_TIER. docs/configuration.md lists them.
   env: []
   nodeSelector: {}

@@ -72,7 +72,7 @@ export function parseCommandLine(
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === "--help" || word === "-h") return { command: "help", flags: new Map() };
     if (word === "--version") return { command: "version", flags: new Map() };
-    const [, name, given] = /^--([a-z-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const [, name, given] = /^--([a-z0-9-]+)(?:=(.*))?$/s.exec(word) ?? [];
     if (name === undefined) throw usage(`${JSON.stringify(word)} is neither a command nor a flag`);
     const flag = allowed.get(name);
     if (flag === undefined) {

@@ -25,8 +25,15 @@ import {
   withoutOddQuotes,
 } from "./values.js";
 
+/** Sections and keys that contain a name of the user's choice. */
+export interface KeyPatterns {
+  readonly section: RegExp;
+  readonly key: RegExp;
+}
+
 export interface KeyTable {
   readonly known: ReadonlySet<string>;
+  readonly patterns?: KeyPatterns;
   /** Keys that are accepted for compatibility but have no effect, with the reason. */
   readonly withoutEffect: ReadonlyMap<string, string>;
 }
@@ -140,7 +147,7 @@ class FileReader {
     const reason = this.#keys.withoutEffect.get(key);
     if (this.#startsWithComment(pair)) {
       this.#problem(offset, `this comment hides the next key; ${commentRemedy}`);
-    } else if (this.#keys.known.has(key)) {
+    } else if (this.#keys.known.has(key) || this.#keys.patterns?.key.test(key)) {
       const earlier = this.#values.get(key);
       if (earlier !== undefined) {
         const text = `${written} is given twice, also at ${earlier.origin}`;
@@ -150,7 +157,7 @@ class FileReader {
       if (raw !== undefined) this.#values.set(key, raw);
     } else if (reason !== undefined) {
       this.#warn("config-key-without-effect", offset, `${written} has no effect: ${reason}`);
-    } else if (this.#sectionKeys.has(key)) {
+    } else if (this.#sectionKeys.has(key) || this.#keys.patterns?.section.test(key)) {
       this.#readMap(pair.value, `${key}.`);
     } else if (!hasAnchor(pair.value)) {
       // An unknown key with a YAML anchor gets no warning, because it defines a value for reuse.

@@ -36,6 +36,7 @@ import { Router } from "./routing/router.js";
 import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
 import { type NodeDeps, startNode } from "./running-node.js";
+import { Stores } from "./stores/stores.js";
 
 /** The additions of a program that serves clients. */
 export interface Extension extends Pick<NodeDeps, "linger"> {
@@ -53,6 +54,7 @@ export interface AssembledNode {
   readonly peers: Pick<GrpcReplicationLinks, "selectTasks">;
   readonly security: NodeSecurity | undefined;
   readonly copies: StoredCopies;
+  readonly stores: Stores | undefined;
   readonly fence: ReplicatingNode["fence"];
   /** Has accepted no call yet, so the caller can add services. */
   readonly server: Server;
@@ -84,6 +86,7 @@ export async function assembleNode(
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
   const deps = { logger, security, linger, onFatal: options.onFatal };
   const parts = { options, engine, tuning, logger, files: diskFiles, clock: nodeClock };
+  const stores = given.repositories && new Stores(given.repositories, nodeClock);
   const watch = new StateWatch(nodeClock);
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
     peerLinks: GrpcReplicationLinks,
@@ -92,7 +95,8 @@ export async function assembleNode(
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
-      const nodeDeps = { ...parts, ...around, isDiskFull, view: watch.view };
+      const findStore = stores?.find.bind(stores);
+      const nodeDeps = { ...parts, ...around, isDiskFull, findStore, view: watch.view };
       return ReplicatingNode.open(nodeDeps).catch((error: unknown) => {
         if (!(error instanceof HangingDiskError)) throw error;
         throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);
@@ -110,8 +114,9 @@ export async function assembleNode(
   // Each waiting request listens to this signal.
   setMaxListeners(0, stopping);
   const watching = watch.follow(ofOwnCluster(watchOf(masters), behaviour.fence), logger, stopping);
-  const endRouting = (): Promise<void> => {
+  const end = (): Promise<void> => {
     aborter.abort();
+    stores?.stop();
     return watching;
   };
   const { view } = watch;
@@ -123,7 +128,7 @@ export async function assembleNode(
   const untilCurrent = (): Promise<boolean> => barrier.untilCurrent();
   const routerDeps = { ...parts, routing: view, untilCurrent, links, stopping };
   return {
-    handle: withEnd(handle, endRouting),
+    handle: withEnd(handle, end),
     router: new Router(routerDeps, processUuid, tuning.batchBytesTarget),
     barrier,
     view,
@@ -133,6 +138,7 @@ export async function assembleNode(
     server,
     stopping,
     copies: behaviour.copies,
+    stores,
     fence,
   };
 }

@@ -19,7 +19,7 @@ const bodyOffset = checksumOffset + 32;
 /** Far above the usual size, because one entry of the log is never split. */
 const maxContentBytes = 256 * 1024 * 1024;
 /** Gzip can enlarge its input slightly. */
-export const maxSealedBytes = maxContentBytes + 1024 * 1024;
+export const maxSealedBytes: number = maxContentBytes + 1024 * 1024;
 const zlibChunkBytes = 64 * 1024;
 
 export function sealedStore(store: ObjectStore): SealedStore {

@@ -1,10 +1,11 @@
 /** Entry point of the program quidditch-node. */
-import { exitCode, FatalError } from "../base/errors.js";
+import { errorText, exitCode, FatalError } from "../base/errors.js";
 import { journalStream, programVersion } from "../config/environment.js";
 import { processSources } from "../config/process.js";
 import { isWildcard } from "../config/values.js";
 import { probeHealth } from "../host/health-probe.js";
 import { descriptorTarget, journalPrefix, LineWriter } from "../host/line-writer.js";
+import { readClientFiles } from "../node-library/stores/client-files.js";
 import { parseTlsFiles, readTexts } from "../security/tls/tls-files.js";
 import { type LoadedConfig, loadNodeConfig, usageText } from "./config/node-config.js";
 import { healthTimeoutMs } from "./limits.js";
@@ -53,8 +54,13 @@ async function check({ config, settings, warnings, configFile }: LoadedConfig): 
   for (const { key, value, origin } of settings)
     print(`${`${key}: ${value}`.padEnd(44)} # ${origin}`);
   for (const { origin, text } of warnings) complain(`warning: ${origin}: ${text}`);
-  const { tls } = config.node;
+  const { tls, repositories } = config.node;
   if (tls !== undefined) parseTlsFiles(tls, await readTexts(tls));
+  try {
+    for (const [name, client] of repositories?.s3Clients ?? []) readClientFiles(name, client);
+  } catch (error) {
+    throw new FatalError(exitCode.config, errorText(error));
+  }
 }
 
 function print(line: string): void {

@@ -33,7 +33,7 @@ export interface RunningNode {
   reloadCertificates(): Promise<void>;
   /** Lets running requests finish, unregisters the node, and closes its files. */
   stop(): Promise<void>;
-  /** After a stop: true if a thread still waits for the disk. */
+  /** After a stop: true if a thread still waits for the disk or for a repository. */
   hasHangingCalls(): boolean;
 }
 
@@ -95,7 +95,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     httpPort: http.port,
     registered: () => registered,
     reloadCertificates: async () => node.security?.own?.files.reload(),
-    hasHangingCalls: () => engine.hasCalls() || hasFileCalls(),
+    hasHangingCalls: () => engine.hasCalls() || hasFileCalls() || node.stores?.hasCalls() === true,
     stop: async () => {
       phase.isStopping = true;
       clientDeps.tasks.stop();

@@ -68,6 +68,7 @@ async function start(
 }
 
 const plain = serviceIn("docker-compose.yml", "data-2");
+const repositories = { folders: ["/snapshots"] };
 const tls = { cert: "/etc/quidditch/tls/tls.crt" };
 
 describe.each([
@@ -96,7 +97,10 @@ describe.each([
     };
     expect(calls.map(([, ...argv]) => loadNodeConfig({ ...sources, argv }, "1.0.0"))).toMatchObject(
       [
-        { command: "serve", config: { node: expected, http: { host: "0.0.0.0", port: 9200 } } },
+        {
+          command: "serve",
+          config: { node: { ...expected, repositories }, http: { host: "0.0.0.0", port: 9200 } },
+        },
         { command: "health", config: { node: security, http: { port: 9200 } } },
       ],
     );

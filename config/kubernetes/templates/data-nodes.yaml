@@ -13,6 +13,20 @@
 {{- if and $running $secret (eq .Values.tls.mode "required") (not (contains "/etc/quidditch/tls" (toJson $running.spec))) }}
 {{- fail "\n\nThe running data nodes have no TLS, so the masters would reject them. First upgrade with tls.mode=optional. When all pods have restarted, set tls.mode=required." }}
 {{- end }}
+{{- $claim := ($data.snapshots).existingClaim }}
+{{- $s3 := ($data.snapshots).s3 | default dict }}
+{{- $s3Secrets := dict "s3-keys" $s3.keysSecret "s3-ca" $s3.caSecret }}
+{{- if and (or $s3.endpoint $s3.keysSecret) (eq (empty $s3.keysSecret) (empty $s3.findCredentials)) }}
+{{- fail "\n\nS3 needs exactly one source of keys. In dataNodes.snapshots.s3, set either keysSecret or findCredentials." }}
+{{- end }}
+{{- $snapshotSettings := dict
+  "PATH_REPO" (and $claim "/snapshots")
+  "S3_KEYS_FILE" (and $s3.keysSecret "/etc/quidditch/s3-keys/keys")
+  "S3_CA_FILE" (and $s3.caSecret "/etc/quidditch/s3-ca/ca.crt")
+  "S3_FIND_CREDENTIALS" $s3.findCredentials
+  "S3_ENDPOINT" $s3.endpoint
+  "S3_REGION" $s3.region
+}}
 {{- $given := list }}
 {{- range $data.env }}
 {{- $given = append $given .name }}
@@ -108,6 +122,12 @@ spec:
               value: node,coordination
             {{- end }}
             {{- end }}
+            {{- range $key, $value := $snapshotSettings }}
+            {{- if and $value (not (has (print "QUIDDITCH_NODE_" $key) $given)) }}
+            - name: QUIDDITCH_NODE_{{ $key }}
+              value: {{ quote $value }}
+            {{- end }}
+            {{- end }}
             {{- with $data.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -143,6 +163,17 @@ spec:
               mountPath: /etc/quidditch/tls
               readOnly: true
             {{- end }}
+            {{- if $claim }}
+            - name: snapshots
+              mountPath: /snapshots
+            {{- end }}
+            {{- range $volume, $source := $s3Secrets }}
+            {{- if $source }}
+            - name: {{ $volume }}
+              mountPath: /etc/quidditch/{{ $volume }}
+              readOnly: true
+            {{- end }}
+            {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -151,6 +182,19 @@ spec:
           secret:
             secretName: {{ . }}
             defaultMode: 288
+        {{- end }}
+        {{- with $claim }}
+        - name: snapshots
+          persistentVolumeClaim:
+            claimName: {{ quote . }}
+        {{- end }}
+        {{- range $volume, $source := $s3Secrets }}
+        {{- if $source }}
+        - name: {{ $volume }}
+          secret:
+            secretName: {{ quote $source }}
+            defaultMode: 288
+        {{- end }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -202,6 +246,10 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "quidditch.dataSelector" . | nindent 4 }}
+  {{- with $data.serviceAccountAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- if $data.zoneLabel }}
 {{- $shared := printf "%s.%s" $name .Release.Namespace }}
 ---

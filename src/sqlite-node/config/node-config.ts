@@ -6,7 +6,7 @@ import {
   flagLines,
   parseCommandLine,
 } from "../../config/command-line.js";
-import { parseFile } from "../../config/file.js";
+import { type FileContent, parseFile } from "../../config/file.js";
 import {
   type ConfigSources,
   findFile,
@@ -20,6 +20,7 @@ import { isWildcard } from "../../config/values.js";
 import type { DataNodeOptions } from "../../node-library/data-node-options.js";
 import type { PlainTextRole } from "../../node-library/network/node-tls.js";
 import type { TlsPaths } from "../../security/tls/tls-files.js";
+import { clientPatterns, pickRepositories, repositorySettings } from "./repositories.js";
 import { settings } from "./settings.js";
 
 export interface NodeConfig {
@@ -42,7 +43,10 @@ export interface LoadedConfig {
   readonly configFile: string | undefined;
 }
 
-export const allSettings: readonly AnySetting[] = Object.values<AnySetting>({ ...settings });
+export const allSettings: readonly AnySetting[] = [
+  ...Object.values<AnySetting>({ ...settings }),
+  ...repositorySettings,
+];
 
 export const flagHelps: readonly FlagHelp[] = [
   {
@@ -82,10 +86,10 @@ export function loadNodeConfig(
   if (command === "help" || command === "version") return { command };
   const file = findFile(sources, flags.get("config"), "node");
   const known = new Set(allSettings.flatMap(({ keys }) => keys));
-  const keys = { known, withoutEffect: new Map<string, string>() };
+  const keys = { known, patterns: clientPatterns, withoutEffect: new Map<string, string>() };
   const content = parseFile(file?.path ?? "", file?.text ?? "", keys, sources.env);
   const picker = new Picker(flags, withoutServiceLinks(sources.env), content);
-  const config = pickConfig(picker, sources.hostname, version);
+  const config = pickConfig(picker, content, sources.hostname, version);
   if (
     command !== "health" &&
     config.node.masters.length === 0 &&
@@ -99,7 +103,12 @@ export function loadNodeConfig(
   return { command, config, settings: picker.effective, warnings, configFile: file?.path };
 }
 
-function pickConfig(picker: Picker, hostname: string, version: string): NodeConfig {
+function pickConfig(
+  picker: Picker,
+  file: FileContent,
+  hostname: string,
+  version: string,
+): NodeConfig {
   const nodeId = picker.pick(settings.nodeId, hostname);
   const masters = (picker.pick(settings.masters, undefined) ?? []).map(hostPortText);
   const dataDir = picker.pick(settings.dataDir);
@@ -129,6 +138,7 @@ function pickConfig(picker: Picker, hostname: string, version: string): NodeConf
     tier: picker.pick(settings.tier, undefined) ?? "",
     maxShards: picker.pick(settings.maxShards),
     tuning: { recoveryBytesPerSecMax: picker.pick(settings.recoveryBytesPerSec) },
+    repositories: pickRepositories(picker, file),
   };
   const plainRoles = picker.pick(settings.plainRoles, undefined) ?? [];
   return { node, http, plainRoles, logLevel: picker.pick(settings.logLevel) };

@@ -25,7 +25,7 @@ interface SettingsTable extends ServerSettings {
 }
 
 /** The variables have their own prefix, because a master can run with the same environment. */
-function named(
+export function named(
   key: string,
   flagValue: string,
   flag: string = key.replaceAll("_", "-"),
@@ -42,7 +42,7 @@ function tlsFile(name: string, example: string, help: string): Setting<string> {
   return { ...names, parse: values.path, example: `/etc/quidditch/node-tls/${example}`, help };
 }
 
-const listText = (items: readonly string[]): string =>
+export const listText = (items: readonly string[]): string =>
   `[${items.map((item) => JSON.stringify(item)).join(", ")}]`;
 
 const label = values.scalar("a label such as rack=r1", (text): Label | undefined => {

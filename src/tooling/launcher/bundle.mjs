@@ -30,6 +30,8 @@ const programs = [
   "cluster/raft-backend/persistence/reading-worker",
   "sqlite-node/main",
   "sqlite-node/sqlite/worker",
+  "node-library/stores/folder-worker",
+  "node-library/stores/s3-worker",
   "kubernetes/hooks/main",
   "placement/threads/worker",
   "placement/threads/what-if-worker",
@@ -74,8 +76,12 @@ const { outputFiles, metafile } = await build({
   platform: "node",
   format: "cjs",
   target: "node24",
-  // Otherwise, esbuild replaces each regular expression with `\p{...}` by a slow `new RegExp`.
-  supported: { "regexp-unicode-property-escapes": true },
+  supported: {
+    // Otherwise, esbuild replaces each regular expression with `\p{...}` by a slow `new RegExp`.
+    "regexp-unicode-property-escapes": true,
+    // The AWS SDK calls `import()` for modules of Node.js, which fails in a `vm.Script`.
+    "dynamic-import": false,
+  },
   sourcemap: "external",
   sourcesContent: false,
   // classic-level contains native code, which cannot be bundled. The others are never loaded.

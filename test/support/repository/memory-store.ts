@@ -3,7 +3,7 @@ import type { Listing, ListRequest, ObjectStore } from "../../../src/repository/
 
 export class MemoryStore implements ObjectStore {
   /** Tests can read, damage and remove objects here. */
-  readonly objects = new Map<string, Uint8Array>();
+  readonly objects: Map<string, Uint8Array> = new Map();
   readonly #keysPerPage: number;
 
   constructor(keysPerPage = 1000) {

@@ -47,3 +47,36 @@ it.each([
     expect.objectContaining({ exit, message: expect.stringContaining(words) as unknown }),
   );
 });
+
+it("allows no folder and no S3 client by default, even with AWS variables", () => {
+  const env = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "b" };
+  const { repositories } = load("--master m", undefined, env).config.node;
+  expect(repositories).toEqual({ folders: [], s3Clients: new Map() });
+});
+
+it("reads the folders for snapshots, and S3 clients with flat or nested keys", () => {
+  const file = `
+    path: { repo: [/a, /b c] }
+    s3.client.default.region: eu-west-1
+    s3:
+      client:
+        Other: { endpoint: "http://127.0.0.1:1/", keys_file: /other, secret_key: hidden }`;
+  const { config, warnings, settings } = load("--master m --s3-keys-file /keys", file);
+  const { folders, s3Clients = [] } = config.node.repositories ?? {};
+  expect(folders).toEqual(["/a", "/b c"]);
+  expect(Object.fromEntries(s3Clients)).toMatchObject({
+    default: { region: "eu-west-1", isPathStyle: false, credentials: { keysFile: "/keys" } },
+    other: { region: "us-east-1", isPathStyle: true, endpoint: "http://127.0.0.1:1" },
+  });
+  expect(warnings).toMatchObject([{ event: "config-key-unknown" }]);
+  expect(JSON.stringify([warnings, settings])).not.toContain("hidden");
+});
+
+it.each([
+  ["--path-repo snapshots", "not an absolute path"],
+  ["--s3-endpoint http://127.0.0.1", "set either s3.keys_file or s3.find_credentials"],
+  ["--s3-endpoint http://id:hidden/key@127.0.0.1", /^(?!.*hidden).*without keys/s],
+  ["--s3-region a.b/c", "not a region"],
+])("rejects the snapshot setting %s", (flags, text) => {
+  expect(() => load(`--master m ${flags}`)).toThrow(text);
+});
