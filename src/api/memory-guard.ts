@@ -11,14 +11,14 @@ import { type Finding, newFinding } from "../base/finding.js";
 import { type Command, dryRun } from "../state/commands.js";
 import type { IndexPurge } from "../state/commands/deleted-indices.js";
 import type { ClusterState } from "../state/model/model.js";
-import { growthBytes, isRoutine } from "../state/encoding/state-growth.js";
+import { addsIndex, growthBytes, isRoutine } from "../state/encoding/state-growth.js";
 import { purgedBytes, stateBytes } from "../state/encoding/state-size.js";
 import { isEnabled } from "../state/versions.js";
 import type { Capacity, ServerDeps } from "./deps.js";
 import { memoryPurgesCountMax, memoryWarningPercent, routineMemoryPercent } from "./limits.js";
+import type { NewIndex } from "../state/commands/indices.js";
 
 type Deps = Pick<ServerDeps, "controlPlane" | "capacities">;
-type NewIndex = Extract<Command, { readonly kind: "index.create" | "index.adopt" }>;
 
 const remedy = "delete indices or templates, or give all masters more memory";
 
@@ -44,8 +44,7 @@ export class MemoryGuard {
     const addedBytes = capacities === undefined ? 0 : growthBytes(state, command);
     if (capacities === undefined || addedBytes === 0) return propose(command);
     this.#pendingBytes += addedBytes;
-    const addsIndex = command.kind === "index.create" || command.kind === "index.adopt";
-    if (addsIndex) this.#pendingIndices.add(command);
+    if (addsIndex(command)) this.#pendingIndices.add(command);
     try {
       const known = await capacities(stateBytes(state) + this.#pendingBytes);
       const percent = isRoutine(command, addedBytes) ? routineMemoryPercent : 100;
@@ -62,7 +61,7 @@ export class MemoryGuard {
       return await propose(command);
     } finally {
       this.#pendingBytes -= addedBytes;
-      if (addsIndex) this.#pendingIndices.delete(command);
+      if (addsIndex(command)) this.#pendingIndices.delete(command);
     }
   }
 

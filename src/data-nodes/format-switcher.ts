@@ -9,6 +9,7 @@ import { isFormat2Allowed } from "../state/nodes/disk-formats.js";
 import { isBoundToKind } from "../state/nodes/engine-kind.js";
 import { limits } from "./limits.js";
 import type { Session } from "./session.js";
+import { isRestoring } from "../state/model/restore-origin.js";
 
 export class FormatSwitcher {
   readonly #session: Session;
@@ -51,7 +52,7 @@ export class FormatSwitcher {
 
   #check(index: IndexRecord): void {
     const { name, uuid: expectedUuid, shards } = index;
-    if (this.#proposed.has(name) || !isBoundToKind(index)) return;
+    if (this.#proposed.has(name) || !isBoundToKind(index) || isRestoring(index)) return;
     // Each shard is checked, so that all nodes with unconverted copies report their progress.
     if (shards.map((shard) => this.#isConverted(index, shard)).includes(false)) return;
     const { proposer, epoch, view } = this.#session;

@@ -181,6 +181,7 @@ interface MutableGroup extends Mutable<Omit<GroupWithoutAdvice, "examples">> {
 
 const reasons = {
   index_created: "the index is new",
+  index_restored: "the index is being restored from a snapshot",
   index_adopted: "its index was adopted, and its node has not reported it yet",
   replica_added: "the replica is new",
   node_left: "its node left",

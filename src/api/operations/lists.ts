@@ -262,7 +262,8 @@ export function listRecoveries(
       conversions_count: 0,
       upcoming: upcomingMoves(leaderQueries),
     };
-  const recoveries: Recovery[] = [];
+  const restores = view.dataNodes.flatMap(({ nodeId }) => restoresOn(nodeId, view, leaderQueries));
+  const recoveries = [...restores];
   for (const { nodeId } of view.dataNodes) {
     const { incoming } = view.load(nodeId);
     if (recoveries.length >= countMax || incoming.size === 0) continue;
@@ -287,10 +288,40 @@ export function listRecoveries(
   }
   return {
     ...totals,
+    recoveries_count: view.recoveries + restores.length,
     recoveries: recoveries.slice(0, countMax),
     upcoming: null,
     ...listConversions(view, leaderQueries, countMax),
   };
+}
+
+function restoresOn(
+  nodeId: string,
+  view: ClusterView,
+  leaderQueries: AllocationDeps["leaderQueries"],
+): Recovery[] {
+  return incomingCopies(view.load(nodeId).restoring, nodeId, view).map(
+    ({ indexName, shard, copy }) => {
+      const { repository = "", snapshotName = "" } =
+        view.state.indices.get(indexName)?.restoredFrom ?? {};
+      const reported = leaderQueries.reportedCopies(nodeId, shardKey(indexName, shard.number));
+      const { restoredBytes, restoreTotalBytes } =
+        reported?.find(({ allocationId }) => allocationId === copy.allocationId) ?? {};
+      return {
+        index_name: indexName,
+        shard_id: shard.number,
+        slot: copy.slot,
+        is_primary: true,
+        source_node: "",
+        target_node: nodeId,
+        moves_from: "",
+        since_ms: copy.sinceMs,
+        snapshot: `${repository}:${snapshotName}`,
+        ...(restoredBytes !== undefined && { bytes_done: restoredBytes }),
+        ...(restoreTotalBytes !== undefined && { bytes_total: restoreTotalBytes }),
+      };
+    },
+  );
 }
 
 interface Incoming {

@@ -13,7 +13,7 @@ import type { NodeRegister } from "../../state/commands/nodes.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import { capabilityNames, type ClusterState, type NodeRecord } from "../../state/model/model.js";
 import { requireValid } from "../../state/commands.js";
-import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
+import { featureByCapability, isDecodable, upgradeNeeded } from "../../state/versions.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import { callBudgetDefaultMs, heartbeatForwardMs, registerRetryMs } from "../limits.js";
 import { errorForClient } from "../retirement.js";
@@ -182,20 +182,6 @@ async function withDecodableCapabilities(
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
   const capabilities = command.capabilities.filter((name) => isDecodable(state, name));
   return { ...command, capabilities };
-}
-
-/** The feature that must be enabled before the cluster stores each of these capabilities. */
-const featureByCapability: ReadonlyMap<string, Feature> = new Map([
-  ["empty_replicas", "emptyReplicas"],
-  ["index_uuids", "undelete"],
-  ["index_records", "renaming"],
-  ["disk_format_2", "diskFormats"],
-  ["snapshots", "snapshots"],
-]);
-
-function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {
-  const feature = featureByCapability.get(capability);
-  return feature === undefined || isEnabled(state, feature);
 }
 
 /**

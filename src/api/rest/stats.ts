@@ -177,7 +177,12 @@ export async function listNodes(
 }
 
 /** Received bytes of running recoveries by {@link recoveryKey}. */
-export type RecoveredBytes = ReadonlyMap<string, number>;
+export type RecoveredBytes = ReadonlyMap<string, ByteCounts>;
+
+interface ByteCounts {
+  readonly done: number;
+  readonly total: number;
+}
 
 export function recoveryKey(indexName: string, shard: number, targetNode: string): string {
   return `${indexName}/${String(shard)}/${targetNode}`;
@@ -187,12 +192,15 @@ async function listRecoveries(
   { api }: RestStatsDeps,
   context: CallContext,
 ): Promise<RecoveredBytes> {
-  const found = new Map<string, number>();
+  const found = new Map<string, ByteCounts>();
   const request = { page_size: entriesPerPageCountMax };
   const { recoveries } = await api.call("ListRecoveries", request, context);
-  for (const { index_name, shard_id, target_node, bytes_done } of recoveries) {
+  for (const { index_name, shard_id, target_node, bytes_done, bytes_total = 0 } of recoveries) {
     if (bytes_done !== undefined) {
-      found.set(recoveryKey(index_name, shard_id, target_node), bytes_done);
+      found.set(recoveryKey(index_name, shard_id, target_node), {
+        done: bytes_done,
+        total: bytes_total,
+      });
     }
   }
   return found;

@@ -27,6 +27,8 @@ import {
 } from "../../storage/snapshot/snapshot-store.js";
 import { openBackup, type BackupHead } from "./backup-reader.js";
 import { copiedBytesMax } from "../limits.js";
+import { isRestoring } from "../../state/model/restore-origin.js";
+import { withSnapshotsStopped } from "../../state/snapshots/outdated-jobs.js";
 
 export interface Restorer {
   readonly memberId: number;
@@ -120,10 +122,12 @@ async function testCopyOf(
       version,
       lastMoveSeq,
     }));
-    return [name, { ...index, shards }] as const;
+    // An index whose restore has ended starts empty, like all others.
+    const restoredFrom = isRestoring(index) ? index.restoredFrom : undefined;
+    return [name, { ...index, shards, restoredFrom }] as const;
   });
   return {
-    ...state,
+    ...withSnapshotsStopped(state),
     nodes: PersistentMap.empty<never>(),
     absences: PersistentMap.empty<never>(),
     intents: PersistentMap.empty<never>(),

@@ -461,7 +461,9 @@ export class RecoveryGrowth {
     if (incomplete.length + this.#progress.size === 0) return;
     const seen = new Map<string, Progress>();
     for (const copy of incomplete) {
-      const { allocationId, sizeBytes } = copy;
+      const { allocationId } = copy;
+      // A restore can replay many updates that change neither the size nor the count.
+      const sizeBytes = copy.restoredBytes ?? copy.sizeBytes;
       // A recovery can begin with the conversion of old files.
       const docsCount = copy.docsCount + (copy.convertedDocsCount ?? 0);
       const before = this.#progress.get(allocationId);

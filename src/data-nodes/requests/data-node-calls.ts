@@ -150,7 +150,8 @@ export async function executeShardRequest(call: ShardRequestCall): Promise<Shard
 }
 
 function successOutcome({ shardRequest, peerRecovery }: ShardRequestCall): ShardRequestOutcome {
-  const recovers = shardRequest.kind === "create" && shardRequest.source === "peer" && peerRecovery;
+  const source = shardRequest.kind === "create" ? shardRequest.source : undefined;
+  const recovers = source === "snapshot" || (source === "peer" && peerRecovery);
   return { kind: recovers ? "recovering" : "done" };
 }
 

@@ -41,6 +41,7 @@ import {
   emptyReport,
 } from "./data-node.js";
 import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
+import { wireRestoreSource } from "./repository-wire.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import { recordClientOver, type RecordExchanges, wireStoredIndex } from "./record-wire.js";
@@ -157,6 +158,7 @@ const wireSources = {
   empty: "RECOVERY_SOURCE_EMPTY",
   peer: "RECOVERY_SOURCE_PEER",
   stale: "RECOVERY_SOURCE_STALE",
+  snapshot: "RECOVERY_SOURCE_SNAPSHOT",
 } as const;
 
 function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): CreateShardRequest {
@@ -172,6 +174,7 @@ function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): Crea
     primary: shardRequest.from === undefined ? null : wirePeer(shardRequest.from),
     stored_index:
       shardRequest.storedIndex === undefined ? null : wireStoredIndex(shardRequest.storedIndex),
+    ...(shardRequest.snapshot && { snapshot: wireRestoreSource(shardRequest.snapshot) }),
     ...(shardRequest.formats && {
       allowed_disk_format: shardRequest.formats.allowed,
       index_disk_format: shardRequest.formats.ofIndex,
@@ -541,6 +544,8 @@ function readProgress(shard: Mutable<ReportedShard>, tag: number, fields: ProtoB
   else if (tag === 880) shard.diskFormat = fields.int();
   else if (tag === 888) shard.convertedDocsCount = fields.int();
   else if (tag === 898) shard.conversionProblem = fields.text("").slice(0, bounds.detailLengthMax);
+  else if (tag === 904) shard.restoredBytes = fields.int();
+  else if (tag === 912) shard.restoreTotalBytes = fields.int();
   else fields.skip(tag);
 }
 

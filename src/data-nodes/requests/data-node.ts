@@ -12,6 +12,8 @@ import type {
 } from "../../placement/view/leader-stats.js";
 import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import type { RecoverySource, ShardRef } from "../../state/model/model.js";
+import type { RestoreOrigin } from "../../state/model/restore-origin.js";
+import type { RepositorySpec } from "../../state/model/repository.js";
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -44,6 +46,8 @@ export const emptyReport: ReportedShard = {
   diskFormat: undefined,
   convertedDocsCount: undefined,
   conversionProblem: undefined,
+  restoredBytes: undefined,
+  restoreTotalBytes: undefined,
   docsCount: 0,
   sizeBytes: 0,
 };
@@ -61,7 +65,7 @@ export function isSameCondition(one: ReportedShard, other: ReportedShard): boole
   );
 }
 
-/** Compares the values that a write or a conversion changes. */
+/** Compares the values that a write, a restore or a conversion changes. */
 export function isSameContent(one: ReportedShard, other: ReportedShard): boolean {
   return (
     one.docsCount === other.docsCount &&
@@ -69,6 +73,8 @@ export function isSameContent(one: ReportedShard, other: ReportedShard): boolean
     one.logPosition === other.logPosition &&
     one.logTerm === other.logTerm &&
     one.diskFormat === other.diskFormat &&
+    one.restoredBytes === other.restoredBytes &&
+    one.restoreTotalBytes === other.restoreTotalBytes &&
     one.convertedDocsCount === other.convertedDocsCount &&
     one.conversionProblem === other.conversionProblem
   );
@@ -119,6 +125,11 @@ interface ShardRequestBase extends ShardRef {
   readonly primaryTerm: number;
 }
 
+export interface RestoreSource {
+  readonly repository: RepositorySpec;
+  readonly origin: RestoreOrigin;
+}
+
 export interface CreateCopyRequest extends ShardRequestBase {
   readonly kind: "create";
   readonly primary: boolean;
@@ -128,6 +139,8 @@ export interface CreateCopyRequest extends ShardRequestBase {
   readonly settings: Readonly<Record<string, string>>;
   /** The primary to copy from. Set if the source is `peer`. */
   readonly from: Peer | undefined;
+  /** Set if the source is `snapshot`. */
+  readonly snapshot?: RestoreSource | undefined;
   /** Version of the shard record for which the request was created. */
   readonly shardVersion: number;
   /** Only for a node with a storage engine. */

@@ -8,6 +8,7 @@
  * node without the capability `peer_recovery` knows shards only by index name and number, and
  * cannot copy them.
  */
+import { assertDefined } from "../../base/assert.js";
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
 import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
@@ -32,6 +33,7 @@ import type {
   ShardRequest,
   Peer,
   ReportedShard,
+  RestoreSource,
   StoreIndexRequest,
   UpdateCopyRequest,
 } from "./data-node.js";
@@ -45,6 +47,7 @@ import {
   type NodeContext,
 } from "./keep-or-delete.js";
 import { mayUseFormat2 } from "../../state/nodes/disk-formats.js";
+import { startsEmpty } from "../../state/model/restore-origin.js";
 
 export interface Reconciled {
   readonly shardRequest?: ShardRequest;
@@ -196,11 +199,8 @@ function reconcileInitializing(
   const { index, shard } = place;
   const ref = shardRefOf(index, shard);
   const { allocationId } = copy;
-  // The source "stale" means that an operator has chosen outdated files on this node.
-  if (copy.source === "stale" && !hasCapability(context.node, "peer_recovery")) {
-    const detail = "the node cannot open the files of another copy";
-    return failed(place, copy, "allocation_failed", detail);
-  }
+  const problem = sourceProblem(context, index, copy);
+  if (problem !== undefined) return failed(place, copy, "allocation_failed", problem);
   if (entry === undefined) return reconcileUncreated(context, place, copy);
   if (!hasCapability(context.node, "peer_recovery")) {
     // A node without this capability reports no IDs, so `entry` has the allocation ID only after
@@ -209,7 +209,7 @@ function reconcileInitializing(
     return { started: { ...ref, allocationId, primaryTerm: 0 } };
   }
   if (entry.failure !== "") return failed(place, copy, "allocation_failed", entry.failure);
-  const detail = copy.source === "peer" ? stallOf(context, shard, allocationId) : undefined;
+  const detail = stallOf(context, shard, copy);
   if (detail !== undefined) return failed(place, copy, "allocation_failed", detail);
   if (entry.phase === "started" && entry.primaryTerm === shard.primaryTerm) {
     return { started: { ...ref, allocationId, primaryTerm: entry.primaryTerm } };
@@ -220,6 +220,33 @@ function reconcileInitializing(
   }
   const shardRequest = updateIfNeeded(context, place, { copy, entry });
   return shardRequest === undefined ? { recovering: true } : { shardRequest, recovering: true };
+}
+
+function sourceProblem(
+  { state, node }: NodeContext,
+  { restoredFrom }: IndexRecord,
+  { source }: InitializingCopy,
+): string | undefined {
+  // The source "stale" means that an operator has chosen outdated files on this node.
+  if (source === "stale" && !hasCapability(node, "peer_recovery")) {
+    return "the node cannot open the files of another copy";
+  }
+  if (source !== "snapshot") return undefined;
+  // An older node would take the unknown source for an empty one.
+  if (!hasCapability(node, "snapshots")) return "the node cannot restore snapshots";
+  // The repository can have been removed while the index was deleted.
+  const { repository = "" } = restoredFrom ?? {};
+  if (state.repositories.has(repository)) return undefined;
+  return `repository [${repository}] is missing; register it again, or delete the index`;
+}
+
+function restoreSourceOf(state: ClusterState, index: IndexRecord): RestoreSource {
+  const origin = assertDefined(index.restoredFrom, "only a restored index has this source");
+  const repository = assertDefined(
+    state.repositories.get(origin.repository),
+    "the source was checked",
+  );
+  return { repository, origin };
 }
 
 /** For an initializing copy that its node does not report. */
@@ -265,8 +292,9 @@ function hasLostPrimary(shard: ShardRecord): boolean {
 function stallOf(
   context: NodeContext,
   shard: ShardRecord,
-  allocationId: string,
+  { source, allocationId }: InitializingCopy,
 ): string | undefined {
+  if (source !== "peer" && source !== "snapshot") return undefined;
   if (hasLostPrimary(shard)) return "the primary was lost during the recovery";
   if (!context.isIdle(allocationId)) return undefined;
   return `the recovery made no progress for ${String(limits.recoveryIdleMs / 60_000)} min`;
@@ -337,10 +365,11 @@ function createIfPossible(
     primaryTerm: shard.primaryTerm,
     primary: copy.role === "primary",
     source: copy.source,
-    // After the first start, only an operator can request an empty primary.
-    acceptDataLoss: copy.source === "empty" && shard.everStarted,
+    // After the first start, and instead of a restore, only an operator can request an empty primary.
+    acceptDataLoss: copy.source === "empty" && !startsEmpty(index, shard),
     settings: index.settings.custom,
     from,
+    snapshot: copy.source === "snapshot" ? restoreSourceOf(context.state, index) : undefined,
     shardVersion: shard.version,
     storedIndex: storesRecord ? { index } : undefined,
     formats: formatsFor(context, index),

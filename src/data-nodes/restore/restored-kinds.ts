@@ -18,8 +18,9 @@ export function restoredIndex(
   { index, shards }: { readonly index: IndexRecord; readonly shards: IndexRecord["shards"] },
   nodes: NodeKinds,
 ): IndexRecord {
-  const hadStarted = index.shards.some(({ everStarted }) => everStarted);
-  if (hadStarted || !isEnabled(cluster, "engineKinds") || !isBoundToKind({ shards })) {
+  const isFixed =
+    index.restoredFrom !== undefined || index.shards.some(({ everStarted }) => everStarted);
+  if (isFixed || !isEnabled(cluster, "engineKinds") || !isBoundToKind({ shards })) {
     return { ...index, shards };
   }
   const [holder] = shards

@@ -51,6 +51,8 @@ import {
 } from "../../state/model/model.js";
 import type { ReportedShard } from "../requests/data-node.js";
 import { type NodeKinds, restoredIndex } from "./restored-kinds.js";
+import { awaitsRestore } from "../../state/model/restore-origin.js";
+import { cancelCopy, withSuperseded } from "../../state/indices/shard-copies.js";
 
 /** A node that did not respond has no entry. */
 export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
@@ -110,6 +112,9 @@ export function* reconcileRestoredState(
     const shard = withoutDeletionsByName(before, hasPeerRecovery);
     const copies = held.get(keyOf(index.uuid, shard.number)) ?? [];
     if (isAsRecorded(shard, copies) || isPrimaryKnownByName(shard, hasPeerRecovery)) return shard;
+    if (isComplete && awaitsRestore(index, shard) && copies.every(isUnfinishedRestore)) {
+      return restartedRestore(shard, copies, now);
+    }
     const corrected = correctedShard(shard, copies, now);
     count.changed += corrected.everStarted ? 1 : 0;
     count.undecided += corrected.inSync.includes(lostAllocation) ? 1 : 0;
@@ -141,6 +146,23 @@ export function* reconcileRestoredState(
     changedCount: count.changed,
     undecidedCount: count.undecided,
   };
+}
+
+function isUnfinishedRestore({ isPrimary, phase }: NodeCopy): boolean {
+  return isPrimary && phase === "initializing";
+}
+
+/** No copy has accepted a write, so the restore from the snapshot can begin again. */
+function restartedRestore(
+  shard: ShardRecord,
+  held: readonly NodeCopy[],
+  { version, nowMs }: Circumstances & { readonly version: number },
+): ShardRecord {
+  const primary = primaryOf(shard);
+  const waiting = primary?.state === "INITIALIZING" ? cancelCopy(shard, primary, nowMs) : shard;
+  const others = held.filter(({ allocationId }) => allocationId !== primary?.allocationId);
+  const primaryTerm = termAfterGap(chooseCopy(held, shard.primaryTerm).term, nowMs);
+  return { ...others.reduce(withSuperseded, waiting), version, primaryTerm };
 }
 
 function isAsRecorded(shard: ShardRecord, held: readonly NodeCopy[]): boolean {

@@ -4,10 +4,33 @@ import type { MachineState } from "../../cluster/machine/machine.js";
 import { updateHash } from "../../state/encoding/hash.js";
 import { itemDelta } from "../../state/encoding/items.js";
 import type { ClusterMeta } from "../../state/model/cluster-meta.js";
+import {
+  unfinishedSnapshots,
+  withoutUnfinishedSnapshots,
+} from "../../state/snapshots/outdated-jobs.js";
+import type { Change } from "../../state/changes.js";
+import type { ClusterState } from "../../state/model/model.js";
 
 export function withClusterFields(state: MachineState, fields: Partial<ClusterMeta>): MachineState {
-  const before = state.cluster;
-  const cluster = { ...before, ...fields };
-  const hash = updateHash(state.hash, itemDelta({ before, after: cluster, changes: [] }), hashText);
-  return { ...state, cluster, hash };
+  return withCluster(state, { ...state.cluster, ...fields }, []);
+}
+
+/** For a state whose later entries may be lost. */
+export function withoutOutdatedJobs(state: MachineState): MachineState {
+  const changes = unfinishedSnapshots(state.cluster).map((job): Change => ({
+    kind: "snapshotJob",
+    id: job.id,
+    before: job,
+    after: undefined,
+  }));
+  return withCluster(state, withoutUnfinishedSnapshots(state.cluster), changes);
+}
+
+function withCluster(
+  state: MachineState,
+  cluster: ClusterState,
+  changes: readonly Change[],
+): MachineState {
+  const delta = itemDelta({ before: state.cluster, after: cluster, changes });
+  return { ...state, cluster, hash: updateHash(state.hash, delta, hashText) };
 }

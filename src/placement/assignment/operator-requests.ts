@@ -30,6 +30,7 @@ import {
 } from "../../state/model/model.js";
 import { bestOf } from "./placement.js";
 import { knownTermField, nodesWithRemainingCopy } from "../view/remaining-copies.js";
+import { firstSourceOf } from "../../state/model/restore-origin.js";
 
 export type OperatorRequest = {
   readonly indexName: string;
@@ -378,7 +379,7 @@ function placeOrMove(
   if (copy.state === "STARTED") {
     return { kind: "assign", nodeId, assignment: { ...base, action: "relocate" } };
   }
-  const source = copy.role === "primary" ? "empty" : "peer";
+  const source = copy.role === "primary" ? firstSourceOf(index) : "peer";
   return { kind: "assign", nodeId, assignment: { ...base, action: "assign", source } };
 }
 

@@ -38,6 +38,7 @@ import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
 import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
+import { firstSourceOf, startsEmpty } from "../../state/model/restore-origin.js";
 
 export interface PlanScope extends RuleScope {
   readonly newId: () => string;
@@ -161,7 +162,7 @@ function placeEmptyReplicas(
 ): PlannedAssignment[] {
   const { scope, place, key } = task;
   const { view } = scope;
-  if (place.shard.everStarted || !isEnabled(view.state, "emptyReplicas")) return [];
+  if (!startsEmpty(place.index, place.shard) || !isEnabled(view.state, "emptyReplicas")) return [];
   if (assignment.action !== "assign" || !takesEmptyReplicas(view, assignment.nodeId)) return [];
   return unassignedOf(place.shard.copies).flatMap((copy) => {
     const nodeId = view.reserved.of(key, copy.slot) ?? "";
@@ -295,7 +296,7 @@ function assignTo(
     action: "assign",
     nodeId,
     allocationId: scope.newId(),
-    source: empty ? "empty" : "peer",
+    source: empty ? firstSourceOf(index) : "peer",
   };
   return { reason: reasonOf(copy, nodeId), plan: "", key, assignment };
 }
@@ -307,6 +308,8 @@ function reasonOf(copy: ShardCopy, toNode: string): string {
       return "index created";
     case "index_adopted":
       return "index adopted";
+    case "index_restored":
+      return "index restored from a snapshot";
     case "replica_added":
       return "replica added";
     case "node_left":

@@ -199,7 +199,7 @@ export function hypotheticalNode(
     bindAddr: `supposed-${nodeId.slice(1)}.invalid`,
     grpcPort: 1,
     attributes: { storageTier, maxShards: 0, simdEnabled: false, version, labels },
-    capabilities: ["disk_format_2", "fencing", "peer_recovery"],
+    capabilities: ["disk_format_2", "fencing", "peer_recovery", "snapshots"],
     processUuid: "",
     status: "healthy",
     statusReason: "",

@@ -10,7 +10,7 @@ import { copyInSlot, shardRefOf } from "../../state/indices/shard-copies.js";
 import { type IndexAndShard, shardKey, type ClusterView } from "../view/cluster-view.js";
 import { type CopyQuestion, type CopyRef, newScope, questionAt } from "../rules/decision.js";
 import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
-import { isEnabled } from "../../state/versions.js";
+import { isDecodable } from "../../state/versions.js";
 
 /**
  * A monotonic time in milliseconds that is after the end of any wait. It is small enough for exact
@@ -45,9 +45,7 @@ export class Simulation {
       bindAddr,
       grpcPort,
       attributes,
-      capabilities: capabilities.filter(
-        (name) => name !== "disk_format_2" || isEnabled(this.view.state, "diskFormats"),
-      ),
+      capabilities: capabilities.filter((name) => isDecodable(this.view.state, name)),
       processUuid,
       ...engineKindField(node),
     });

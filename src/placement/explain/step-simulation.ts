@@ -186,6 +186,7 @@ export class Rehearsal {
       fromNode: fromNodeOf(shard, copy, kind),
       toNode: "nodeId" in assignment ? assignment.nodeId : (copy?.nodeId ?? ""),
       isResumed: assignment.action === "resume",
+      ...(isRestored(assignment) && { isRestored: true }),
       bytes: isCopied(assignment) ? leaderStats.shardBytes(key) : 0,
       activeCopiesLeast: activeCount(view.place(key)?.shard ?? shard),
       shardVersion: this.#before.place(key)?.shard.version ?? shard.version,
@@ -289,4 +290,8 @@ function fromNodeOf(
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;
   return assignment.action === "assign" && assignment.source === "peer";
+}
+
+function isRestored(assignment: Assignment): boolean {
+  return assignment.action === "assign" && assignment.source === "snapshot";
 }

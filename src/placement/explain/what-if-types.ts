@@ -35,6 +35,8 @@ export interface WhatIfStep extends CopyRef {
   readonly toNode: string;
   /** True if the copy starts from the files that `toNode` still has. */
   readonly isResumed: boolean;
+  /** Set if the copy gets its documents from a snapshot. */
+  readonly isRestored?: true;
   /** Bytes to transfer, or 0 if the step transfers no data or the size is unknown. */
   readonly bytes: number;
   /** Minimum number of active copies of the shard during the step. */

@@ -240,7 +240,8 @@ function assignmentOf(step: WhatIfStep, newId: () => string): Assignment {
       return { ...base, action: "relocate", nodeId, allocationId: newId() };
     case "place": {
       if (step.isResumed) return { ...base, action: "resume" };
-      const source = step.role === "primary" ? "empty" : "peer";
+      const firstSource = step.isRestored ? "snapshot" : "empty";
+      const source = step.role === "primary" ? firstSource : "peer";
       return { ...base, action: "assign", nodeId, allocationId: newId(), source };
     }
   }

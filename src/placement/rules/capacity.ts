@@ -18,6 +18,7 @@ import type { DiskStats, LeaderStats, NodeCpuLoad } from "../view/leader-stats.j
 import type { Loads } from "../view/loads.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { eligibleNodes, type EligibleNodes } from "./node-selection.js";
+import { startsEmpty } from "../../state/model/restore-origin.js";
 
 export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
@@ -180,7 +181,7 @@ export function decideDiskRemain(question: NodeQuestion): Decision {
 
 function needsNoDiskSpace({ copy, shard, index, node, leaderStats }: NodeQuestion): boolean {
   if (copy.state !== "UNASSIGNED") return false;
-  if (copy.role === "primary") return !shard.everStarted;
+  if (copy.role === "primary") return startsEmpty(index, shard);
   if (copy.nodeId !== node.nodeId) return false;
   const ref = shardRefOf(index, shard);
   return leaderStats.holds(node.nodeId, { ...ref, allocationId: copy.allocationId });

@@ -21,7 +21,7 @@ export interface RuleCodes {
   retry: "retry_backoff" | "retry_limit";
   delayed: "delayed";
   node_intent: "node_drain" | "node_exclude" | "node_restart" | "node_replace";
-  capabilities: "no_peer_recovery";
+  capabilities: "no_peer_recovery" | "no_snapshots";
   node_version: "node_version";
   storage_tier: "storage_tier";
   filter: "filter";

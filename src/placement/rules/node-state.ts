@@ -18,6 +18,7 @@ import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type DeciderCode, type Decision, type NodeQuestion } from "./decision.js";
 import { isEmptying } from "./node-selection.js";
 import { sqliteKind } from "../../state/nodes/engine-kind.js";
+import { awaitsRestore, startsEmpty } from "../../state/model/restore-origin.js";
 
 /**
  * Only a healthy data node gets copies, and only after it has reported its shards: before that, the
@@ -122,10 +123,14 @@ function rejectedBy(intent: NodeIntent, text?: string): Decision {
 /**
  * To create a replica or to move a copy, the sending and the receiving node need the capability
  * `peer_recovery` (copying shards between nodes). Without it, a replica would stay empty but look
- * complete, and a moved primary would lose its documents.
+ * complete, and a moved primary would lose its documents. A restore needs `snapshots`.
  */
-export function decideCapabilities({ copy, shard, node, view }: NodeQuestion): Decision {
-  if (copy.role === "primary" && copy.state === "UNASSIGNED") return yes;
+export function decideCapabilities({ copy, index, shard, node, view }: NodeQuestion): Decision {
+  if (copy.role === "primary" && copy.state === "UNASSIGNED") {
+    if (!awaitsRestore(index, shard) || hasCapability(node, "snapshots")) return yes;
+    const text = `${node.nodeId} cannot restore snapshots; upgrade that node`;
+    return { verdict: "no", code: "no_snapshots", text };
+  }
   const code = "no_peer_recovery";
   if (!hasCapability(node, "peer_recovery")) {
     return { verdict: "no", code, text: `${node.nodeId} cannot copy shards from other nodes` };
@@ -238,7 +243,7 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
   const { node, index, shard, view, key } = question;
   const { nodeId, dangling } = node;
   // A node with records of indices can keep both, so another index only prevents a new one.
-  const keepsBoth = shard.everStarted && hasCapability(node, "index_records");
+  const keepsBoth = !startsEmpty(index, shard) && hasCapability(node, "index_records");
   const isInTheWay = ({ indexName, indexUuid }: DanglingShard): boolean =>
     indexName === index.name && (!keepsBoth || indexUuid === index.uuid);
   if (dangling.some(isInTheWay)) {

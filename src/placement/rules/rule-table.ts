@@ -138,7 +138,10 @@ export const rules: { readonly [Name in RuleName]: Rule<RuleCodes[Name]> } = {
     canPlace: decideCapabilities,
     canRemain: undefined,
     planner: "checks",
-    reasons: { no_peer_recovery: { kind: "policy", remedy: "none", rank: 0 } },
+    reasons: {
+      no_peer_recovery: { kind: "policy", remedy: "none", rank: 0 },
+      no_snapshots: { kind: "policy", remedy: "none", rank: 5 },
+    },
   },
   node_version: {
     settings: [],

@@ -8,6 +8,7 @@ import { allocationSettings } from "../../state/settings/allocation-settings.js"
 import { hasCapability, primaryOf, type ShardRecord } from "../../state/model/model.js";
 import { clusterSettings } from "../../state/settings/settings-table.js";
 import { yes, type CopyQuestion, type NodeQuestion, type SoftDecision } from "./decision.js";
+import { startsEmpty } from "../../state/model/restore-origin.js";
 
 const incomingSetting = clusterSettings.nodeIncomingRecoveries.key;
 const outgoingSetting = clusterSettings.nodeOutgoingRecoveries.key;
@@ -17,7 +18,7 @@ const rebalanceSetting = clusterSettings.clusterConcurrentRebalance.key;
 
 /**
  * Limits the copies that a node receives, the copies that it sends, and all recoveries in the
- * cluster. New primaries have a separate limit, because no data is copied for them. Replicas of a
+ * cluster. New primaries have a separate limit, because no node sends their data. Replicas of a
  * new shard that are created empty have no limit.
  */
 export function decideThrottle(question: NodeQuestion): SoftDecision {
@@ -50,9 +51,9 @@ export function decideThrottle(question: NodeQuestion): SoftDecision {
   return throttle(reason, clusterSetting, clusterLimit);
 }
 
-function isEmptyReplica({ copy, shard, node }: NodeQuestion): boolean {
+function isEmptyReplica({ copy, index, shard, node }: NodeQuestion): boolean {
   if (copy.role === "primary" || copy.state !== "UNASSIGNED") return false;
-  return !shard.everStarted && hasCapability(node, "empty_replicas");
+  return startsEmpty(index, shard) && hasCapability(node, "empty_replicas");
 }
 
 /**

@@ -80,6 +80,8 @@ export interface NodeLoad {
   primaries: number;
   /** Shards with a copy that the node is receiving from a primary. */
   readonly incoming: Set<string>;
+  /** Shards whose primary the node is restoring from a snapshot. */
+  readonly restoring: Set<string>;
   /** Number of copies that the node is sending from its primaries. */
   outgoing: number;
   /** Number of primaries that the node is creating, empty or from its own stale files. */
@@ -521,6 +523,10 @@ export class ClusterView {
     load: NodeLoad,
   ): void {
     if (copy.relocatesSlot < 0) this.#initializing += sign;
+    if (copy.source === "snapshot") {
+      if (sign > 0) load.restoring.add(key);
+      else load.restoring.delete(key);
+    }
     if (copy.source !== "peer") {
       if (copy.role === "primary") load.initialPrimaries += sign;
       return;
@@ -570,6 +576,7 @@ function emptyLoad(): NodeLoad {
     primaries: 0,
     awaited: 0,
     incoming: new Set(),
+    restoring: new Set(),
     outgoing: 0,
     initialPrimaries: 0,
   };
@@ -592,6 +599,7 @@ function clonedLoad(load: NodeLoad): NodeLoad {
     deleting: new Set(load.deleting),
     indices: new Map(load.indices),
     incoming: new Set(load.incoming),
+    restoring: new Set(load.restoring),
     leaving: new Set(load.leaving),
   };
 }

@@ -94,6 +94,9 @@ export interface NodeReportedCopy {
    * node stores no such records.
    */
   readonly indexVersion?: number | undefined;
+  /** During a restore: the applied and the total bytes, as the repository stores them. */
+  readonly restoredBytes?: number | undefined;
+  readonly restoreTotalBytes?: number | undefined;
   readonly docsCount: number;
   /** Reason why the copy cannot be used, or empty if it can. */
   readonly failure: string;

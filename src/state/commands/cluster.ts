@@ -17,6 +17,7 @@ import { done, isRejection, rejected, rejection, type CommandResult } from "../o
 import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import { unfinishedSnapshots } from "../snapshots/outdated-jobs.js";
 
 /** Sets the cluster's name and UUID, and is proposed by the first leader. */
 export interface ClusterInit {
@@ -156,6 +157,8 @@ function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult 
   const losesData = event.step === "reopen" && before.backendMove?.acceptsDataLoss === true;
   if (losesData && isEnabled(before, "skippedVersions"))
     draft.skipVersions(lostVersionsCount({ version, nowMs: context.nowMs }));
+  for (const { id } of losesData ? unfinishedSnapshots(before) : [])
+    draft.setSnapshotJob(id, undefined);
   return done();
 }
 

@@ -1,10 +1,17 @@
 /** The command that creates an index whose primaries get their documents from a snapshot. */
+import { assertDefined } from "../../base/assert.js";
 import { deleteBlock, type Draft } from "../draft.js";
 import { natural, optional, record, string } from "../encoding/codec.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
-import { type ClusterState, copiesCountOf, type IndexRecord } from "../model/model.js";
+import {
+  type AliasOptions,
+  type ClusterState,
+  copiesCountOf,
+  type IndexRecord,
+  type ShardRecord,
+} from "../model/model.js";
 import { type RestoreOrigin, restoreOriginCodec } from "../model/restore-origin.js";
 import { type RolloverRecord, rolloverRecordCodec } from "../model/rollover-record.js";
 import { formatsProblem } from "../nodes/disk-formats.js";
@@ -20,7 +27,7 @@ import { creationBlock, shardLimitProblem } from "../settings/protections.js";
 import { findRepository, jobsEndedSince } from "../snapshots/repository-use.js";
 import { snapshotsGate, storedValueProblem } from "../snapshots/snapshot-values.js";
 import { firstProblem, naturalProblem, wordProblem } from "../validation.js";
-import { optionsOf } from "./aliases.js";
+import { optionsOf, recordedOptions } from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import {
   type NewIndex,
@@ -76,7 +83,8 @@ export const indexRestoreCommands: CommandTable<IndexRestore> = {
 
 function restore(draft: Draft, command: IndexRestore): CommandResult {
   const { before } = draft;
-  const index = withoutTakenWrites(before, command);
+  const writers = otherWriteIndices(before, command);
+  const index = withoutTakenWrites(command, writers);
   const replaced = draft.index(index.name);
   const why =
     originConflict(before, command) ??
@@ -87,15 +95,23 @@ function restore(draft: Draft, command: IndexRestore): CommandResult {
   if (why !== undefined) return rejected(why);
   if (replaced !== undefined) draft.deleteIndex(replaced);
   const { origin, engineKind, createdAtMs, formats, rollovers } = command;
+  const created = newIndexRecord(draft, index);
   draft.createIndex({
-    ...newIndexRecord(draft, index),
+    ...created,
+    shards: created.shards.map(withRestoreReason),
     createdAtMs,
     engineKind,
     restoredFrom: origin,
     ...(formats && { formats }),
     ...(rollovers && { rollovers }),
   });
+  markWriteIndices(draft, writers);
   return done(draft.context.uuid);
+}
+
+function withRestoreReason(shard: ShardRecord): ShardRecord {
+  const copies = shard.copies.map((copy) => ({ ...copy, reason: "index_restored" as const }));
+  return { ...shard, copies };
 }
 
 function originConflict(
@@ -122,15 +138,40 @@ function replacedProblem(state: ClusterState, index: IndexRecord): Rejection | u
   return rejection("restore_rejected", text, { index: index.name, indexUuid: index.uuid });
 }
 
-/** Clears `isWriteIndex` for each alias whose writes go to another index. */
-function withoutTakenWrites(state: ClusterState, index: NewIndex): NewIndex {
-  const isTaken = (alias: string): boolean =>
-    [...indexNamesOfAlias(state, alias)]
-      .flatMap((name) => state.indices.get(name) ?? [])
-      .some((other) => other.name !== index.name && optionsOf(other, alias).isWriteIndex === true);
+/** Returns the name of the index that gets the writes, for each alias that another index serves. */
+function otherWriteIndices(state: ClusterState, command: IndexRestore): Map<string, string> {
+  const writers = new Map<string, string>();
+  for (const alias of Object.keys(command.aliases)) {
+    const owners = indexNamesOfAlias(state, alias).flatMap((name) => state.indices.get(name) ?? []);
+    // The first index of a restore is the only one with the alias just until the next one follows.
+    const isOnlyOwner = ({ restoredFrom }: IndexRecord): boolean =>
+      owners.length === 1 && restoredFrom?.snapshotId !== command.origin.snapshotId;
+    const writer = owners.find((one) => optionsOf(one, alias).isWriteIndex ?? isOnlyOwner(one));
+    if (writer !== undefined && writer.name !== command.name) writers.set(alias, writer.name);
+  }
+  return writers;
+}
+
+function withoutTakenWrites(index: NewIndex, writers: ReadonlyMap<string, string>): NewIndex {
   const entries = Object.entries(index.aliasOptions ?? {}).map(([alias, options]) => {
-    const yields = options.isWriteIndex === true && isTaken(alias);
+    const yields = options.isWriteIndex === true && writers.has(alias);
     return [alias, yields ? { ...options, isWriteIndex: false } : options] as const;
   });
   return { ...index, aliasOptions: Object.fromEntries(entries) };
+}
+
+/** An alias with several indices accepts writes only if one of them has the mark. */
+function markWriteIndices(draft: Draft, writers: ReadonlyMap<string, string>): void {
+  for (const [name, entries] of Map.groupBy(writers, ([, writer]) => writer)) {
+    const index = assertDefined(draft.index(name), "a write index exists");
+    const marked = entries
+      .filter(([alias]) => optionsOf(index, alias).isWriteIndex !== true)
+      .map(([alias]) => [alias, { ...optionsOf(index, alias), isWriteIndex: true }] as const);
+    if (marked.length === 0) continue;
+    const options = new Map<string, AliasOptions>([
+      ...Object.entries(index.aliasOptions ?? {}),
+      ...marked,
+    ]);
+    draft.setMetadata(name, { aliasOptions: recordedOptions(options) });
+  }
 }

@@ -85,6 +85,7 @@ import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
 import { bindToEngine } from "./index-formats.js";
+import { awaitsRestore } from "../model/restore-origin.js";
 
 export interface NewCopyPlace {
   readonly shard: number;
@@ -194,6 +195,9 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
       return doneItems(assignments.map((item) => applyAssignment(draft, item, cause)));
     }),
     since: (state, { assignments }) => {
+      if (assignments.some((item) => item.action === "assign" && item.source === "snapshot")) {
+        return upgradeNeeded(state, "snapshots", "restoring a shard");
+      }
       if (assignments.some((item) => "knownTerm" in item)) {
         return upgradeNeeded(state, "forcedTerms", "forcing a copy that has a higher term");
       }
@@ -280,7 +284,7 @@ function decideAssign(subject: Subject, copy: ShardCopy, item: AssignmentOf<"ass
   const why =
     targetNodeProblem(subject, item) ??
     (copy.role === "primary"
-      ? primarySourceProblem(subject, item.source)
+      ? primarySourceProblem(subject, item)
       : replicaSourceProblem(subject, item));
   if (why !== undefined) return why;
   const { nodeId, allocationId, source } = item;
@@ -299,10 +303,19 @@ function stepOnto(
   return stepTo(event, { ...old, nodeId, allocationId }, old.nodeId);
 }
 
-function primarySourceProblem(subject: Subject, source: RecoverySource): Rejection | undefined {
+function primarySourceProblem(
+  subject: Subject,
+  { source, nodeId }: AssignmentOf<"assign">,
+): Rejection | undefined {
   if (subject.shard.everStarted) {
     const text = "its primary held documents, so it can only be resumed, not created again";
     return shardRejection(subject, text);
+  }
+  if (awaitsRestore(subject.index, subject.shard)) {
+    if (source !== "snapshot")
+      return shardRejection(subject, "its primary must be restored from the snapshot");
+    if (hasCapabilityNow(subject.draft, nodeId, "snapshots")) return undefined;
+    return shardRejection(subject, `node [${nodeId}] cannot restore snapshots`);
   }
   if (source === "empty") return undefined;
   return shardRejection(subject, "a primary that never started must be created empty");
@@ -317,7 +330,7 @@ function replicaSourceProblem(
     return emptyReplicaProblem(subject, nodeId);
   }
   if (source !== "peer") {
-    const instead = source === "empty" ? "empty" : "created from stale files";
+    const instead = source === "empty" ? "empty" : `created from ${source} files`;
     return shardRejection(subject, `a replica is copied from its primary, never ${instead}`);
   }
   if (activePrimary(shard) === undefined) {
@@ -362,6 +375,9 @@ function emptyReplicaProblem(subject: Subject, nodeId: string): Rejection | unde
   const { draft, shard } = subject;
   if (shard.everStarted) {
     return shardRejection(subject, "its primary was started, so a replica is copied from it");
+  }
+  if (awaitsRestore(subject.index, shard)) {
+    return shardRejection(subject, "it is being restored, so a replica is copied from its primary");
   }
   // The nodes of both the replica and the primary need the capability `empty_replicas`. Without it,
   // the primary might accept documents before it knows its replicas.

@@ -22,6 +22,7 @@ import {
   shardRejection,
   versionConflict,
   type Draft,
+  type FoundShard,
 } from "../draft.js";
 import { limits } from "../limits.js";
 import {
@@ -78,6 +79,7 @@ import {
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { isEnabled } from "../versions.js";
+import { awaitsRestore } from "../model/restore-origin.js";
 
 /** A report is rejected unless its sender is the process that last registered with this node ID. */
 export interface ReportingProcess {
@@ -294,7 +296,7 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
   const wasStarted = shardBefore(draft, item)?.everStarted === true;
   const primaryId = primaryOf(shard)?.nodeId ?? "";
   const isLate = wasStarted || !hasCapabilityNow(draft, primaryId, "empty_replicas");
-  const problem = startProblem(shard, { copy, primaryTerm: item.primaryTerm, isLate });
+  const problem = startProblem(draft, shard, { copy, primaryTerm: item.primaryTerm, isLate });
   if (problem !== undefined) return rejected(shardRejection(found, problem));
   const source = copyInSlot(shard, copy.relocatesSlot);
   // The shard's history records a start only if it completes a move. For other copies, the history
@@ -303,16 +305,18 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
   const origin = `node ${copy.nodeId}`;
   const cause = { reason: "the new copy is complete", plan: "", origin };
   draft.setShard(index.name, startCopy(shard, copy), { steps, cause });
-  recordForcedPrimary(draft, shardRefOf(index, shard), copy);
+  recordForcedPrimary(draft, found, copy);
   return accepted;
 }
 
 function recordForcedPrimary(
   draft: Draft,
-  ref: ShardRef,
+  { index, shard }: FoundShard,
   { former, source }: InitializingCopy,
 ): void {
-  if (former === undefined || source === "peer" || !isEnabled(draft.before, "losses")) return;
+  if (source === "peer" || source === "snapshot" || !isEnabled(draft.before, "losses")) return;
+  if (former === undefined && !awaitsRestore(index, shard)) return;
+  const ref = shardRefOf(index, shard);
   draft.addLosses([{ kind: "documents", ...ref, atMs: draft.context.nowMs, source }]);
 }
 
@@ -322,6 +326,7 @@ function recordForcedPrimary(
  * Only a copy that was created empty may report term 0 (unknown).
  */
 function startProblem(
+  draft: Draft,
   shard: ShardRecord,
   report: {
     readonly copy: InitializingCopy;
@@ -336,6 +341,10 @@ function startProblem(
   if (!isCurrent) {
     const current = String(shard.primaryTerm);
     return `reported under primary term ${String(primaryTerm)}, but ${current} is current`;
+  }
+  // A node that went back to an older release takes a partly restored copy for a complete one.
+  if (copy.source === "snapshot" && !hasCapabilityNow(draft, copy.nodeId, "snapshots")) {
+    return `node [${copy.nodeId}] cannot restore snapshots`;
   }
   if (copy.role === "primary") return undefined;
   if (isCreatedEmpty && isLate) return "its primary was started without this copy";

@@ -1,7 +1,7 @@
 /** Estimates how much a command enlarges the state, in the units of state-size.ts. */
 import type { Command } from "../commands.js";
 import { type IndexAliases, indexNamesOf, optionsOf } from "../commands/aliases.js";
-import type { IndexSettingsUpdate } from "../commands/indices.js";
+import type { IndexSettingsUpdate, NewIndex } from "../commands/indices.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
 import { changedExpansion } from "../indices/replica-expansion.js";
 import { withCustom, withExpandedReplicas } from "../settings/requested-settings.js";
@@ -19,12 +19,16 @@ import { lengthOfGuess } from "../mappings/growing-mapping.js";
 
 const routineBytesMax = 1024;
 
+export function addsIndex(command: Command): command is Extract<Command, NewIndex> {
+  return ["index.create", "index.adopt", "index.restore"].includes(command.kind);
+}
+
 /**
  * Upper bound of the growth by a client's command. It is 0 for the commands that a cluster needs
  * to stay healthy or to shrink, even if they add some bytes.
  */
 export function growthBytes(state: ClusterState, command: Command): number {
-  if (command.kind === "index.create" || command.kind === "index.adopt") {
+  if (addsIndex(command)) {
     return bytesOfMetadata(command) + mappingPoolOf(state).addedBytes(command.mappings);
   }
   if (command.kind === "index.mappings")

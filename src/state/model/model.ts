@@ -261,10 +261,11 @@ export const indexMetadataCodec: Codec<IndexMetadata> = object(indexMetadataFiel
 export type CopyRole = "primary" | "replica";
 const roleCodec: Codec<CopyRole> = oneOf("primary", "replica");
 
-const recoverySources = ["empty", "peer", "stale"] as const;
+const recoverySources = ["empty", "peer", "stale", "snapshot"] as const;
 /**
  * Source of the documents of a new copy. `stale` means the files that the node already has,
- * although they may be incomplete. Only an operator can choose `stale`.
+ * although they may be incomplete. Only an operator can choose `stale`. `snapshot` means
+ * `restoredFrom` of the index.
  */
 export type RecoverySource = (typeof recoverySources)[number];
 export const recoverySourceCodec: Codec<RecoverySource> = oneOf(...recoverySources);
@@ -272,6 +273,7 @@ export const recoverySourceCodec: Codec<RecoverySource> = oneOf(...recoverySourc
 const unassignedReasons = [
   "index_created",
   "index_adopted",
+  "index_restored",
   "replica_added",
   "node_left",
   "copy_missing",

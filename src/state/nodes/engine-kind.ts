@@ -19,10 +19,13 @@ export function engineKindField({ engineKind }: WithEngineKind): { engineKind?: 
 
 /**
  * True while a copy of the index is assigned, and forever after one has started. Otherwise, the
- * next assignment sets the kind of the index.
+ * next assignment sets the kind of the index. A restored index has the kind of its snapshot.
  */
-export function isBoundToKind({ shards }: Pick<IndexRecord, "shards">): boolean {
-  return shards.some(isPlaced);
+export function isBoundToKind({
+  shards,
+  restoredFrom,
+}: Pick<IndexRecord, "shards" | "restoredFrom">): boolean {
+  return restoredFrom !== undefined || shards.some(isPlaced);
 }
 
 function isPlaced({ everStarted, copies }: ShardRecord): boolean {

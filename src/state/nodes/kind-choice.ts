@@ -18,13 +18,16 @@ import { filterObjection, labelOf } from "./node-attributes.js";
 type Basis = Pick<ClusterState, "nodes" | "settings" | "intents">;
 type Kind = string | undefined;
 
-export type KindSubject = Pick<IndexRecord, "settings" | "engineKind" | "formats"> &
+export type KindSubject = Pick<
+  IndexRecord,
+  "settings" | "engineKind" | "formats" | "restoredFrom"
+> &
   Partial<Pick<IndexRecord, "shards">>;
 
 /** Returns the kind of node to which the index is bound, or else the best kind for it. */
 export function engineKindFor(state: Basis, index: KindSubject): Kind {
   const { shards, engineKind, settings } = index;
-  if (shards?.[0]?.everStarted === true) return engineKind;
+  if (shards?.[0]?.everStarted === true || index.restoredFrom !== undefined) return engineKind;
   const choices = choicesOf(state);
   const { kinds } = choices;
   if (kinds.length <= 1 && kinds[0] === engineKind) return engineKind;

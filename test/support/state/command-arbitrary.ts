@@ -93,7 +93,7 @@ const assignment: Arbitrary<Assignment> = fc.oneof(
   fc.record({
     action: literal("assign"),
     ...copyOnNode,
-    source: fc.constantFrom("empty", "peer", "stale"),
+    source: fc.constantFrom("empty", "peer", "stale", "snapshot"),
   }),
   fc.record({ action: literal("resume"), ...slotRef }),
   fc.record({ action: literal("relocate"), ...copyOnNode }),

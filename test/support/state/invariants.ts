@@ -259,7 +259,7 @@ function checkRecoverySource(where: string, shard: ShardRecord, copy: ShardCopy)
   return [
     ...unless(source !== "peer", where, "has a primary that copies from a peer"),
     ...unless(isForced === shard.everStarted, where, "has a wrong former primary"),
-    ...unless(isForced || source === "empty", where, "has files before it was started"),
+    ...unless(isForced || source !== "stale", where, "has files before it was started"),
     ...unless(
       !isForced || shard.inSync.includes(former.allocationId),
       where,

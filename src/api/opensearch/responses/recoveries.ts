@@ -21,6 +21,7 @@ import {
 import { addressOf } from "../../../state/nodes/node-attributes.js";
 import { type RecoveredBytes, recoveryKey, type ShardStatsByIndex } from "../../rest/stats.js";
 import { recoverySources } from "./shard-routing.js";
+import { type RestoreOrigin, firstSourceOf } from "../../../state/model/restore-origin.js";
 
 export interface RecoveryNode {
   readonly id: string;
@@ -44,6 +45,8 @@ export interface Recovery {
   readonly stopMs: number;
   /** Node that sends the data, or undefined if no data is copied. */
   readonly source: RecoveryNode | undefined;
+  /** Defined if the documents come from a snapshot. */
+  readonly origin: RestoreOrigin | undefined;
   readonly target: RecoveryNode;
   /** Size of the shard, if the statistics from data nodes include it. */
   readonly bytes: number | undefined;
@@ -61,9 +64,10 @@ type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs
 
 /** Yields the recoveries of an index, sorted by shard and then by target node. */
 export function* recoveriesOf(
-  { name, shards }: IndexRecord,
+  index: IndexRecord,
   { state, stats }: KnownCopies,
 ): Generator<Recovery, undefined> {
+  const { name, shards, restoredFrom } = index;
   const nodeOf = (id: string): RecoveryNode => {
     const node = state.nodes.get(id);
     return { id, host: node?.bindAddr ?? "", address: node === undefined ? "" : addressOf(node) };
@@ -72,7 +76,9 @@ export function* recoveriesOf(
     for (const copy of sortedBy(shard.copies, ({ nodeId }) => nodeId)) {
       if (copy.state === "UNASSIGNED") continue;
       const isDone = isActive(copy);
-      const details = isDone ? completedRecovery(shard, copy, state) : runningRecovery(shard, copy);
+      const details = isDone
+        ? completedRecovery(index, shard, copy, state)
+        : runningRecovery(shard, copy);
       if (details === undefined) continue;
       const { fromNode, ...common } = details;
       yield {
@@ -80,6 +86,7 @@ export function* recoveriesOf(
         shard: shard.number,
         isDone,
         source: fromNode === "" ? undefined : nodeOf(fromNode),
+        origin: common.type === recoverySources.snapshot ? restoredFrom : undefined,
         target: nodeOf(copy.nodeId),
         bytes: stats.get(name)?.get(shard.number)?.bytes,
         ...common,
@@ -110,14 +117,19 @@ const sourcesOfEvents: Partial<Readonly<Record<MoveEvent, RecoverySource>>> = {
   resumed: "stale",
 };
 
+function sourceOfEvent(index: IndexRecord, event: MoveEvent): RecoverySource | undefined {
+  return event === "assigned" ? firstSourceOf(index) : sourcesOfEvents[event];
+}
+
 function completedRecovery(
+  index: IndexRecord,
   shard: ShardRecord,
   copy: ShardCopy,
   state: ClusterState,
 ): RecoveryDetails | undefined {
   const moves = historyOf(shard, copy, state);
   const start = moves.at(-1);
-  const source = start && sourcesOfEvents[start.event];
+  const source = start && sourceOfEvent(index, start.event);
   if (start === undefined || source === undefined) return undefined;
   const isPrimary = copy.role === "primary";
   const roleChange = moves.findLast(({ event }) => event === "promoted" || event === "swapped");
@@ -157,15 +169,20 @@ function recordAt(seq: number, { moves }: ClusterState): MoveRecord | undefined 
   return move?.seq === seq ? move : undefined;
 }
 
-export function bytesToCopy({ source, bytes = 0 }: Recovery): number {
-  return source === undefined ? 0 : bytes;
+export interface Progress {
+  readonly totalBytes: number;
+  /** At most `totalBytes`, because the reported size of the shard can be older or missing. */
+  readonly doneBytes: number;
 }
 
-/** At most {@link bytesToCopy}, because the reported size of the shard can be older or missing. */
-export function copiedBytes(recovery: Recovery, reported: RecoveredBytes): number {
-  const { index, shard, target, isDone } = recovery;
-  const bytes = bytesToCopy(recovery);
-  return isDone ? bytes : Math.min(bytes, reported.get(recoveryKey(index, shard, target.id)) ?? 0);
+/** A running restore counts the bytes in the repository, which are compressed. */
+export function progressOf(recovery: Recovery, reported: RecoveredBytes): Progress {
+  const { index, shard, source, origin, target, isDone, bytes = 0 } = recovery;
+  const shardBytes = (source ?? origin) === undefined ? 0 : bytes;
+  if (isDone) return { totalBytes: shardBytes, doneBytes: shardBytes };
+  const { done = 0, total = 0 } = reported.get(recoveryKey(index, shard, target.id)) ?? {};
+  const totalBytes = origin === undefined ? shardBytes : total;
+  return { totalBytes, doneBytes: Math.min(totalBytes, done) };
 }
 
 export function percentText(part: number, whole: number): string {

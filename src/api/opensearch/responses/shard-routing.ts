@@ -26,11 +26,13 @@ import {
 } from "../../../rest/lazy-json.js";
 import type { TextCache } from "../../rest/text-cache.js";
 import type { ListedNode } from "./node-list.js";
+import { firstSourceOf } from "../../../state/model/restore-origin.js";
 
 /** OpenSearch's name for each reason why a copy is unassigned. Some reasons share a name. */
 export const reasonNames: Readonly<Record<UnassignedReason, string>> = {
   index_created: "INDEX_CREATED",
   index_adopted: "DANGLING_INDEX_IMPORTED",
+  index_restored: "NEW_INDEX_RESTORED",
   replica_added: "REPLICA_ADDED",
   node_left: "NODE_LEFT",
   copy_missing: "ALLOCATION_FAILED",
@@ -44,9 +46,12 @@ export const recoverySources: Readonly<Record<RecoverySource, string>> = {
   empty: "EMPTY_STORE",
   stale: "EXISTING_STORE",
   peer: "PEER",
+  snapshot: "SNAPSHOT",
 };
 
-function shardRouting(index: string, shard: ShardRecord, copy: ShardCopy): object {
+type NamedIndex = Pick<IndexRecord, "name" | "restoredFrom">;
+
+function shardRouting(index: NamedIndex, shard: ShardRecord, copy: ShardCopy): object {
   const partner = relocationPartnerOf(shard, copy);
   return {
     state: copy.state,
@@ -55,12 +60,12 @@ function shardRouting(index: string, shard: ShardRecord, copy: ShardCopy): objec
     node: copy.state === "UNASSIGNED" ? null : copy.nodeId,
     relocating_node: partner?.nodeId ?? null,
     shard: shard.number,
-    index,
+    index: index.name,
     ...(copy.state === "INITIALIZING"
       ? { recovery_source: { type: recoverySources[copy.source] } }
       : {}),
     ...(copy.state === "UNASSIGNED"
-      ? { recovery_source: sourceOf(shard, copy), unassigned_info: unassignedInfo(copy) }
+      ? { recovery_source: sourceOf(index, shard, copy), unassigned_info: unassignedInfo(copy) }
       : { allocation_id: allocationIdOf(copy, partner) }),
   };
 }
@@ -77,9 +82,9 @@ function unassignedInfo(copy: UnassignedCopy): object {
   };
 }
 
-function sourceOf({ everStarted }: ShardRecord, copy: UnassignedCopy): object {
+function sourceOf(index: NamedIndex, { everStarted }: ShardRecord, copy: UnassignedCopy): object {
   if (copy.role === "replica") return { type: recoverySources.peer };
-  return { type: recoverySources[everStarted ? "stale" : "empty"] };
+  return { type: recoverySources[everStarted ? "stale" : firstSourceOf(index)] };
 }
 
 /** Returns the target of a moving copy, or the source of such a target. */
@@ -106,20 +111,20 @@ export function routingTable(indices: readonly IndexRecord[], texts: TextCache):
 }
 
 function* shardsOf(
-  { name, shards, settings }: IndexRecord,
+  { name, restoredFrom, shards, settings }: IndexRecord,
   texts: TextCache,
 ): Generator<TextRun, undefined> {
   const count = Math.max(1, Math.floor(keptTextCopiesMax / (settings.numberOfReplicas + 1)));
   for (let from = 0; from < shards.length; from += count) {
     const batch = shards.slice(from, from + count);
-    const members = copiesByShard(name, batch);
+    const members = copiesByShard({ name, restoredFrom }, batch);
     const cacheKey = `routing_table/${name}/${String(from)}`;
     yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("{}", members)));
   }
 }
 
 function* copiesByShard(
-  index: string,
+  index: NamedIndex,
   shards: readonly ShardRecord[],
 ): Generator<Member, undefined> {
   for (const shard of shards) {
@@ -152,7 +157,7 @@ function* copiesOn(
     copy.state !== "UNASSIGNED" && copy.nodeId === nodeId;
   for (let from = 0; from < shards.length; from += keptTextCopiesMax) {
     const batch = shards.slice(from, from + keptTextCopiesMax);
-    const members = copiesOf(batch, isHere, (at) => names[from + at] ?? "");
+    const members = copiesOf(batch, isHere, (at) => ({ name: names[from + at] ?? "" }));
     const cacheKey = `routing_nodes/${nodeId}/${String(from)}`;
     yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("[]", members)));
   }
@@ -163,18 +168,18 @@ function* unassignedOf(indices: readonly IndexRecord[]): Generator<Step, undefin
   for (const index of indices) {
     yield undefined;
     if (indexHealth(index).unassignedShards === 0) continue;
-    yield* copiesOf(index.shards, isUnassigned, () => index.name);
+    yield* copiesOf(index.shards, isUnassigned, () => index);
   }
 }
 
 function* copiesOf(
   shards: readonly ShardRecord[],
   isSelected: (copy: ShardCopy) => boolean,
-  indexNameAt: (at: number) => string,
+  indexAt: (at: number) => NamedIndex,
 ): Generator<Member, undefined> {
   for (const [at, shard] of shards.entries()) {
     for (const copy of shard.copies) {
-      if (isSelected(copy)) yield ["", shardRouting(indexNameAt(at), shard, copy)];
+      if (isSelected(copy)) yield ["", shardRouting(indexAt(at), shard, copy)];
     }
   }
 }

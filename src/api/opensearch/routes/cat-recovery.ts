@@ -4,16 +4,15 @@ import { selectionParameters } from "../../../rest/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../../rest/parameters.js";
 import {
-  bytesToCopy,
-  copiedBytes,
+  type Progress,
+  progressOf,
   percentText,
   recoveriesOf,
   type Recovery,
 } from "../responses/recoveries.js";
 import type { ApiRoute } from "../../rest/route.js";
 
-interface RecoveryRow extends Recovery {
-  readonly doneBytes: number;
+interface RecoveryRow extends Recovery, Progress {
   /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
@@ -38,19 +37,19 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
     left("source_node snode: node that sends the copy", ({ source }) => source?.id ?? "n/a"),
     left("target_host thost: host that receives the copy", ({ target }) => target.host),
     left("target_node tnode: node that receives the copy", ({ target }) => target.id),
-    left("repository rep: never set", () => "n/a"),
-    left("snapshot snap: never set", () => "n/a"),
+    left("repository rep: repository of a restore", ({ origin }) => origin?.repository ?? "n/a"),
+    left("snapshot snap: snapshot of a restore", ({ origin }) => origin?.snapshotName ?? "n/a"),
     // Data nodes do not report files and operations.
     left("files f: files to copy", () => 0),
     left("files_recovered fr: copied files", () => 0),
     left("files_percent fp: percentage of files copied", () => "0.0%"),
     left("files_total tf: number of files", () => 0),
-    left("bytes b: bytes to copy", bytesToCopy),
+    left("bytes b: bytes to copy", ({ totalBytes }) => totalBytes),
     left("bytes_recovered br: copied bytes", ({ doneBytes }) => doneBytes),
     left("bytes_percent bp: percentage of bytes copied", (recovery) => {
-      return percentText(recovery.doneBytes, bytesToCopy(recovery));
+      return percentText(recovery.doneBytes, recovery.totalBytes);
     }),
-    left("bytes_total tb: size of the shard", bytesToCopy),
+    left("bytes_total tb: size of the shard", ({ totalBytes }) => totalBytes),
     left("translog_ops to: translog operations to replay", ({ isDone }) => (isDone ? 0 : -1)),
     left("translog_ops_recovered tor: translog operations replayed", () => 0),
     left("translog_ops_percent top: percentage of translog operations replayed", ({ isDone }) => {
@@ -69,7 +68,7 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
       for (const index of indices) {
         for (const recovery of recoveriesOf(index, { state, stats })) {
           if (!includesDone && recovery.isDone) continue;
-          yield { ...recovery, doneBytes: copiedBytes(recovery, reported), nowMs };
+          yield { ...recovery, ...progressOf(recovery, reported), nowMs };
         }
         yield undefined;
       }

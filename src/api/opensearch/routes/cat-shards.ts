@@ -23,6 +23,7 @@ import { shownStats, type CopyStats, type KnownStats } from "../../rest/stats.js
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
 import { reasonNames, recoverySources, relocationPartnerOf } from "../responses/shard-routing.js";
+import { firstSourceOf } from "../../../state/model/restore-origin.js";
 
 interface TableContext extends KnownStats {
   readonly state: ClusterState;
@@ -163,10 +164,10 @@ function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
   return `${copy.nodeId} -> ${ipOf(state, to)} ${to} ${to}`;
 }
 
-function sourceCell({ copy, shard }: ShardRow): string | null {
+function sourceCell({ copy, index, shard }: ShardRow): string | null {
   if (isActive(copy)) return null;
   if (copy.role === "replica") return recoverySources.peer.toLowerCase();
-  const source = shard.everStarted ? "stale" : "empty";
+  const source = shard.everStarted ? "stale" : firstSourceOf(index);
   return recoverySources[copy.state === "INITIALIZING" ? copy.source : source].toLowerCase();
 }
 

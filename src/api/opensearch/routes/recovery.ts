@@ -5,8 +5,7 @@ import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Step } from "../../../rest/lazy-json.js";
 import { flagOf } from "../../../rest/parameters.js";
 import {
-  bytesToCopy,
-  copiedBytes,
+  progressOf,
   percentText,
   recoveriesOf,
   type Recovery,
@@ -59,11 +58,10 @@ function recoveryBody(
   recovery: Recovery,
   { nowMs, recovered, isDetailed }: RecoveryContext,
 ): object {
-  const { source, target, isDone, startMs } = recovery;
+  const { target, isDone, startMs } = recovery;
   const stopMs = Math.max(startMs, isDone ? recovery.stopMs : nowMs);
   const totalMs = stopMs - startMs;
-  const bytes = bytesToCopy(recovery);
-  const doneBytes = copiedBytes(recovery, recovered);
+  const { totalBytes: bytes, doneBytes } = progressOf(recovery, recovered);
   return {
     id: recovery.shard,
     type: recovery.type,
@@ -72,7 +70,7 @@ function recoveryBody(
     start_time_in_millis: startMs,
     ...(isDone ? { stop_time_in_millis: stopMs } : {}),
     total_time_in_millis: totalMs,
-    source: source === undefined ? {} : nodeBody(source),
+    source: sourceBody(recovery),
     target: nodeBody(target),
     index: {
       size: {
@@ -101,6 +99,11 @@ function recoveryBody(
     },
     verify_index: { check_index_time_in_millis: 0, total_time_in_millis: 0 },
   };
+}
+
+function sourceBody({ source, origin }: Recovery): object {
+  if (origin === undefined) return source === undefined ? {} : nodeBody(source);
+  return { repository: origin.repository, snapshot: origin.snapshotName, index: origin.indexName };
 }
 
 function nodeBody({ id, host, address }: RecoveryNode): object {

@@ -74,6 +74,7 @@ import { openStores, type StoresDeps } from "../persistence/restore.js";
 import { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import { openLog } from "../../../storage/wal/recovery.js";
 import { writeSnapshot } from "../persistence/snapshots.js";
+import { withoutUnfinishedSnapshots } from "../../../state/snapshots/outdated-jobs.js";
 
 export interface RevivalDeps
   extends Waiting, Pick<OpenDeps, "disk" | "clock" | "logger" | "soon" | "newId"> {
@@ -372,7 +373,7 @@ function skipAhead(
     leader,
     timeMs,
     directory,
-    cluster: { ...cluster, version: first },
+    cluster: { ...withoutUnfinishedSnapshots(cluster), version: first },
     logIndex: first,
     term: first,
   };

@@ -13,8 +13,10 @@ export interface Recovery {
   'since_ms'?: (number | string | Long);
   'bytes_done'?: (number | string | Long);
   'bytes_total'?: (number | string | Long);
+  'snapshot'?: (string);
   '_bytes_done'?: "bytes_done";
   '_bytes_total'?: "bytes_total";
+  '_snapshot'?: "snapshot";
 }
 
 export interface Recovery__Output {
@@ -28,6 +30,8 @@ export interface Recovery__Output {
   'since_ms': (number);
   'bytes_done'?: (number);
   'bytes_total'?: (number);
+  'snapshot'?: (string);
   '_bytes_done'?: "bytes_done";
   '_bytes_total'?: "bytes_total";
+  '_snapshot'?: "snapshot";
 }
