@@ -1,4 +1,5 @@
 /** A cluster of real processes on loopback: masters, and data nodes that run quidditch-node. */
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { assertDefined } from "../../../src/base/assert.js";
@@ -60,7 +61,9 @@ export class NodeCluster {
     try {
       cluster.masters.startAll();
       const nodeIds = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
-      for (const nodeId of nodeIds) await cluster.launch(nodeId);
+      const repositories = join(cluster.masters.directory, "repositories");
+      mkdirSync(repositories);
+      for (const nodeId of nodeIds) await cluster.launch(nodeId, ["--path-repo", repositories]);
       // Turns off the disk limits, because the disk of the test machine may be nearly full.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
       await eventually("the leader accepts the settings", async () => {
