@@ -5,7 +5,10 @@ import type { AppendRequest as _quidditch_replication_AppendRequest, AppendReque
 import type { AppendResponse as _quidditch_replication_AppendResponse, AppendResponse__Output as _quidditch_replication_AppendResponse__Output } from './quidditch/replication/AppendResponse.js';
 import type { AwaitVersionRequest as _quidditch_replication_AwaitVersionRequest, AwaitVersionRequest__Output as _quidditch_replication_AwaitVersionRequest__Output } from './quidditch/replication/AwaitVersionRequest.js';
 import type { AwaitVersionResponse as _quidditch_replication_AwaitVersionResponse, AwaitVersionResponse__Output as _quidditch_replication_AwaitVersionResponse__Output } from './quidditch/replication/AwaitVersionResponse.js';
+import type { ChainHead as _quidditch_replication_ChainHead, ChainHead__Output as _quidditch_replication_ChainHead__Output } from './quidditch/replication/ChainHead.js';
+import type { ChainObject as _quidditch_replication_ChainObject, ChainObject__Output as _quidditch_replication_ChainObject__Output } from './quidditch/replication/ChainObject.js';
 import type { Document as _quidditch_replication_Document, Document__Output as _quidditch_replication_Document__Output } from './quidditch/replication/Document.js';
+import type { DocumentPage as _quidditch_replication_DocumentPage, DocumentPage__Output as _quidditch_replication_DocumentPage__Output } from './quidditch/replication/DocumentPage.js';
 import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from './quidditch/replication/FetchRequest.js';
 import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from './quidditch/replication/FetchResponse.js';
 import type { History as _quidditch_replication_History, History__Output as _quidditch_replication_History__Output } from './quidditch/replication/History.js';
@@ -43,7 +46,10 @@ export interface ProtoGrpcType {
       AppendResponse: MessageTypeDefinition<_quidditch_replication_AppendResponse, _quidditch_replication_AppendResponse__Output>
       AwaitVersionRequest: MessageTypeDefinition<_quidditch_replication_AwaitVersionRequest, _quidditch_replication_AwaitVersionRequest__Output>
       AwaitVersionResponse: MessageTypeDefinition<_quidditch_replication_AwaitVersionResponse, _quidditch_replication_AwaitVersionResponse__Output>
+      ChainHead: MessageTypeDefinition<_quidditch_replication_ChainHead, _quidditch_replication_ChainHead__Output>
+      ChainObject: MessageTypeDefinition<_quidditch_replication_ChainObject, _quidditch_replication_ChainObject__Output>
       Document: MessageTypeDefinition<_quidditch_replication_Document, _quidditch_replication_Document__Output>
+      DocumentPage: MessageTypeDefinition<_quidditch_replication_DocumentPage, _quidditch_replication_DocumentPage__Output>
       FetchRequest: MessageTypeDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchRequest__Output>
       FetchResponse: MessageTypeDefinition<_quidditch_replication_FetchResponse, _quidditch_replication_FetchResponse__Output>
       History: MessageTypeDefinition<_quidditch_replication_History, _quidditch_replication_History__Output>

@@ -21,6 +21,10 @@ export function hasFullDisk({ diskTotalBytes, diskUsedBytes }: HostLoad): boolea
   return diskTotalBytes > 0 && diskTotalBytes - diskUsedBytes < freeDiskBytesMin;
 }
 
+export function diskPercentOf({ diskTotalBytes, diskUsedBytes }: HostLoad): number {
+  return diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100;
+}
+
 export function hostLoadOf(directory: string): () => Promise<HostLoad> {
   let beforeMs = performance.now();
   let before = process.cpuUsage();

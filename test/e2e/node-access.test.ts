@@ -61,7 +61,8 @@ function nameOf({ path }: Pick<MethodDefinition<object, object>, "path">): strin
 function rolesOfMethod(name: string): readonly Role[] {
   if (name.includes("replication")) return [...admins, "node"];
   const isOrder =
-    /^(Create|Update|Delete)Shard|GetNodeStats|StoreIndex|DescribeIndex|CompareCopy/.test(name);
+    /^(Create|Update|Delete)Shard|GetNodeStats|StoreIndex|DescribeIndex|CompareCopy/.test(name) ||
+    /CallRepository|SyncSnapshots/.test(name);
   return documentRoles[name] ?? (isOrder ? admins : stateReaders);
 }
 

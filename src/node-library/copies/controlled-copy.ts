@@ -3,11 +3,13 @@
  * UpdateShard and DeleteShard, which shard-requests.ts handles. Each kind of data node adds its
  * documents.
  */
+import type { SnapshotSource__Output } from "../../generated/quidditch/data/SnapshotSource.js";
 import type { IndexFile } from "./index-file.js";
 
 export interface RecoverySource {
-  /** Address of the primary, as `host:port`. */
+  /** Address of the primary, as `host:port`. Empty in a restore. */
   readonly address: string;
+  readonly snapshot?: SnapshotSource__Output;
   readonly term: number;
   /** True if the copy has all documents, and only waits for the masters to accept its start. */
   readonly isFilled: boolean;
@@ -192,5 +194,5 @@ function parseSource(record: object): RecoverySource | null {
   const { address, term, isFilled } = value as Readonly<Record<keyof RecoverySource, unknown>>;
   const isValid =
     typeof address === "string" && typeof term === "number" && typeof isFilled === "boolean";
-  return isValid ? { address, term, isFilled } : null;
+  return isValid ? (value as RecoverySource) : null;
 }

@@ -8,7 +8,7 @@ import type { ShardInfo } from "../../generated/quidditch/data/ShardInfo.js";
 import type { ShardStats } from "../../generated/quidditch/data/ShardStats.js";
 import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import { CallError } from "../call-error.js";
-import type { HostLoad } from "../host-load.js";
+import { diskPercentOf, type HostLoad } from "../host-load.js";
 import { reportedLoadsCountMax } from "../limits.js";
 import { RateMeter, TimeMeter } from "../meters.js";
 import type { ConnectionProblems } from "../network/connection-problems.js";
@@ -21,8 +21,8 @@ export interface StatsDeps<Copy extends ControlledCopy> {
   readonly reporter: Reporter;
   readonly registry: Pick<CopyRegistry<Copy>, "all" | "size">;
   readonly bytesOf: (copy: Copy) => number;
-  /** Returns the fields about the disk format of a copy. */
-  readonly formatOf?: (copy: Copy) => ShardStats;
+  /** Returns the fields about the disk format and the restore of a copy. */
+  readonly detailsOf?: (copy: Copy) => ShardStats;
   /** True for a copy that the statistics omit. */
   readonly isHidden?: (copy: Copy) => boolean;
   /** Returns values that replace the measured ones. */
@@ -161,7 +161,7 @@ export class StatsCollector<Copy extends ControlledCopy> {
       write_block: copy.writeBlocked,
       ...(logEnd && { log_term: logEnd.term, log_position: logEnd.position }),
       ...(indexFile && { index_version: indexFile.version }),
-      ...this.#deps.formatOf?.(copy),
+      ...this.#deps.detailsOf?.(copy),
     };
   }
 
@@ -218,7 +218,7 @@ function hostFields(load: HostLoad): NodeStats & DataNodeStats {
   return {
     cpu_usage_percent: load.cpuPercent,
     memory_usage_percent: load.memoryPercent,
-    disk_usage_percent: diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100,
+    disk_usage_percent: diskPercentOf(load),
     disk_total_bytes: diskTotalBytes,
     disk_used_bytes: diskUsedBytes,
   };

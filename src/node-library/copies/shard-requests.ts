@@ -10,6 +10,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.js";
 import type { CreateShardRequest__Output } from "../../generated/quidditch/data/CreateShardRequest.js";
 import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
+import type { LeaderIdentity__Output } from "../../generated/quidditch/data/LeaderIdentity.js";
 import type { ShardOrder__Output } from "../../generated/quidditch/data/ShardOrder.js";
 import type { StoreIndexRequest__Output } from "../../generated/quidditch/data/StoreIndexRequest.js";
 import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
@@ -19,14 +20,9 @@ import type { WireShardName } from "../network/calls.js";
 import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";
 import type { Fence, FenceRecord } from "./fence.js";
 import type { StoredIndex } from "./index-file.js";
+import { foundDocumentsIn, recordOf } from "./ordered-copy.js";
 import { ShardRequestTurns } from "./shard-request-turns.js";
-import type {
-  Authority,
-  ControlledCopy,
-  Peer,
-  RecoverySource,
-  ShardRecord,
-} from "./controlled-copy.js";
+import type { Authority, ControlledCopy, Peer, ShardRecord } from "./controlled-copy.js";
 import type { Recoveries } from "./recoveries.js";
 
 export interface ShardRequestDeps<Copy extends ControlledCopy> {
@@ -74,7 +70,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
     );
   }
 
-  /** Creates a copy: empty, from its primary, or from the files that are already in its folder. */
+  /** Creates a copy: empty, from its primary, from a snapshot, or from the files in its folder. */
   create(request: CreateShardRequest__Output): Promise<void> {
     return this.#runRequest(request, async (order) => {
       this.#admitCreation(request, order);
@@ -96,7 +92,8 @@ export class ShardRequests<Copy extends ControlledCopy> {
         try {
           if (found === "stale") await reopen(present, record);
           else if (present.removed) await this.#recreate(present, record, found);
-          else await this.#supersede(present, record, found);
+          else
+            await this.#supersede(present, record, isResumable(present, record) ? "peer" : found);
         } finally {
           if (present.removed) this.#noteDeletion(present, order);
         }
@@ -162,6 +159,13 @@ export class ShardRequests<Copy extends ControlledCopy> {
     });
   }
 
+  /** Throws unless the sender of a call that changes no copy passes the fence. */
+  async admit(sender: LeaderIdentity__Output): Promise<void> {
+    const { fence } = this.#deps;
+    const leader = this.#senderOf(sender);
+    if (!fence.isCurrent(leader)) await this.#turns.runAlone(() => fence.admit(leader));
+  }
+
   /** Runs a step while no request for the copy runs. */
   inTurn({ record }: Copy, step: () => Promise<void>): Promise<void> {
     return this.#turns.run(turnKey(record.indexUuid, record.shard), step);
@@ -178,19 +182,22 @@ export class ShardRequests<Copy extends ControlledCopy> {
     const { order } = request;
     if (order === null) throw invalid("the request lacks its order (cluster, epoch and index)");
     if (order.index_uuid === "") throw invalid("the order lacks the index UUID");
-    const { fence, processUuid } = this.#deps;
-    const named = order.process_uuid ?? processUuid;
-    if (named !== processUuid) {
-      const text = `this is process ${processUuid}, but the order is for process ${named} of this node`;
-      throw new CallError(status.FAILED_PRECONDITION, text);
-    }
-    const leader = { clusterUuid: order.cluster_uuid, epoch: order.epoch };
+    const { fence } = this.#deps;
+    const leader = this.#senderOf(order);
     // The first request of a leader writes its epoch to disk, while no other request may run.
     if (!fence.isCurrent(leader)) await this.#turns.runAlone(() => fence.admit(leader));
     await this.#turns.run(turnKey(order.index_uuid, request.shard_id), async () => {
       await fence.admit(leader);
       await act(order);
     });
+  }
+
+  #senderOf(order: LeaderIdentity__Output): FenceRecord {
+    const { processUuid } = this.#deps;
+    const named = order.process_uuid ?? processUuid;
+    if (named === processUuid) return { clusterUuid: order.cluster_uuid, epoch: order.epoch };
+    const text = `this is process ${processUuid}, but the order is for process ${named} of this node`;
+    throw new CallError(status.FAILED_PRECONDITION, text);
   }
 
   #admitCreation(request: CreateShardRequest__Output, order: ShardOrder__Output): void {
@@ -275,6 +282,7 @@ export class ShardRequests<Copy extends ControlledCopy> {
     }
     copy.standDown();
     copy.stopRecovery();
+    if (found !== "peer" && record.source !== null) return this.#recreate(copy, record, found);
     if (found !== "peer") return this.#registry.replaceWithEmpty(copy, record);
     await copy.replaceDamaged();
     await copy.change({ ...record, everStarted: copy.record.everStarted });
@@ -302,6 +310,13 @@ async function reopen(copy: ControlledCopy, record: ShardRecord): Promise<void> 
   copy.stopRecovery();
   copy.failure = "";
   await copy.change({ ...record, everStarted: true });
+}
+
+/** True if the files are those of an earlier attempt of the same restore. */
+function isResumable({ record: present }: ControlledCopy, ordered: ShardRecord): boolean {
+  const [before, now] = [present.source?.snapshot, ordered.source?.snapshot];
+  if (before === undefined || now === undefined || present.everStarted) return false;
+  return before.manifest_folder === now.manifest_folder;
 }
 
 /** Ignores errors, because the masters send the record again if the copy does not report it. */
@@ -423,33 +438,6 @@ function newAuthority(
   return { term, peers, recovering: recoveringIds, removals: new Map() };
 }
 
-function foundDocumentsIn(request: CreateShardRequest__Output): FoundDocuments {
-  switch (request.source) {
-    case "RECOVERY_SOURCE_STALE":
-      return "stale";
-    case "RECOVERY_SOURCE_PEER":
-      return "peer";
-    default:
-      return request.accept_data_loss ? "replace" : "empty";
-  }
-}
-
-function sourceOf(request: CreateShardRequest__Output, term: number): RecoverySource | null {
-  switch (request.source) {
-    case "RECOVERY_SOURCE_EMPTY":
-    case "RECOVERY_SOURCE_STALE":
-      return null;
-    case "RECOVERY_SOURCE_PEER":
-      if (request.primary === null || request.primary.address === "") {
-        throw invalid("a recovery from a peer requires the address of the primary");
-      }
-      return { address: request.primary.address, term, isFilled: false };
-    case "RECOVERY_SOURCE_UNSPECIFIED":
-    default:
-      throw invalid("the order lacks the source of the documents");
-  }
-}
-
 /**
  * Returns a creation time after that of all other copies, even if the clock was ahead when they
  * were created.
@@ -459,26 +447,4 @@ export function creationMs(
   others: readonly { readonly createdAtMs: number }[],
 ): number {
   return others.reduce((latestMs, other) => Math.max(latestMs, other.createdAtMs + 1), nowMs);
-}
-
-function recordOf(
-  request: CreateShardRequest__Output,
-  order: ShardOrder__Output,
-  createdAtMs: number,
-): ShardRecord {
-  const source = sourceOf(request, order.primary_term);
-  return {
-    indexName: request.index_name,
-    indexUuid: order.index_uuid,
-    shard: request.shard_id,
-    allocationId: order.allocation_id,
-    primaryTerm: order.primary_term,
-    role: request.is_primary ? "primary" : "replica",
-    state: source === null ? "STARTED" : "INITIALIZING",
-    shardVersion: 0,
-    everStarted: request.source === "RECOVERY_SOURCE_STALE",
-    createdAtMs,
-    source,
-    ...(request.index_disk_format !== undefined && { indexFormat: request.index_disk_format }),
-  };
 }

@@ -113,11 +113,15 @@ function isFromOlderMaster(error: unknown, request: RegisterNodeRequest): boolea
   return statusOf(error) === status.INVALID_ARGUMENT && textOf(error).includes("grpc_port");
 }
 
+const gatedCapabilities: ReadonlySet<string> = new Set(["disk_format_2", "snapshots"]);
+
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const { clock, masters } = deps;
   const registered = deps.request();
   // Any master can then request a new registration after `upgrade finish`.
-  const capabilities = (registered.capabilities ?? []).filter((name) => name === "disk_format_2");
+  const capabilities = (registered.capabilities ?? []).filter((name) =>
+    gatedCapabilities.has(name),
+  );
   const sender = { ...senderOf(registered), ...(capabilities.length > 0 && { capabilities }) };
   const limits = { deadlineMs: heartbeatDeadlineMs, signal };
   let otherMasterDueMs = clock.monotonicMs() + otherMasterIntervalMs;

@@ -31,7 +31,7 @@ import {
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
 import { openFilesMax } from "../open-files.js";
-import type { DataCalls, RecordCalls, UnaryCall, WireShardName } from "./calls.js";
+import type { DataCalls, RecordCalls, SnapshotCalls, UnaryCall, WireShardName } from "./calls.js";
 
 export type Admit = GrpcServerOptions["admit"];
 
@@ -118,7 +118,7 @@ export interface Gate {
 export function addDataService(
   server: Server,
   { gate, logger }: { readonly gate: Gate; readonly logger: Logger },
-  data: DataCalls & Partial<RecordCalls>,
+  data: DataCalls & Partial<RecordCalls & SnapshotCalls>,
 ): void {
   const logged =
     <Req extends WireShardName, Res>(
@@ -143,6 +143,8 @@ export function addDataService(
     ...(data.StoreIndex && { StoreIndex: unaryHandler(gate, data.StoreIndex) }),
     ...(data.DescribeIndex && { DescribeIndex: unaryHandler(gate, data.DescribeIndex) }),
     ...(data.CompareCopy && { CompareCopy: unaryHandler(gate, data.CompareCopy) }),
+    ...(data.CallRepository && { CallRepository: unaryHandler(gate, data.CallRepository) }),
+    ...(data.SyncSnapshots && { SyncSnapshots: unaryHandler(gate, data.SyncSnapshots) }),
   };
   server.addService(wire.DataService.service, dataHandlers);
 }

@@ -39,7 +39,7 @@ export interface Mark extends LogPoint {
 const origin: LogPoint = { position: 0, sequence: 0, bytes: 0 };
 export const emptyHistory: History = { floor: origin, end: origin, runs: [] };
 
-function runAt({ runs }: History, position: number): Run | undefined {
+export function runAt({ runs }: History, position: number): Run | undefined {
   return runs.findLast(({ first }) => first <= position);
 }
 

@@ -19,6 +19,8 @@ const replication: Package = (loadProtos(["replication.proto"]) as ProtoGrpcType
 export const replicationService: Package["ReplicationService"] = replication.ReplicationService;
 export const stateService: Package["StateService"] = replication.StateService;
 export const taskService: Package["TaskService"] = replication.TaskService;
+export const chainMessages: Pick<Package, "ChainHead" | "ChainObject" | "DocumentPage"> =
+  replication;
 
 export const protocolVersion = 1;
 export const methods = ["Write", "Read", "Search", "Append", "Fetch", "Join"] as const;

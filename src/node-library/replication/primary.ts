@@ -24,6 +24,7 @@ import type { ReplicationDeps } from "./replication-deps.js";
 import { Retention } from "./retention.js";
 import { isConsistent, type ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
+import { UploadSource } from "./upload-source.js";
 import { refusalOf, WriteQueue } from "./write-queue.js";
 
 export class Primary {
@@ -34,6 +35,7 @@ export class Primary {
   readonly #runId: string;
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
+  readonly #uploads: UploadSource;
   readonly #retention: Retention;
   readonly #reads: ReadQueue;
   readonly #searches: ReadQueue;
@@ -51,12 +53,18 @@ export class Primary {
     this.#runId = runId;
     this.#group = new ReplicaGroup(deps, copy, authority);
     this.#recovering = new RecoveringCopies(this.#group);
-    this.#retention = new Retention(this.#group, this.#recovering);
+    this.#uploads = new UploadSource(this.#group, () => this.#isActive());
+    this.#retention = new Retention(this.#group, this.#recovering, this.#uploads);
     this.#reads = new ReadQueue(deps.clock);
     this.#searches = new ReadQueue(deps.clock);
     this.#started = this.#start(runId).catch((error: unknown) => {
       this.#group.onReplaced(textOf(error));
     });
+  }
+
+  /** Undefined until the primary knows its replicas. */
+  get uploads(): UploadSource | undefined {
+    return this.#writes && this.#uploads;
   }
 
   /** Must be called after each change of the peers in the authority. */

@@ -15,11 +15,11 @@ import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
 import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
-import { CallError, textOf } from "../call-error.js";
+import { CallError, invalid, textOf } from "../call-error.js";
 import { Fence } from "../copies/fence.js";
 import { capabilities, dataCallsOf } from "../copies/master-calls.js";
 import { StatsCollector } from "../copies/node-stats.js";
-import { Recoveries } from "../copies/recoveries.js";
+import { Recoveries, type RecoveryAttempt } from "../copies/recoveries.js";
 import { Reports } from "../copies/reports.js";
 import { ShardRequests } from "../copies/shard-requests.js";
 import { probeDisk } from "../disk/disk-probe.js";
@@ -27,8 +27,8 @@ import { DiskWatch } from "../disk/disk-watch.js";
 import { watchedEngine, watchedFiles } from "../disk/watched-disk.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
-import type { HostLoad } from "../host-load.js";
-import type { DataCalls, NodeBehaviour, RecordCalls } from "../network/calls.js";
+import { diskPercentOf, type HostLoad } from "../host-load.js";
+import type { DataCalls, NodeBehaviour, RecordCalls, SnapshotCalls } from "../network/calls.js";
 import type { ConnectionProblems } from "../network/connection-problems.js";
 import type { Masters } from "../network/masters.js";
 import type { NodeOptions } from "../node-options.js";
@@ -65,7 +65,8 @@ import { GuessedFields } from "./guessed-fields.js";
 import type { IndexVersions } from "../routing/cluster-view.js";
 import type { ResponseOf } from "../../net/protocol/methods.js";
 import type { StoreFinder } from "../../repository/object-store.js";
-import type { SnapshotTuning } from "../snapshots/limits.js";
+import { defaultSnapshotTuning, type SnapshotTuning } from "../snapshots/limits.js";
+import { NodeSnapshots, restoreStatsOf } from "../snapshots/node-snapshots.js";
 
 export interface ReplicatingNodeDeps {
   readonly options: Pick<NodeOptions, "nodeId" | "dataDir" | "maxShards">;
@@ -92,7 +93,7 @@ export class ReplicatingNode implements NodeBehaviour {
   readonly capabilities: readonly string[];
   readonly processUuid: string;
   readonly engineKind: string;
-  readonly data: DataCalls & RecordCalls;
+  readonly data: DataCalls & RecordCalls & Partial<SnapshotCalls>;
   readonly copies: StoredCopies;
   readonly fence: Pick<Fence, "record">;
   readonly #nodeId: string;
@@ -103,9 +104,10 @@ export class ReplicatingNode implements NodeBehaviour {
   readonly #stats: StatsCollector<StoredCopy>;
   readonly #shardRequests: ShardRequests<StoredCopy>;
   readonly #recoveries: Recoveries<StoredCopy>;
+  readonly #snapshots: NodeSnapshots | undefined;
   readonly #primaries = new Map<StoredCopy, Primary>();
   readonly #stopping = new AbortController();
-  #runsCount = 0;
+  #idsCount = 0;
   #wasRegistered = false;
 
   /**
@@ -137,11 +139,8 @@ export class ReplicatingNode implements NodeBehaviour {
     const onFailed = this.#onFailed.bind(this);
     const directory = new DirectoryFormat(files, options.dataDir, engine);
     this.#directory = directory;
-    this.capabilities = [
-      ...capabilities,
-      "index_records",
-      ...(directory.isSupported ? ["disk_format_2"] : []),
-    ];
+    this.capabilities = capabilitiesOf(parts, directory);
+    this.#snapshots = this.#newSnapshots(parts, fence);
     const registry = new StoredCopies(
       { files, engine, directory, onAuthority, onFailed },
       options.dataDir,
@@ -163,17 +162,16 @@ export class ReplicatingNode implements NodeBehaviour {
       reporter,
       registry,
       bytesOf: (copy) => copy.diskBytes,
-      formatOf: (copy) => conversions.statsOf(copy),
+      detailsOf: (copy) => ({ ...conversions.statsOf(copy), ...restoreStatsOf(copy) }),
     });
     this.#stats = stats;
-    const budgets = newBudgets();
-    const shared = { budgets, fields, slices: new WorkSlices(clock), isDiskFull: parts.isDiskFull };
+    const shared = { ...newLimits(parts), fields, unsentLog: this.#snapshots?.unsentLog };
     this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger, ...shared };
     const limit = new SpeedLimit(clock, tuning.recoveryBytesPerSecMax);
     const recoveries = new Recoveries<StoredCopy>({
       ...this.#deps,
       fetch: (copy, attempt) => {
-        const recover = (): Promise<void> => new Recovery(this.#deps, limit, copy, attempt).run();
+        const recover = (): Promise<void> => this.#recover(copy, attempt, limit);
         if (!conversions.isOverdue(copy)) return recover();
         return conversions.untilConverted(copy, attempt).then(recover);
       },
@@ -192,6 +190,7 @@ export class ReplicatingNode implements NodeBehaviour {
     this.data = {
       ...dataCallsOf({ registry, shardRequests: this.#shardRequests, stats, fence }),
       ...recordCallsOf(registry, this.#shardRequests),
+      ...this.#snapshots?.calls,
     };
     this.fence = fence;
   }
@@ -227,6 +226,7 @@ export class ReplicatingNode implements NodeBehaviour {
 
   halt(): void {
     this.#stopping.abort();
+    this.#snapshots?.halt();
     for (const copy of this.copies.all()) {
       copy.standDown();
       copy.stopRecovery();
@@ -242,7 +242,35 @@ export class ReplicatingNode implements NodeBehaviour {
     await this.#shardRequests.idle();
     await this.copies.close();
     await this.#recoveries.idle();
+    if (this.#snapshots !== undefined) await this.#snapshots.idle();
     this.#deps.links.close();
+  }
+
+  #newSnapshots(parts: ReplicatingNodeDeps, fence: Fence): NodeSnapshots | undefined {
+    const { findStore } = parts;
+    if (findStore === undefined) return undefined;
+    return new NodeSnapshots({
+      ...parts,
+      findStore,
+      fence,
+      dataDir: parts.options.dataDir,
+      directory: this.#directory,
+      tuning: { ...defaultSnapshotTuning, ...parts.snapshotTuning },
+      diskPercent: () => parts.hostLoad().then(diskPercentOf, () => 0),
+      newId: () => this.#newId(),
+      admit: (leader) => this.#shardRequests.admit(leader),
+      sourceOf: (indexUuid, shard) => {
+        const copy = this.copies.find(indexUuid, shard);
+        return copy && this.#primaries.get(copy)?.uploads;
+      },
+    });
+  }
+
+  #recover(copy: StoredCopy, attempt: RecoveryAttempt, limit: SpeedLimit): Promise<void> {
+    const { snapshot } = attempt.source;
+    if (snapshot === undefined) return new Recovery(this.#deps, limit, copy, attempt).run();
+    if (this.#snapshots === undefined) throw invalid("this node cannot restore snapshots");
+    return this.#snapshots.restore(copy, snapshot, attempt);
   }
 
   #startFormat2(): void {
@@ -272,9 +300,12 @@ export class ReplicatingNode implements NodeBehaviour {
       copy.standDown();
       return;
     }
-    this.#runsCount += 1;
-    const runId = `${this.processUuid}/${this.#runsCount}`;
-    this.#primaries.set(copy, new Primary(this.#deps, copy, authority, runId));
+    this.#primaries.set(copy, new Primary(this.#deps, copy, authority, this.#newId()));
+  }
+
+  #newId(): string {
+    this.#idsCount += 1;
+    return `${this.processUuid}/${this.#idsCount}`;
   }
 
   /** A primary without an in-sync replica has no successor, so it serves as long as it can. */
@@ -338,10 +369,22 @@ export class ReplicatingNode implements NodeBehaviour {
   }
 }
 
-function newBudgets(): ReplicationDeps["budgets"] {
-  return {
+function capabilitiesOf({ findStore }: ReplicatingNodeDeps, directory: DirectoryFormat): string[] {
+  return [
+    ...capabilities,
+    "index_records",
+    ...(directory.isSupported ? ["disk_format_2"] : []),
+    ...(findStore === undefined ? [] : ["snapshots"]),
+  ];
+}
+
+function newLimits(
+  parts: ReplicatingNodeDeps,
+): Pick<ReplicationDeps, "budgets" | "slices" | "isDiskFull"> {
+  const budgets = {
     writes: new ByteBudget(primaryBytesMax),
     replicas: new ByteBudget(replicaBytesMax),
     reads: new ByteBudget(readBytesMax),
   };
+  return { budgets, slices: new WorkSlices(parts.clock), isDiskFull: parts.isDiskFull };
 }

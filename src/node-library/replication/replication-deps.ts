@@ -12,6 +12,12 @@ import type { StoredCopy } from "./stored-copy.js";
 import type { WorkSlices } from "./work-slices.js";
 import type { GuessedFields } from "./guessed-fields.js";
 
+/** The limits for entries that a repository still lacks. */
+export interface UnsentLog {
+  readonly orderWaitMs: number;
+  readonly mayKeep: (bytes: number) => Promise<boolean>;
+}
+
 export interface ReplicationDeps {
   readonly engine: Engine;
   readonly links: ReplicationLinks;
@@ -21,6 +27,8 @@ export interface ReplicationDeps {
   readonly budgets: Readonly<Record<"writes" | "replicas" | "reads", ByteBudget>>;
   readonly slices: WorkSlices;
   readonly isDiskFull: () => Promise<boolean>;
+  /** Undefined on a node without snapshots. */
+  readonly unsentLog?: UnsentLog | undefined;
   readonly tuning: Tuning;
   readonly clock: Clock;
   readonly logger: Logger;

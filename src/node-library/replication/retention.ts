@@ -1,20 +1,24 @@
 /**
  * Trims the log of a primary. Replicas trim theirs to the same floor. An entry stays while a copy
- * of the group lacks it, a running recovery needs it, or its request can still be repeated.
+ * of the group lacks it, a running recovery needs it, or its request can still be repeated. Within
+ * limits, it also stays until it is uploaded to a repository.
  */
 import { assertDefined } from "../../base/assert.js";
 import { logAgeMsMin } from "./limits.js";
 import { decodeEntry, decodeHead, endOf, type LogEntry } from "./messages.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import type { ReplicaGroup } from "./replica-group.js";
+import type { LogReader } from "./upload-source.js";
 
 export class Retention {
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
+  readonly #uploads: LogReader;
   /** The first entry, kept so that an idle copy need not open its files. */
   #oldest: Pick<LogEntry, "start" | "time_ms"> | undefined;
 
-  constructor(group: ReplicaGroup, recovering: RecoveringCopies) {
+  constructor(group: ReplicaGroup, recovering: RecoveringCopies, uploads: LogReader) {
+    this.#uploads = uploads;
     this.#recovering = recovering;
     this.#group = group;
   }
@@ -23,13 +27,17 @@ export class Retention {
   async trimSome(): Promise<boolean> {
     const { log, deps } = this.#group;
     const { position } = log.progress.floor;
-    const limit = Math.min(this.#group.globalCheckpoint, this.#recovering.neededPosition);
+    let limit = Math.min(this.#group.globalCheckpoint, this.#recovering.neededPosition);
     if (position >= limit) return false;
     if (this.#oldest?.start.position !== position) {
       const [first] = await log.entriesAfter(position, 1);
       this.#oldest = decodeHead(assertDefined(first, "a log has a first entry"));
     }
     if (!this.#isExpired(this.#oldest)) return false;
+    const { neededPosition } = this.#uploads;
+    const keptBytes = log.progress.end.bytes - log.progress.floor.bytes;
+    if (position < neededPosition) limit = Math.min(limit, neededPosition);
+    else if ((await deps.unsentLog?.mayKeep(keptBytes)) === true) return false;
     // Trimming needs space, and a failed write would close a copy that can still serve reads.
     if (await deps.isDiskFull()) return false;
     let last: Uint8Array | undefined;

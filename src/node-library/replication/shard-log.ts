@@ -47,6 +47,17 @@ export interface Progress extends History {
   readonly storedCursor?: string | undefined;
   /** During a recovery: some documents already have their state at this later point. */
   readonly ahead?: Mark | undefined;
+  /** Set during a restore from a repository. */
+  readonly restore?: RestoreCursor | undefined;
+}
+
+export interface RestoreCursor {
+  /** The copy has this many parts of the base of a chain, and its log up to the mark. */
+  readonly partsCount: number;
+  readonly mark: Mark;
+  /** Stored size of the objects that were read, and of the shard in the snapshot. */
+  readonly bytes: number;
+  readonly totalBytes: number;
 }
 
 /** The parts of a change apply in the order of these fields. */
@@ -60,7 +71,7 @@ export interface LogChange {
   readonly floor?: LogPoint;
   /** Replaces these documents, after those of the entries. */
   readonly repair?: Repair;
-  readonly recovery?: Pick<Progress, "snapshotAfterId" | "storedCursor" | "ahead">;
+  readonly recovery?: Omit<Progress, keyof History>;
 }
 
 /** The entries of a copy that its primary lacks. */
@@ -281,7 +292,7 @@ function progressAfter(before: Progress, change: LogChange): Progress {
   for (const { entry } of entries) {
     history = extended(history, { id: entry.run_id, term: entry.term }, endOf(entry));
   }
-  const { snapshotAfterId, storedCursor, ahead } = change.recovery ?? before;
+  const { snapshotAfterId, storedCursor, ahead, restore } = change.recovery ?? before;
   const isReached = ahead === undefined || contains(history, ahead);
   const position = floor?.position ?? 0;
   if (
@@ -299,5 +310,6 @@ function progressAfter(before: Progress, change: LogChange): Progress {
     snapshotAfterId,
     storedCursor,
     ahead: isReached ? undefined : ahead,
+    restore,
   };
 }

@@ -31,3 +31,28 @@ export const defaultSnapshotTuning: SnapshotTuning = {
   retryMsMin: 200,
   retryMsMax: 10_000,
 };
+
+/** Per repository: the shards that copy a base, upload their log, or restore an object at once. */
+export const basesCountMax = 2;
+export const logUploadsCountMax = 4;
+export const restoresCountMax = 3;
+/** Size of one read for a base. A write can have to wait for it. */
+export const pageBytesTarget: number = 128 * 1024;
+/** A snapshot replaces a chain that has more operations for each document of the shard. */
+export const operationsPerDocumentMax = 2;
+/** Interval at which a node with orders checks for new primaries and due uploads. */
+export const orderCheckMs = 500;
+/** Time for which the orders of a leader stay in force after another one has called the node. */
+export const formerOrdersMsMax = 300_000;
+export const syncWaitMsMax = 5000;
+/** Time after which a call stops deleting objects, and the number that it deletes at once. */
+export const deletionMsMax = 3000;
+export const deletionsCountMax = 8;
+/** A restore test fails after this many attempts in a row without progress. */
+export const testAttemptsCountMax = 5;
+/** A restore test stops before the default flood stage, at which the masters would block writes. */
+export const testDiskPercentMax = 94;
+/** The default low watermark. Above it, the log keeps no entries for a repository. */
+export const unsentDiskPercentMax = 85;
+/** Size of the documents that a restore decodes and stores at once. */
+export const restoreBatchBytesTarget: number = mebibyte;
