@@ -251,6 +251,32 @@ describe("the Helm chart", () => {
     },
   );
 
+  it("gives the data nodes a folder and keys for snapshots", () => {
+    const values = ["existingClaim=shared", "s3.keysSecret=keys", "s3.endpoint=http://127.0.0.1"];
+    const sets = values.map((value) => `dataNodes.snapshots.${value}`);
+    const manifests = render("q", "dataNodes.replicas=1", ...sets);
+    const pod = manifests.find(({ kind }) => kind === "StatefulSet")?.spec?.template?.spec;
+    const { env = [], volumeMounts = [] } = pod?.containers[0] ?? {};
+    expect(env.filter(({ name }) => /_S3_|_REPO/.test(name))).toEqual([
+      { name: "QUIDDITCH_NODE_PATH_REPO", value: "/snapshots" },
+      { name: "QUIDDITCH_NODE_S3_ENDPOINT", value: "http://127.0.0.1" },
+      { name: "QUIDDITCH_NODE_S3_KEYS_FILE", value: "/etc/quidditch/s3-keys/keys" },
+    ]);
+    expect(volumeMounts.slice(-2)).toMatchObject([
+      { name: "snapshots", mountPath: "/snapshots" },
+      { name: "s3-keys", mountPath: "/etc/quidditch/s3-keys" },
+    ]);
+    expect(pod?.volumes?.slice(-2)).toMatchObject([
+      { name: "snapshots", persistentVolumeClaim: { claimName: "shared" } },
+      { name: "s3-keys", secret: { secretName: "keys" } },
+    ]);
+  });
+
+  it("accepts values that were reused from a release without snapshots", () => {
+    const values = ["dataNodes.replicas=1", "evictions.webhook=false"];
+    expect(render("q", ...values, "dataNodes.snapshots=null")).toEqual(render("q", ...values));
+  });
+
   it("suggests --reset-then-reuse-values if values reused from an older release lack the defaults of an enabled feature", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
@@ -261,6 +287,7 @@ describe("the Helm chart", () => {
   it.each([
     ["dataNodes.replicas=1,tls.existingSecret=masters", "dataNodes.existingSecret"],
     ["dataNodes.replicas=1,dataNodes.existingSecret=nodes", "tls.existingSecret"],
+    ["dataNodes.replicas=1,dataNodes.snapshots.s3.endpoint=http://127.0.0.1", "keysSecret"],
     ["backup.restore=newest", "controlPlane.mode=raft"],
     ["controlPlane.finishUpgrade=true", "/controlPlane/finishUpgrade"],
     ["controlPlane.finishUpgrade=99.0.0", "controlPlane.finishUpgrade"],

@@ -84,7 +84,7 @@ async function responseNames(method: string, url: string): Promise<readonly stri
 }
 
 /** Flags in the list or the usage line of a help text, but not those in its sentences. */
-const flagPattern = /(?<=^ +(?:-\w, )?|\[|^usage: .*)--[a-z][a-z-]+/gm;
+const flagPattern = /(?<=^ +(?:-\w, )?|\[|^usage: .*)--[a-z][a-z0-9-]+/gm;
 
 function outputNames(program: string, args: readonly string[]): readonly string[] {
   const { status, stdout } = spawnSync(program, args, { encoding: "utf8", timeout: 20_000 });

@@ -21,7 +21,7 @@ export function tableOf(header: readonly string[], rows: readonly (readonly stri
 /** Puts 'quoted text', --flags and $VARIABLES in backticks, and escapes other Markdown syntax. */
 export function markdownOf(text: string): string {
   const quotedText = /(?<!\w)['`]([^'`]+)['`](?!\w)/;
-  const flagOrVariable = /(?<!\w)(--[a-z][a-z-]*|\$[A-Z_]+)/;
+  const flagOrVariable = /(?<!\w)(--[a-z][a-z0-9-]*|\$[A-Z_]+)/;
   const markupCharacter = /[\\`*<[~]/;
   const pattern = [quotedText, flagOrVariable, markupCharacter]
     .map(({ source }) => source)

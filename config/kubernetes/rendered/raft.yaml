@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/raft.yaml
-# sha256 of the chart: 3315624cd32ca8041697fbd275e0fc48ec129aed36bfc2473f2ebe47422d8990
+# sha256 of the chart: 4ce9c0b4d7de23ebcac2781f4aee7f95f9461fde2fdd544d960cd67093c725da
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: policy/v1

@@ -67,7 +67,7 @@ function parseKeys(text: string): AccessKeys {
   const lines = text
     .split("\n")
     .map((line) => line.trim())
-    .filter((line) => !/^([#;]|\/\/|[\s,]*$)/.test(line));
+    .filter((line) => !/^([#;`]|\/\/|[\s,]*$)/.test(line));
   const isJson = lines[0]?.startsWith("{") === true;
   const pairs = isJson ? jsonPairs(lines.join("\n")) : (tablePairs(lines) ?? linePairs(lines));
   const accessKeyId = valueOf(pairs, "aws_access_key_id");

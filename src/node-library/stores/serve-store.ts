@@ -1,5 +1,7 @@
 /** Runs in the thread of a repository: compresses and checks objects, and calls the store. */
 import { constants, getPriority, setPriority } from "node:os";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { parentPort } from "node:worker_threads";
 
 import { errorText } from "../../base/errors.js";
@@ -32,6 +34,7 @@ export type StoreReply = Outcome & { readonly id: number };
 
 export function serveStore(objects: ObjectStore): void {
   lowerPriority();
+  const collectGarbage = youngCollector();
   const store = sealedStore(objects);
   const running = new Map<number, AbortController>();
   parentPort?.on("message", ({ id, call }: StoreRequest) => {
@@ -44,6 +47,7 @@ export function serveStore(objects: ObjectStore): void {
     const reply = (outcome: Outcome): void => {
       running.delete(id);
       parentPort?.postMessage({ id, ...outcome }, "moved" in outcome ? outcome.moved : []);
+      if (call.method === "write" || call.method === "read") setImmediate(collectGarbage);
     };
     run(store, call, aborter.signal).then(reply, (error: unknown) => {
       const isBad = error instanceof BadObjectError;
@@ -58,7 +62,7 @@ async function run(store: SealedStore, call: StoreCall, signal: AbortSignal): Pr
       try {
         return { result: await store.write(call.key, call.content, signal) };
       } finally {
-        // Frees the memory now, because this thread rarely collects garbage.
+        // During a long upload, the content has left the young generation.
         (call.content.buffer as ArrayBuffer).transfer(0);
       }
     case "read": {
@@ -74,6 +78,15 @@ async function run(store: SealedStore, call: StoreCall, signal: AbortSignal): Pr
       await store.delete(call.key, signal);
       return { result: undefined };
   }
+}
+
+/** The thread creates few objects, so V8 would keep about 60 MiB of unused buffers. */
+function youngCollector(): () => void {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc") as (options: { type: "minor" }) => void;
+  return () => {
+    collect({ type: "minor" });
+  };
 }
 
 /** Lets writes and searches run first. Only Linux has a priority for each thread. */

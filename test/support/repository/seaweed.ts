@@ -31,6 +31,8 @@ export const seaweedMissingReason = "needs SeaweedFS; WEED=/path/to/weed names i
 const bucket = "snapshots";
 const accessKey = "QUIDDITCHTESTACCESSKEY";
 const secretKey = "quidditch-test-secret-7f3a9c";
+/** Each one gets two ports: for HTTP and for gRPC. */
+const servers = ["s3", "master", "volume", "filer"];
 const startMsMax = 90_000;
 
 export async function startSeaweed(): Promise<Seaweed> {
@@ -39,7 +41,7 @@ export async function startSeaweed(): Promise<Seaweed> {
   writeFileSync(keysFile, `aws_access_key_id=${accessKey}\naws_secret_access_key=${secretKey}\n`);
   const identity = { name: "test", credentials: [{ accessKey, secretKey }], actions: ["Admin"] };
   writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities: [identity] }));
-  const ports = await freePorts(8);
+  const ports = await freePorts(2 * servers.length);
   const child = spawn(executable, serverArguments(folder, ports), {
     cwd: folder,
     env: { HOME: folder, TMPDIR: folder },
@@ -58,6 +60,10 @@ export async function startSeaweed(): Promise<Seaweed> {
     kill();
     await closed;
     rmSync(folder, { recursive: true, force: true });
+    // No flag moves these sockets.
+    for (const [at, server] of servers.entries()) {
+      rmSync(`/tmp/seaweedfs-${server}-grpc-${ports[2 * at + 1]}.sock`, { force: true });
+    }
   };
   const endpoint = `http://127.0.0.1:${ports[0]}`;
   const options = { endpoint, region: "us-east-1", isPathStyle: true, credentials: { keysFile } };
@@ -78,7 +84,7 @@ export async function startSeaweed(): Promise<Seaweed> {
 }
 
 function serverArguments(folder: string, ports: readonly number[]): string[] {
-  const portFlags = ["s3", "master", "volume", "filer"]
+  const portFlags = servers
     .flatMap((server) => [`${server}.port`, `${server}.port.grpc`])
     .map((name, at) => `-${name}=${ports[at]}`);
   return [
