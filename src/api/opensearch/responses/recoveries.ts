@@ -21,7 +21,11 @@ import {
 import { addressOf } from "../../../state/nodes/node-attributes.js";
 import { type RecoveredBytes, recoveryKey, type ShardStatsByIndex } from "../../rest/stats.js";
 import { recoverySources } from "./shard-routing.js";
-import { type RestoreOrigin, firstSourceOf } from "../../../state/model/restore-origin.js";
+import {
+  type RestoreOrigin,
+  awaitsRestore,
+  firstSourceOf,
+} from "../../../state/model/restore-origin.js";
 
 export interface RecoveryNode {
   readonly id: string;
@@ -37,6 +41,8 @@ export interface Recovery {
   /** OpenSearch's name for the kind of recovery source, such as `PEER`. */
   readonly type: string;
   readonly isDone: boolean;
+  /** In the stage `INIT`, a restore waits for a node, and `target` is empty. */
+  readonly stage: "INIT" | "INDEX" | "DONE";
   readonly startMs: number;
   /**
    * 0 while the recovery is running. The shard history has an end time only for moves between
@@ -74,25 +80,43 @@ export function* recoveriesOf(
   };
   for (const shard of shards) {
     for (const copy of sortedBy(shard.copies, ({ nodeId }) => nodeId)) {
-      if (copy.state === "UNASSIGNED") continue;
-      const isDone = isActive(copy);
-      const details = isDone
-        ? completedRecovery(index, shard, copy, state)
-        : runningRecovery(shard, copy);
+      const details = detailsOf(index, shard, copy, state);
       if (details === undefined) continue;
       const { fromNode, ...common } = details;
       yield {
         index: name,
         shard: shard.number,
-        isDone,
+        isDone: isActive(copy),
+        stage: stages[copy.state],
         source: fromNode === "" ? undefined : nodeOf(fromNode),
         origin: common.type === recoverySources.snapshot ? restoredFrom : undefined,
-        target: nodeOf(copy.nodeId),
+        target: nodeOf(copy.state === "UNASSIGNED" ? "" : copy.nodeId),
         bytes: stats.get(name)?.get(shard.number)?.bytes,
         ...common,
       };
     }
   }
+}
+
+const stages = {
+  UNASSIGNED: "INIT",
+  INITIALIZING: "INDEX",
+  STARTED: "DONE",
+  RELOCATING: "DONE",
+} as const;
+
+function detailsOf(
+  index: IndexRecord,
+  shard: ShardRecord,
+  copy: ShardCopy,
+  state: ClusterState,
+): RecoveryDetails | undefined {
+  if (isActive(copy)) return completedRecovery(index, shard, copy, state);
+  if (copy.state === "INITIALIZING") return runningRecovery(shard, copy);
+  if (copy.role === "replica" || !awaitsRestore(index, shard)) return undefined;
+  // Curator takes a restore for finished as soon as all listed recoveries are done.
+  const type = recoverySources.snapshot;
+  return { type, isPrimary: true, startMs: copy.sinceMs, stopMs: 0, fromNode: "" };
 }
 
 function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDetails {

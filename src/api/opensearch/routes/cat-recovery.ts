@@ -32,7 +32,7 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
       return new Quantity("ms", Math.max(0, (isDone ? stopMs : nowMs) - startMs));
     }),
     left("type ty: type of the recovery source", ({ type }) => type.toLowerCase()),
-    left("stage st: index (running) or done", ({ isDone }) => (isDone ? "done" : "index")),
+    left("stage st: init (waiting), index (running) or done", ({ stage }) => stage.toLowerCase()),
     left("source_host shost: host that sends the copy", ({ source }) => source?.host ?? "n/a"),
     left("source_node snode: node that sends the copy", ({ source }) => source?.id ?? "n/a"),
     left("target_host thost: host that receives the copy", ({ target }) => target.host),

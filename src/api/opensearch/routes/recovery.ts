@@ -65,7 +65,7 @@ function recoveryBody(
   return {
     id: recovery.shard,
     type: recovery.type,
-    stage: isDone ? "DONE" : "INDEX",
+    stage: recovery.stage,
     primary: recovery.isPrimary,
     start_time_in_millis: startMs,
     ...(isDone ? { stop_time_in_millis: stopMs } : {}),
