@@ -57,6 +57,7 @@ export function checkState(state: ClusterState, validState?: ClusterState): stri
     ...checkBackups(state),
     ...checkMoveRecords(state, checked),
     ...checkCatalogue(state),
+    ...checkSnapshotJobs(state),
   );
   return problems;
 }
@@ -84,6 +85,29 @@ function checkEngineKinds(
     }
   }
   return problems;
+}
+
+function checkSnapshotJobs({ snapshotJobs, repositories }: ClusterState): string[] {
+  const jobs = [...snapshotJobs.values()];
+  const running = jobs.filter(({ stage }) => stage === "running").map((job) => job.repository);
+  const areWritable = jobs.every((job) => repositories.get(job.repository)?.isReadOnly === false);
+  return [
+    ...unless(isUnique(running), "a repository", "has two running snapshots"),
+    ...unless(areWritable, "a snapshot job", "has no writable repository"),
+  ];
+}
+
+function checkRestore(
+  where: string,
+  index: IndexRecord,
+  { everStarted, copies }: ShardRecord,
+): string[] {
+  if (index.restoredFrom !== undefined && !everStarted) {
+    const isAlone = copies.every(({ role, state }) => role === "primary" || state === "UNASSIGNED");
+    return unless(isAlone, where, "has a replica before it is restored");
+  }
+  const restores = copies.some((copy) => "source" in copy && copy.source === "snapshot");
+  return unless(!restores, where, "is restored without a snapshot, or after its start");
 }
 
 function checkBackups({ backups, version }: ClusterState): string[] {
@@ -119,7 +143,9 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   // A switch between the backends (Raft and Kubernetes) must be the only change of the transition.
   const isInitialized = before.clusterUuid !== "";
   const isSwitch = isInitialized && backendOf(before) !== backendOf(after);
-  problems.push(...unless(!isSwitch || changes.length === 1, "a switch", "has other changes"));
+  // A switch that loses entries also drops the unfinished snapshots.
+  const others = changes.filter(({ kind }) => kind !== "snapshotJob");
+  problems.push(...unless(!isSwitch || others.length === 1, "a switch", "has other changes"));
   // `after.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
   const moveChanges = changes.filter((change) => change.kind === "move");
@@ -188,6 +214,7 @@ function checkIndex(
       ...unless(nonTargets.length === expectedCount, whereShard, "has a wrong number of copies"),
       ...checkCopies(whereShard, shard),
       ...checkInSync(whereShard, shard),
+      ...checkRestore(whereShard, index, shard),
     );
   }
   return problems;

@@ -30,6 +30,7 @@ import { itemDelta } from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "./commands.js";
 import { textHash } from "./text-hash.js";
+import { firstSourceOf } from "../../../src/state/model/restore-origin.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** An allocation decision for one copy, without the fields that `assignCommand` fills in. */
@@ -139,7 +140,8 @@ export class StateFixture {
   /** Assigns the copy in `slot` to a node, and returns its new allocation ID. */
   assign(name: string, slot: number, nodeId: string, shard = 0): string {
     const allocationId = this.freshId();
-    const source = this.copy(name, slot, shard).role === "primary" ? "empty" : "peer";
+    const isPrimary = this.copy(name, slot, shard).role === "primary";
+    const source = isPrimary ? firstSourceOf(this.index(name)) : "peer";
     const assignment: PartialAssignment = { action: "assign", slot, nodeId, allocationId, source };
     this.ok(this.assignCommand(name, assignment, shard));
     return allocationId;
