@@ -306,6 +306,10 @@ export class ShardRequests<Copy extends ControlledCopy> {
  */
 async function reopen(copy: ControlledCopy, record: ShardRecord): Promise<void> {
   if (!copy.readable) throw new CallError(status.DATA_LOSS, copy.failure);
+  if (copy.record.source?.snapshot !== undefined && !copy.isFilled) {
+    const text = `${copy.key} has only a part of a snapshot here; restore the index again`;
+    throw new CallError(status.NOT_FOUND, text);
+  }
   copy.standDown();
   copy.stopRecovery();
   copy.failure = "";

@@ -174,7 +174,7 @@ class ShardRestore {
     }
   }
 
-  /** To a peer recovery or a forced primary, the copy looks like any unfinished one. */
+  /** To a peer recovery, the copy looks like any unfinished one. */
   #store(documents: WireDocument[], restore: RestoreCursor): Promise<void> {
     const { mark } = restore.mark.position > this.#stored.mark.position ? restore : this.#stored;
     return this.#change({
