@@ -34,6 +34,7 @@ export async function startOpenSearchNodes(
       "node.name": name,
       "node.roles": role,
       "path.data": dataDir,
+      "path.repo": join(directory, "repositories"),
       "network.host": "127.0.0.1",
       "http.port": ports[at],
       "transport.port": ports[3 + at],

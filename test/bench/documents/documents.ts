@@ -7,12 +7,14 @@ import { logLines, packageTexts } from "./large-corpora.js";
 import { benchLargeShard } from "./large-shard.js";
 import { benchPauses } from "./pauses.js";
 import { benchReplicated } from "./replicated.js";
+import { benchSnapshots } from "./snapshots.js";
 
 const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   replicated: benchReplicated,
   logs: (run) => benchLargeShard(run, logLines),
   text: (run) => benchLargeShard(run, packageTexts()),
   dashboard: benchDashboard,
+  snapshots: benchSnapshots,
   pauses: benchPauses,
 };
 

@@ -59,17 +59,17 @@ export class LargeIndex {
     return this.#load(this.#bodiesOf(this.#nextNumbers(count), 0, bulkCount));
   }
 
-  /** Replaces each third document of a range. */
-  replace(start: number, count: number): Promise<Values> {
+  /** Replaces documents of a range, by default each third one. */
+  replace(start: number, count: number, step = 3): Promise<Values> {
     this.#hasReplacements = true;
-    const numbers = Array.from({ length: Math.floor(count / 3) }, (_, at) => start + 3 * at);
+    const numbers = Array.from({ length: Math.floor(count / step) }, (_, at) => start + step * at);
     return this.#load(this.#bodiesOf(numbers, 1, bulkCount));
   }
 
   /** Moves the shard to the second node, and returns the seconds of that recovery. */
   move(): Promise<Values> {
     this.#node = 1;
-    return this.#timeWork(async (system) => {
+    return this.timeWork(async (system) => {
       const place = this.#placeIn(system);
       await callHttp("PUT", `${this.#urlIn(system)}/_settings`, place);
       const hasMoved = async (): Promise<true | undefined> => {
@@ -159,12 +159,13 @@ export class LargeIndex {
   async #load(bodies: readonly Buffer[]): Promise<Values> {
     // Creating the bodies takes seconds, in which a server can have closed a connection.
     await sleep(100);
-    return this.#timeWork((system) =>
+    return this.timeWork((system) =>
       forEachLimited(bodies, clientsCount, (body) => this.#bulk(system, body)),
     );
   }
 
-  #timeWork(work: (system: System) => Promise<unknown>): Promise<Values> {
+  /** Returns the seconds of the work, including what follows it in the background. */
+  timeWork(work: (system: System) => Promise<unknown>): Promise<Values> {
     return this.inTurns(async (system) => {
       const startMs = performance.now();
       await work(system);

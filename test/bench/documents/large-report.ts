@@ -83,6 +83,14 @@ export class LargeReport {
     this.#verdicts.push({ bar, measured: `${share.toFixed(2)}x`, met: share <= 1 });
   }
 
+  /** Adds a row whose bar is relative to another figure of quidditch-node. */
+  addShare(title: string, values: Values, limit: { of: Values; name: string; max: number }): void {
+    this.add(title, values);
+    const share = (values[0] ?? NaN) / (limit.of[0] ?? NaN);
+    const bar = `${this.#title}: ${title}: at most ${limit.max}x ${limit.name}`;
+    this.#verdicts.push({ bar, measured: `${share.toPrecision(3)}x`, met: share <= limit.max });
+  }
+
   #judge(title: string, ratio: number, target: number): void {
     const max = this.#isHuge ? 2 * target : target;
     const bar = `${this.#title}: ${title}: at most ${max}x OpenSearch's`;
