@@ -108,7 +108,6 @@ function serverArguments(folder: string, ports: readonly number[]): string[] {
   ];
 }
 
-/** The server accepts buckets before it can store objects. */
 async function prepareBucket(options: S3ClientOptions, abortSignal: AbortSignal): Promise<void> {
   const target = { type: "s3", client: "default", bucket, basePath: "", options } as const;
   const keys = { accessKeyId: accessKey, secretAccessKey: secretKey };
@@ -121,6 +120,8 @@ async function prepareBucket(options: S3ClientOptions, abortSignal: AbortSignal)
     client.destroy();
   }
   const store = new S3Store(target);
-  await store.put("ready", new Uint8Array(100_000), abortSignal);
+  // After the first write, the server delays all others until it has run for 15 s.
+  await store.put("ready", Buffer.from("ready"), abortSignal);
+  await store.put("ready", Buffer.from("ready"), abortSignal);
   await store.delete("ready", abortSignal);
 }
