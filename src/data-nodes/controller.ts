@@ -25,9 +25,12 @@ import { limits } from "./limits.js";
 import type { PendingMoves } from "./allocation/pending-moves.js";
 import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
 import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
+import type { LeaderSnapshots } from "./snapshots/leader-snapshots.js";
 
 export type { CopyComparison } from "./requests/data-node-calls.js";
 export { withLaterPrimaries } from "./restore/later-primaries.js";
+export type * from "./snapshots/leader-snapshots.js";
+export { policyTimes, scheduleProblem } from "./snapshots/schedule.js";
 export type { NodeResponse };
 
 export interface NodeAddress {
@@ -63,6 +66,7 @@ export interface LeaderQueries {
   /** The client of the leader for a registered data node. The caller must not close it. */
   clientOf(nodeId: string): DataNodeClient | undefined;
   versionCounts(): ReadonlyMap<string, number>;
+  snapshots(): LeaderSnapshots | undefined;
 }
 
 /** Runs one {@link LeaderSession} while this member leads. */
@@ -124,6 +128,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
       },
       clientOf: (nodeId) => trackerOf(nodeId)?.client,
       versionCounts: () => countVersions(current()?.shared.trackers.values() ?? []),
+      snapshots: () => undefined,
     }),
     stats: () => {
       const { epoch = 0, view } = current()?.shared ?? {};

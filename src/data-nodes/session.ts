@@ -17,6 +17,7 @@ import type { DataNodeClient, ShardRequestOutcome } from "./requests/data-node-c
 import { WorkloadTracker } from "./health/workload-tracker.js";
 import type { ShardRequest } from "./requests/data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
+import type { SnapshotTuning } from "./snapshots/limits.js";
 
 type SessionDeps = Omit<ControllerDeps, "startPlanner" | "defer">;
 
@@ -80,6 +81,7 @@ export interface ControllerOptions {
   readonly electionTimeoutMs: number;
   /** Maximum number of waiting requests. The default is in limits.ts. */
   readonly requestsQueuedCountMax?: number;
+  readonly snapshotTuning?: Partial<SnapshotTuning>;
 }
 
 export interface ControllerDeps {

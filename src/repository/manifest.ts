@@ -16,6 +16,7 @@ import {
   union,
 } from "../state/encoding/codec.js";
 import { type IndexMetadata, indexMetadataCodec } from "../state/model/model.js";
+import { type PolicySpec, policySpecCodec } from "../state/model/snapshot-policy.js";
 import { type Template, templateCodec } from "../state/model/template.js";
 import { decodeLine, linesInParts, type ObjectReader, readLines } from "./json-lines.js";
 import { manifestHeadKey } from "./keys.js";
@@ -92,8 +93,7 @@ export type StateLine =
   | { readonly kind: "index"; readonly index: IndexMetadata }
   | { readonly kind: "template"; readonly template: Template }
   | { readonly kind: "setting"; readonly name: string; readonly value: string }
-  /** The record as the cluster state encodes it. */
-  | { readonly kind: "policy"; readonly json: string };
+  | { readonly kind: "policy"; readonly policy: PolicySpec };
 
 export interface Manifest {
   readonly summary: SnapshotSummary;
@@ -145,7 +145,7 @@ const stateLineCodec = union<StateLine, "kind">("kind", {
   index: { kind: oneOf("index"), index: indexMetadataCodec },
   template: { kind: oneOf("template"), template: templateCodec },
   setting: { kind: oneOf("setting"), name: string, value: string },
-  policy: { kind: oneOf("policy"), json: string },
+  policy: { kind: oneOf("policy"), policy: policySpecCodec },
 });
 
 /** Yields the objects of a manifest. Each one must be stored before the next one is written. */

@@ -12,6 +12,7 @@ import type {
 import { grpcStatus } from "../../base/errors.js";
 import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import { limits as bounds } from "../limits.js";
+import type { SnapshotExchanges } from "./snapshot-wire.js";
 
 /**
  * - `unreachable`: the connection was refused or reset.
@@ -61,10 +62,20 @@ export interface RecordClient {
   ): Promise<CallResult<CopyComparison>>;
 }
 
+interface SnapshotClient {
+  call<M extends keyof SnapshotExchanges>(
+    method: M,
+    request: SnapshotExchanges[M]["request"],
+    limits: CallLimits,
+  ): Promise<CallResult<SnapshotExchanges[M]["response"]>>;
+}
+
 /** A client for one data node, which connects on demand. */
 export interface DataNodeClient {
   /** Omitted if the node certainly stores no records. */
   readonly records?: RecordClient | undefined;
+  /** Omitted if the node certainly takes no snapshots. */
+  readonly snapshots?: SnapshotClient | undefined;
   /**
    * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
    * with the capability `fencing` stores that leader's epoch (term), and from then on rejects the

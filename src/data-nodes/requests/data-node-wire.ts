@@ -45,13 +45,14 @@ import { wireRestoreSource } from "./repository-wire.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import { recordClientOver, type RecordExchanges, wireStoredIndex } from "./record-wire.js";
+import type { SnapshotExchanges } from "./snapshot-wire.js";
 
 interface Exchange<Request, Response> {
   readonly request: Request;
   readonly response: Response;
 }
 
-export interface DataNodeExchanges extends RecordExchanges {
+export interface DataNodeExchanges extends RecordExchanges, SnapshotExchanges {
   /** {@link NodeResponseReader} parses the response from the bytes, because reports are large. */
   readonly GetNodeStats: Exchange<GetNodeStatsRequest, NodeResponse>;
   readonly GetShardInfo: Exchange<GetShardInfoRequest, ShardInfo__Output>;
@@ -74,6 +75,7 @@ export interface DataNodeLink {
 export function clientOver(link: DataNodeLink): DataNodeClient {
   return {
     records: recordClientOver(link),
+    snapshots: link,
     getNodeStats: ({ includeShards, includeWorkloads, leader, clusterVersion }, limits) => {
       const leaderFields =
         leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };

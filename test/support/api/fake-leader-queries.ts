@@ -11,7 +11,7 @@ import {
   type RecoveringCopy,
   type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
-import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
+import type { LeaderQueries, LeaderSnapshots } from "../../../src/data-nodes/controller.js";
 import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { ShardRef } from "../../../src/state/model/model.js";
@@ -27,6 +27,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   readonly clients: Map<string, DataNodeClient> = new Map<string, DataNodeClient>();
+  leaderSnapshots: LeaderSnapshots | undefined;
   viewReadsCount = 0;
   /** Number of upcoming calls of `view` that return undefined, as on a newly elected leader. */
   viewCallsToFailCount = 0;
@@ -83,6 +84,10 @@ export class FakeLeaderQueries implements LeaderQueries {
 
   clientOf(nodeId: string): DataNodeClient | undefined {
     return this.clients.get(nodeId);
+  }
+
+  snapshots(): LeaderSnapshots | undefined {
+    return this.leaderSnapshots;
   }
 
   versionCounts(): ReadonlyMap<string, number> {

@@ -1,0 +1,73 @@
+/** Limits of the leader's work for snapshots. */
+
+const minuteMs = 60_000;
+const dayMs = 1_440 * minuteMs;
+
+/** The limits that simulations shorten. */
+export interface SnapshotTuning {
+  readonly manifestPartBytes: number;
+  /** Deadline of a call to a data node. */
+  readonly callMs: number;
+  /** Maximum pause after a failure. */
+  readonly retryMsMax: number;
+  /** A shard, a manifest or a test fails after this time without progress. */
+  readonly stallMs: number;
+  /** Interval of the reports of a node that only follows chains. */
+  readonly reportIntervalMs: number;
+  /** Interval at which an idle repository is listed. */
+  readonly refreshIntervalMs: number;
+  /** Maximum time between sweeps. */
+  readonly sweepIntervalMs: number;
+  /** Minimum age of a marker that is deleted. No request may be this late. */
+  readonly markerLifeMs: number;
+  /** Minimum time between the extra snapshots of a policy. */
+  readonly extraGapMs: number;
+}
+
+export const defaultTuning: SnapshotTuning = {
+  manifestPartBytes: 1024 * 1024,
+  callMs: 20_000,
+  retryMsMax: 15_000,
+  stallMs: 30 * minuteMs,
+  reportIntervalMs: 5_000,
+  refreshIntervalMs: 10 * minuteMs,
+  sweepIntervalMs: dayMs,
+  markerLifeMs: 30 * dayMs,
+  extraGapMs: 15 * minuteMs,
+};
+
+export const limits = {
+  /** Interval of the steps while nothing changes. */
+  idleStepMs: 500,
+  /** Pause between two steps for each index and order, so that large clusters need fewer steps. */
+  stepGapMsPerItem: 0.1,
+  retryMsMin: 250,
+  /** A call that takes longer is shown as a problem. */
+  slowCallMs: 10_000,
+  /** Nodes that get a failed request or test, including the first one. */
+  triedNodesCountMax: 3,
+  /** Time for which a call waits for a usable node, or a cleanup for pending markers. */
+  readyWaitMs: 5_000,
+  /** Time that a new leader gets to list the repositories and to collect reports. */
+  warmUpMs: 10_000,
+  /** Time for which a node can delay its response while it works. */
+  syncWaitMs: 500,
+  /** Minimum time between equal requests to a node. */
+  syncGapMs: 50,
+  flushWaitMs: 10_000,
+  /** Time for which a snapshot waits for a primary that was unassigned at its start. */
+  unassignedWaitMs: 5_000,
+  /** Time for which the listings of a network file system can lack a new object. */
+  staleListingMs: 120_000,
+  parallelCallsCount: 8,
+  listedKeysCountMax: 1_000_000,
+  clustersCountMax: 1_000,
+  /** Size of the table through which cached manifests share their indices. */
+  sharedIndicesCountMax: 200_000,
+  listedFailuresCountMax: 100,
+  /** Snapshots in one entry. */
+  deletionsCountMax: 1_000,
+  /** Restore tests that wait or run, and results that the leader keeps. */
+  testsCountMax: 128,
+  reasonLengthMax: 1_024,
+} as const;
