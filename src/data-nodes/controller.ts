@@ -128,7 +128,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
       },
       clientOf: (nodeId) => trackerOf(nodeId)?.client,
       versionCounts: () => countVersions(current()?.shared.trackers.values() ?? []),
-      snapshots: () => undefined,
+      snapshots: () => current()?.snapshots,
     }),
     stats: () => {
       const { epoch = 0, view } = current()?.shared ?? {};

@@ -40,6 +40,7 @@ import { fits } from "./requests/keep-or-delete.js";
 import { ShardEvents } from "./requests/shard-events.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
 import { FormatSwitcher } from "./format-switcher.js";
+import { SnapshotManager } from "./snapshots/snapshot-manager.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -49,6 +50,7 @@ import { FormatSwitcher } from "./format-switcher.js";
 export class LeaderSession {
   readonly shared: Session;
   readonly freshReports: FreshReports;
+  readonly snapshots: SnapshotManager;
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
   readonly #shardEvents: ShardEvents;
@@ -118,6 +120,7 @@ export class LeaderSession {
     this.#extraProbes = new ExtraProbes(this.shared);
     this.#switcher = new FormatSwitcher(this.shared);
     this.#roster = new NodeRoster(this.shared);
+    this.snapshots = new SnapshotManager(this.shared, options.snapshotTuning);
   }
 
   start(missed: MissedChanges): void {
@@ -219,6 +222,7 @@ export class LeaderSession {
     this.#shardRequestDriver.close();
     this.#prober.close();
     this.#allocator.close();
+    this.snapshots.close();
     for (const tracker of this.shared.trackers.values()) tracker.client.close();
     this.shared.trackers.clear();
   }
@@ -282,6 +286,7 @@ export class LeaderSession {
     this.#processChanged(nowMs);
     this.#prober.run(nowMs);
     this.#allocator.run(nowMs);
+    this.snapshots.run(nowMs);
   }
 
   #scheduleTick(): void {
@@ -371,6 +376,7 @@ export class LeaderSession {
       for (const tracker of this.shared.trackers.values()) tracker.markAll();
     }
     this.#allocator.noteDelta(delta, nowMs);
+    this.snapshots.noteState();
     if (delta.changes.every(({ kind }) => kind === "index"))
       this.#scheduleForIndices(nowMs, wasSettled);
     else this.shared.wake();

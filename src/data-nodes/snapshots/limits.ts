@@ -39,8 +39,9 @@ export const defaultTuning: SnapshotTuning = {
 export const limits = {
   /** Interval of the steps while nothing changes. */
   idleStepMs: 500,
-  /** Pause between two steps for each index and order, so that large clusters need fewer steps. */
-  stepGapMsPerItem: 0.1,
+  /** Steps are this far apart for each so many indices and orders, because they read them all. */
+  stepGapMs: 100,
+  itemsPerStepGapCount: 500,
   retryMsMin: 250,
   /** A call that takes longer is shown as a problem. */
   slowCallMs: 10_000,
@@ -67,6 +68,7 @@ export const limits = {
   listedFailuresCountMax: 100,
   /** Snapshots in one entry. */
   deletionsCountMax: 1_000,
+  markersCountMax: 64,
   /** Restore tests that wait or run, and results that the leader keeps. */
   testsCountMax: 128,
   reasonLengthMax: 1_024,

@@ -29,6 +29,18 @@ export function policyTimes(policy: SnapshotPolicy): PolicyTimes {
   return times;
 }
 
+/** The task that has waited longer is first. At the same time, a deletion follows the creation. */
+export function dueTask(
+  policy: SnapshotPolicy,
+  nowMs: number,
+): "creation" | "deletion" | undefined {
+  const times = policyTimes(policy);
+  const creationMs = times.creation.nextRunAtMs ?? Infinity;
+  const deletionMs = times.deletion.nextRunAtMs ?? Infinity;
+  if (Math.min(creationMs, deletionMs) > nowMs) return undefined;
+  return creationMs <= deletionMs ? "creation" : "deletion";
+}
+
 /** Returns the reason why the schedule would never run after `nowMs`. */
 export function scheduleProblem(schedule: Schedule, nowMs: number): string | undefined {
   const next = nextTime(schedule, nowMs);

@@ -1,0 +1,114 @@
+/**
+ * Finds the moments to which the indices of a snapshot can be restored. The end of a log cannot show
+ * that its chain was replaced or had a gap, so a restore to a later moment would silently lack writes.
+ */
+import { readShards, type StoredShard } from "../../repository/manifest.js";
+import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
+import { orderKey } from "./orders.js";
+import type { RepositoryWorker } from "./repository-worker.js";
+import { compareSnapshots, type IndexTip, restorableIndices } from "./stored-snapshots.js";
+
+type ShardReader = (tip: IndexTip, shard: number) => Promise<StoredShard | undefined>;
+
+/** The report of an active primary. */
+interface LiveChain {
+  readonly completeMs: number;
+  /** True if the primary knows where the chain ends. */
+  readonly isKnown: boolean;
+}
+
+export async function flushAndCover(
+  worker: RepositoryWorker,
+  snapshot: ListedSnapshot,
+  indexUuids: readonly string[],
+): Promise<ReadonlyMap<string, Coverage>> {
+  const uuids = new Set(indexUuids);
+  const indices = restorableIndices(snapshot).filter(({ uuid }) => uuids.has(uuid));
+  const live = await worker.chains.flush(indices, () => liveChains(worker, indices));
+  const later = worker.catalog
+    .list()
+    .snapshots.filter(({ clusterUuid }) => clusterUuid === snapshot.clusterUuid)
+    .filter((other) => compareSnapshots(other, snapshot) > 0)
+    .sort(compareSnapshots);
+  const tips = [snapshot, ...later].flatMap((one) =>
+    restorableIndices(one)
+      .filter(({ uuid }) => uuids.has(uuid))
+      .map((index) => ({ index, snapshot: one })),
+  );
+  const histories = Map.groupBy(tips, ({ index }) => index.uuid);
+  const read = shardReader(worker, uuids);
+  const coverages = new Map<string, Coverage>();
+  for (const { uuid, shards } of indices) {
+    const parts: Coverage[] = [];
+    for (const shard of shards) {
+      const report = live.get(orderKey(uuid, shard.number));
+      parts.push(await coverShard(shard, histories.get(uuid) ?? [], read, report));
+    }
+    coverages.set(uuid, intersection(parts));
+  }
+  return coverages;
+}
+
+/** `history` has the index in the restored snapshot, and in all later ones. */
+async function coverShard(
+  { number, chain }: ListedIndex["shards"][number],
+  history: readonly IndexTip[],
+  read: ShardReader,
+  live: LiveChain = { completeMs: 0, isKnown: false },
+): Promise<Coverage> {
+  const lastAt = history.findLastIndex(({ index }) => index.shards[number]?.chain === chain);
+  const [first, last, next] = await Promise.all(
+    [history[0], history[lastAt], history[lastAt + 1]].map(
+      async (tip) => tip && (await read(tip, number)),
+    ),
+  );
+  const replacedMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
+  const wasFollowed = history.some(({ snapshot }) => snapshot.policy !== "");
+  return {
+    fromMs: first?.timeMs ?? 0,
+    untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
+    mayContinue: next === undefined && wasFollowed && !live.isKnown,
+  };
+}
+
+function intersection(shards: readonly Coverage[]): Coverage {
+  return {
+    fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
+    untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
+    mayContinue: shards.every(({ mayContinue }) => mayContinue),
+  };
+}
+
+function liveChains(
+  { chains }: RepositoryWorker,
+  indices: readonly ListedIndex[],
+): ReadonlyMap<string, LiveChain> {
+  const live = new Map<string, LiveChain>();
+  for (const { uuid, shards } of indices) {
+    for (const { number, chain } of shards) {
+      const key = orderKey(uuid, number);
+      const { completeMs = 0, hasGap = false } = chains.statusOf(key, chain) ?? {};
+      const hasPrimary = (chains.orders.get(key)?.nodeId ?? "") !== "";
+      live.set(key, { completeMs, isKnown: hasPrimary || hasGap });
+    }
+  }
+  return live;
+}
+
+/** Reads each manifest once, and keeps only the requested indices. */
+function shardReader({ link }: RepositoryWorker, uuids: ReadonlySet<string>): ShardReader {
+  type Indices = Map<string, readonly StoredShard[]>;
+  const manifests = new Map<string, Promise<Indices>>();
+  const readIndices = async (snapshot: ListedSnapshot): Promise<Indices> => {
+    const indices: Indices = new Map();
+    for await (const { uuid, shards } of readShards(link.read, snapshot.folder, snapshot)) {
+      if (uuids.has(uuid)) indices.set(uuid, shards);
+    }
+    return indices;
+  };
+  return async ({ snapshot, index }, shard) => {
+    const indices = manifests.get(snapshot.folder) ?? readIndices(snapshot);
+    manifests.set(snapshot.folder, indices);
+    return (await indices).get(index.uuid)?.[shard];
+  };
+}

@@ -1,0 +1,100 @@
+/** Selects the indices of a policy, and finds out how well the repository protects them. */
+import { errorText } from "../../base/errors.js";
+import { runToEnd } from "../../base/steps.js";
+import { selectNames } from "../../rest/index-expressions.js";
+import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
+import { type ClusterState, hasCapability, type IndexRecord } from "../../state/model/model.js";
+import { isRestoring } from "../../state/model/restore-origin.js";
+import type { PolicySpec } from "../../state/model/snapshot-policy.js";
+import type { PolicyHealth } from "./leader-snapshots.js";
+import { orderKey, primaryNodeOf } from "./orders.js";
+import type { RepositoryWorker } from "./repository-worker.js";
+
+export interface Selection {
+  readonly indices: readonly IndexRecord[];
+  /** Set if the expression is invalid, or names an index that is required and missing. */
+  readonly problem?: string;
+}
+
+export type Protection = Pick<PolicyHealth, "restorableAtMs" | "lagging" | "unprotected">;
+
+/** Omits the indices that are being restored, because a snapshot would wait for them. */
+export function selectIndices(
+  state: ClusterState,
+  policy: Pick<PolicySpec, "indices" | "ignoresUnavailable">,
+): Selection {
+  const catalog = {
+    indices: state.indices,
+    aliasNames: () => aliasNames(state),
+    indexNamesOf: (alias: string) => indexNamesOfAlias(state, alias),
+    isHiddenAlias: () => false,
+  };
+  const query = { expand_wildcards: "all", ignore_unavailable: String(policy.ignoresUnavailable) };
+  const expression = expressionOf(policy.indices);
+  try {
+    const names = runToEnd(selectNames(expression, query, { catalog, hasAliases: true }));
+    const indices = names.flatMap((name) => state.indices.get(name) ?? []);
+    return { indices: indices.filter((index) => !isRestoring(index)) };
+  } catch (thrown) {
+    const problem = errorText(thrown);
+    if (policy.ignoresUnavailable) return { indices: [], problem };
+    // The other indices still upload their log.
+    return { ...selectIndices(state, { ...policy, ignoresUnavailable: true }), problem };
+  }
+}
+
+function expressionOf(parts: readonly string[]): string {
+  const beginsWithAll = parts[0]?.startsWith("-") ?? true;
+  return (beginsWithAll ? ["*", ...parts] : parts).join(",");
+}
+
+/** True if the chains cannot restore the current index, and its primaries can take a snapshot. */
+export function needsExtraSnapshot(
+  state: ClusterState,
+  { catalog, chains }: RepositoryWorker,
+  { uuid, version, shards }: IndexRecord,
+): boolean {
+  const stored = catalog.tips.get(uuid)?.index;
+  const isBroken = stored?.shards.some(({ number, chain }) => {
+    const key = orderKey(uuid, number);
+    return chains.isDamaged(key, chain) || chains.statusOf(key, chain)?.hasGap === true;
+  });
+  if (stored?.version === version && isBroken === false) return false;
+  return shards
+    .map((shard) => state.nodes.get(primaryNodeOf(shard)))
+    .every((node) => node !== undefined && hasCapability(node, "snapshots"));
+}
+
+export function protectionOf(
+  worker: RepositoryWorker | undefined,
+  indices: readonly IndexRecord[],
+): Protection {
+  const unprotected: string[] = [];
+  let oldest: Omit<Protection, "unprotected"> = { restorableAtMs: undefined, lagging: undefined };
+  for (const { name, uuid } of indices) {
+    const shards = worker && shardTimes(worker, uuid);
+    if (shards === undefined) unprotected.push(name);
+    for (const { atMs, reason } of shards ?? []) {
+      if (atMs >= (oldest.restorableAtMs ?? Infinity)) continue;
+      oldest = { restorableAtMs: atMs, lagging: { indexName: name, reason } };
+    }
+  }
+  return { ...oldest, unprotected };
+}
+
+/** Undefined if the index has no snapshot, or if its newest one is known to be damaged. */
+function shardTimes(
+  { catalog, chains }: RepositoryWorker,
+  uuid: string,
+): { readonly atMs: number; readonly reason: string }[] | undefined {
+  const tip = catalog.tips.get(uuid);
+  if (tip === undefined) return undefined;
+  const shards = tip.index.shards.map((one) => ({ ...one, key: orderKey(uuid, one.number) }));
+  if (shards.some(({ key, chain }) => chains.isDamaged(key, chain))) return undefined;
+  return shards.map(({ key, chain }) => {
+    const { completeMs = 0, hasGap = false, problem } = chains.statusOf(key, chain) ?? {};
+    const atMs = Math.max(tip.snapshot.startedAtMs, completeMs);
+    if (chains.orders.get(key)?.nodeId === "") return { atMs, reason: "a primary is not active" };
+    return { atMs, reason: hasGap ? "the uploaded log has a gap" : (problem?.message ?? "") };
+  });
+}
