@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "In {{ $value }} days, the loss of a {{ $labels.loss }} would leave copies unassigned"
           command: quidditch-admin status
+      - alert: QuidditchRestorableStateOld
+        expr: max by (policy) (quidditch_master_snapshot_restorable_age_seconds{policy!=""}) > 1200
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The newest restorable state of policy {{ $labels.policy }} is {{ $value | humanizeDuration }} old"
+          command: quidditch-admin status
       - alert: QuidditchNoMaster
         expr: absent(quidditch_master_findings)
         for: 1m

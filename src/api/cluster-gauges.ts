@@ -15,6 +15,7 @@ import type { SelfCheckStats } from "../cluster/member.js";
 import type { KubernetesStats, RaftStatus, ServerDeps, WalUsageStats } from "./deps.js";
 import { dataNodesOf } from "./data-node-records.js";
 import { Slicer } from "./slicer.js";
+import { exposeSnapshots } from "./snapshot-gauges.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
 import { canFinish } from "./upgrade.js";
 import { compareNumbers, compareStrings } from "../base/sorted.js";
@@ -42,6 +43,7 @@ export function exposeCluster(deps: Deps): void {
   exposeHealth(deps);
   exposeFindings(deps);
   exposeLossRisks(deps);
+  exposeSnapshots(deps);
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);

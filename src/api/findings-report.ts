@@ -5,6 +5,7 @@
 import type { FindingKind } from "../base/finding-kinds.js";
 import { type Finding, severityOf } from "../base/finding.js";
 import type { Finding as Message, Finding__Output } from "../generated/quidditch/master/Finding.js";
+import type { RestorePoint__Output } from "../generated/quidditch/master/RestorePoint.js";
 import type { PendingOperation } from "./pending-operations.js";
 
 type Content = Omit<Finding, "startedMs">;
@@ -20,6 +21,7 @@ export interface FindingsReport {
   /** The most important first. */
   readonly findings: readonly TimedFinding[];
   readonly pending: readonly PendingOperation[];
+  readonly restorePoints?: readonly RestorePoint__Output[];
   /** Node ID of the member that computed the findings. */
   readonly seenBy: string;
   /** Wall clock time of that member when it computed the findings. */

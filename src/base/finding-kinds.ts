@@ -10,6 +10,7 @@ import { type DataNodeKind, dataNodeKinds } from "./finding-kinds/data-nodes.js"
 import { type LossKind, lossKinds } from "./finding-kinds/losses.js";
 import { type MasterKind, masterKinds } from "./finding-kinds/masters.js";
 import type { KindFacts, KindFlags, Section } from "./finding-kinds/section.js";
+import { type SnapshotKind, snapshotKinds } from "./finding-kinds/snapshots.js";
 
 /** docs/findings.md is generated from these sections, with their titles and in their order. */
 export const findingSections: Readonly<Record<string, Section>> = {
@@ -18,11 +19,12 @@ export const findingSections: Readonly<Record<string, Section>> = {
   Certificates: certificateKinds,
   "Data nodes": dataNodeKinds,
   "Indices and copies": copyKinds,
+  Snapshots: snapshotKinds,
   "Simulated losses": lossKinds,
 };
 
 export type FindingKind =
-  ClusterKind | MasterKind | CertificateKind | DataNodeKind | CopyKind | LossKind;
+  ClusterKind | MasterKind | CertificateKind | DataNodeKind | CopyKind | SnapshotKind | LossKind;
 
 const factsByKind = new Map(Object.values(findingSections).flatMap((one) => Object.entries(one)));
 

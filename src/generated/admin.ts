@@ -38,6 +38,7 @@ import type { ReplaceMemberRequest as _quidditch_master_ReplaceMemberRequest, Re
 import type { ReplaceMemberResponse as _quidditch_master_ReplaceMemberResponse, ReplaceMemberResponse__Output as _quidditch_master_ReplaceMemberResponse__Output } from './quidditch/master/ReplaceMemberResponse.js';
 import type { ReportBackupRequest as _quidditch_master_ReportBackupRequest, ReportBackupRequest__Output as _quidditch_master_ReportBackupRequest__Output } from './quidditch/master/ReportBackupRequest.js';
 import type { ReportBackupResponse as _quidditch_master_ReportBackupResponse, ReportBackupResponse__Output as _quidditch_master_ReportBackupResponse__Output } from './quidditch/master/ReportBackupResponse.js';
+import type { RestorePoint as _quidditch_master_RestorePoint, RestorePoint__Output as _quidditch_master_RestorePoint__Output } from './quidditch/master/RestorePoint.js';
 import type { RevokeTokenRequest as _quidditch_master_RevokeTokenRequest, RevokeTokenRequest__Output as _quidditch_master_RevokeTokenRequest__Output } from './quidditch/master/RevokeTokenRequest.js';
 import type { RevokeTokenResponse as _quidditch_master_RevokeTokenResponse, RevokeTokenResponse__Output as _quidditch_master_RevokeTokenResponse__Output } from './quidditch/master/RevokeTokenResponse.js';
 import type { RewriteLogRequest as _quidditch_master_RewriteLogRequest, RewriteLogRequest__Output as _quidditch_master_RewriteLogRequest__Output } from './quidditch/master/RewriteLogRequest.js';
@@ -96,6 +97,7 @@ export interface ProtoGrpcType {
       ReplaceMemberResponse: MessageTypeDefinition<_quidditch_master_ReplaceMemberResponse, _quidditch_master_ReplaceMemberResponse__Output>
       ReportBackupRequest: MessageTypeDefinition<_quidditch_master_ReportBackupRequest, _quidditch_master_ReportBackupRequest__Output>
       ReportBackupResponse: MessageTypeDefinition<_quidditch_master_ReportBackupResponse, _quidditch_master_ReportBackupResponse__Output>
+      RestorePoint: MessageTypeDefinition<_quidditch_master_RestorePoint, _quidditch_master_RestorePoint__Output>
       RevokeTokenRequest: MessageTypeDefinition<_quidditch_master_RevokeTokenRequest, _quidditch_master_RevokeTokenRequest__Output>
       RevokeTokenResponse: MessageTypeDefinition<_quidditch_master_RevokeTokenResponse, _quidditch_master_RevokeTokenResponse__Output>
       RewriteLogRequest: MessageTypeDefinition<_quidditch_master_RewriteLogRequest, _quidditch_master_RewriteLogRequest__Output>

@@ -205,6 +205,14 @@ export class OverviewFeed {
       changedSettingsCount: changedSettingKeys(state).length,
       deletedIndicesCount: restorableTombstones(state).length,
       lastBackup: state.backups.at(-1) ?? null,
+      restorePoints: (this.#report?.restorePoints ?? []).map((point) => ({
+        repository: point.repository,
+        policy: point.policy,
+        isKnown: point.is_known,
+        restorableAtMs: point.restorable_at_ms,
+        testedAtMs: point.tested_at_ms,
+        missingIndicesCount: point.missing_indices_count,
+      })),
       isBehind: this.#deps.memberStatus().selfCheck?.fallsBehind === true,
     };
   }

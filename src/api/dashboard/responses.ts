@@ -68,8 +68,19 @@ export interface Summary {
   /** Number of deleted indices that can be restored. */
   readonly deletedIndicesCount: number;
   readonly lastBackup: { readonly atMs: number; readonly version: number } | null;
+  readonly restorePoints: readonly RestorePoint[];
   /** True if this master cannot store new versions of the state, because its disk is full. */
   readonly isBehind: boolean;
+}
+
+/** Has the fields of the message with this name in proto/admin.proto. */
+export interface RestorePoint {
+  readonly repository: string;
+  readonly policy: string;
+  readonly isKnown: boolean;
+  readonly restorableAtMs: number;
+  readonly testedAtMs: number;
+  readonly missingIndicesCount: number;
 }
 
 export interface Overview extends Summary {

@@ -16,6 +16,7 @@ import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { protectionFindings } from "./protection-findings.js";
+import { snapshotFindings } from "./snapshot-findings.js";
 import { counted, timeText } from "../words.js";
 import { durationText } from "../../base/text.js";
 import type { ClusterState } from "../../state/model/model.js";
@@ -37,6 +38,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...recentLossFindings(state, facts.nowMs),
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
+    ...snapshotFindings(facts),
     ...backupFindings(facts),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   const isCritical = findings.some(({ severity }) => severity === "critical");

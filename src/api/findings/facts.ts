@@ -4,6 +4,7 @@
  */
 import type { Finding } from "../../base/finding.js";
 import type { WaitingMaster } from "../../cluster/member.js";
+import type { SnapshotHealth } from "../../data-nodes/controller.js";
 import type {
   DiskStats,
   NodeConnectionProblem,
@@ -141,6 +142,8 @@ export interface ClusterFacts {
   readonly dangling: DanglingShards;
   /** The guessed fields with values of several types, by the name of their index. */
   readonly mixedFields?: ReadonlyMap<string, readonly string[]>;
+  /** Known to the leader only. */
+  readonly snapshots?: SnapshotHealth | undefined;
   readonly canFinishUpgrade: boolean;
   /** The last and the next automatic membership change, as sentences. */
   readonly automaticChanges?: readonly string[];

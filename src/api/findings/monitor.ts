@@ -33,6 +33,7 @@ import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "../pending-operations.js";
 import type { ShardAdvice, ShardAdvisor } from "./shard-advice.js";
+import { restorePoints } from "./snapshot-findings.js";
 import { findMixedFields } from "./format-findings.js";
 
 type Deps = Pick<
@@ -135,7 +136,13 @@ export class FindingsMonitor {
     const response = await this.#link.clusterFindings(grpcAddress, 2 * memberTimeoutMs);
     if (response === undefined) return this.#compute();
     const { findings, pending, seen_by: seenBy, now_ms: nowMs } = response;
-    return { findings: findings.map(fromTimedMessage), pending, seenBy, nowMs };
+    return {
+      findings: findings.map(fromTimedMessage),
+      pending,
+      restorePoints: response.restore_points,
+      seenBy,
+      nowMs,
+    };
   }
 
   async #compute(): Promise<FindingsReport> {
@@ -148,7 +155,7 @@ export class FindingsMonitor {
       facts.pendingMove !== undefined,
       facts.waitingMasters,
     );
-    return { findings, pending, seenBy: self.nodeId, nowMs };
+    return { findings, pending, restorePoints: restorePoints(facts), seenBy: self.nodeId, nowMs };
   }
 
   async #collectFacts(): Promise<ClusterFacts> {
@@ -186,6 +193,7 @@ export class FindingsMonitor {
       unfinishedDrains: this.#unfinishedDrains(state),
       massLossEndsMs: this.#massLossEnds(),
       losses: this.losses.result,
+      snapshots: this.#snapshotHealth(),
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
       automaticChanges: view?.automaticChanges ?? [],
       waitsForUpgrade: view?.waitsForUpgrade === true,
@@ -287,6 +295,10 @@ export class FindingsMonitor {
     if (!isSilent) this.#silentApis.delete(nodeId);
     else if (!this.#silentApis.has(nodeId)) this.#silentApis.set(nodeId, nowMs);
     return nowMs - (this.#silentApis.get(nodeId) ?? nowMs) >= apiStartMs;
+  }
+
+  #snapshotHealth(): ClusterFacts["snapshots"] {
+    return this.#deps.leaderQueries.snapshots()?.health();
   }
 
   #massLossEnds(): ReadonlyMap<string, number> {

@@ -115,9 +115,21 @@ export async function listFindings(
   deps: ServerDeps,
 ): Promise<HandlerResponse<"ListFindings">> {
   const report = implemented(deps.findings, "this program does not report findings");
-  const { findings, pending, seenBy, nowMs } = await report(forwardedFor !== undefined);
+  const {
+    findings,
+    pending,
+    restorePoints = [],
+    seenBy,
+    nowMs,
+  } = await report(forwardedFor !== undefined);
   const messages = findings.map(toTimedMessage);
-  return { findings: messages, pending: [...pending], seen_by: seenBy, now_ms: nowMs };
+  return {
+    findings: messages,
+    pending: [...pending],
+    restore_points: [...restorePoints],
+    seen_by: seenBy,
+    now_ms: nowMs,
+  };
 }
 
 export function listEvents(

@@ -75,7 +75,7 @@ export const clusterCommands: readonly Command[] = [
     ],
   }),
   inspectCommand("snapshot", "inspect", {
-    summary: "Show the contents of a snapshot",
+    summary: "Show the contents of a master's snapshot file",
     details: [
       "FILE is in the snapshots subdirectory of a data directory. The command changes nothing,",
       "and exits with status 0 even if the file is damaged. To check it in a script, run",
@@ -83,10 +83,11 @@ export const clusterCommands: readonly Command[] = [
     ],
   }),
   inspectCommand("snapshot", "verify", {
-    summary: "Check a snapshot for damage",
+    summary: "Check a master's snapshot file for damage",
     details: [
       "FILE is in the snapshots subdirectory of a data directory. The command changes nothing. It",
-      "exits with status 0 if the file is intact, and with 79 if it is damaged.",
+      "exits with status 0 if the file is intact, and with 79 if it is damaged. To check a",
+      "snapshot of documents, run 'snapshot test'.",
     ],
   }),
   local({

@@ -6,6 +6,7 @@ import { indexCommands } from "../indices/index-commands.js";
 import { memberCommands } from "../members/member-commands.js";
 import { nodeCommands } from "../nodes/node-commands.js";
 import { shardCommands } from "../shards/shard-commands.js";
+import { snapshotCommands } from "../snapshots/snapshot-commands.js";
 import { toolCommands } from "../tools/tool-commands.js";
 import { transferCommands } from "../transfer/transfer-commands.js";
 
@@ -15,6 +16,7 @@ export const commands: readonly Command[] = [
   ...shardCommands,
   ...indexCommands,
   ...transferCommands,
+  ...snapshotCommands,
   ...clusterCommands,
   ...accessCommands,
   ...toolCommands,

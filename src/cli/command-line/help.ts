@@ -33,7 +33,8 @@ export function overviewText(group?: GroupName): string {
 /** Groups that share a line, so that the overview fits on a screen. */
 const sharedLines: readonly { readonly groups: readonly GroupName[]; readonly text: string }[] = [
   { groups: ["state", "import"], text: "Export the state, or import it from the older Go master" },
-  { groups: ["wal", "snapshot"], text: "Check a write-ahead log or a snapshot on this machine" },
+  { groups: ["plan", "events"], text: "Preview a change with 'plan' alone, or show past changes" },
+  { groups: ["cluster", "wal"], text: "Repair, move or check the masters" },
   { groups: ["tls", "token"], text: "Manage certificates and tokens" },
   { groups: ["api", "debug"], text: "Call the HTTP API, or collect diagnostic data" },
 ];

@@ -8,6 +8,7 @@ import { allDataNodes, isStopped, withStopped } from "../nodes/nodes.js";
 import { healthOf } from "../indices/indices.js";
 import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "../limits.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
+import { counted } from "../../base/counted.js";
 import { durationText } from "../../base/text.js";
 import { type FindingKind, hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, type Heading, headingOf, severityOf } from "../../base/finding.js";
@@ -16,6 +17,7 @@ import type { Colour } from "../output/terminal.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
 import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
 import type { PendingOperation__Output } from "../../generated/quidditch/master/PendingOperation.js";
+import type { RestorePoint__Output } from "../../generated/quidditch/master/RestorePoint.js";
 import { pause } from "../../host/pause.js";
 
 /** @throws FatalError with exit code 10 if an operator must act now. */
@@ -26,7 +28,10 @@ export async function showStatus(context: CommandContext): Promise<void> {
   throw new FatalError(unhealthyExit, `act now: ${status.findings[0]?.text ?? ""}`);
 }
 
-type Details = Omit<ClusterStatus, "is_healthy" | "heading" | "findings" | "problems" | "pending">;
+type Details = Omit<
+  ClusterStatus,
+  "is_healthy" | "heading" | "findings" | "problems" | "pending" | "restore_points"
+>;
 
 async function readStatus(context: CommandContext): Promise<ClusterStatus> {
   const report = await readFindings(context);
@@ -39,7 +44,7 @@ async function readStatus(context: CommandContext): Promise<ClusterStatus> {
     severity: severityOf(severity),
     since_ms,
     is_older,
-    age_ms: since_ms === 0 ? undefined : Math.max(0, report.now_ms - since_ms),
+    age_ms: ageMsOf(since_ms, report),
   }));
   return {
     is_healthy: heading !== "act now",
@@ -48,7 +53,15 @@ async function readStatus(context: CommandContext): Promise<ClusterStatus> {
     findings,
     problems: findings.filter(({ severity }) => severity !== "info").map(toProblem),
     pending: report.pending,
+    restore_points: report.restore_points.map((point) => ({
+      ...point,
+      age_ms: ageMsOf(point.restorable_at_ms, report),
+    })),
   };
+}
+
+function ageMsOf(atMs: number, report: Report): number | undefined {
+  return atMs === 0 ? undefined : Math.max(0, report.now_ms - atMs);
 }
 
 /** Converts a finding to the format that scripts for earlier releases read from `problems`. */
@@ -118,6 +131,8 @@ interface StatusFinding extends Omit<Finding, "kind" | "startedMs"> {
   readonly age_ms: number | undefined;
 }
 
+type RestorePoint = RestorePoint__Output & { readonly age_ms: number | undefined };
+
 /** The document that `--json` prints. Scripts depend on its field names. */
 interface ClusterStatus {
   /** False if an operator must act now: there is no leader, or a shard has no usable copy. */
@@ -135,6 +150,8 @@ interface ClusterStatus {
   }[];
   /** Operations that have begun and not ended, the oldest first. */
   readonly pending: readonly PendingOperation__Output[];
+  /** Empty without a snapshot repository. */
+  readonly restore_points: readonly RestorePoint[];
   readonly cluster_name: string;
   readonly cluster_uuid: string;
   /** Node ID, or empty if there is no leader. */
@@ -171,11 +188,21 @@ function renderStatus(status: ClusterStatus, paint: Paint = (_colour, text) => t
     `leader   ${hasLeader ? leader : "none"}`,
     `masters  ${ratio(responding, members)} answering`,
     `nodes    ${hasLeader ? `${ratio(healthy, nodes)} healthy` : "unknown"}`,
+    ...status.restore_points.map(restorePointLine),
     ...findings.flatMap((one) => findingLines(one, paint)),
     ...(status.pending.length === 0
       ? []
       : ["", "pending:", ...status.pending.flatMap(pendingLines)]),
   ];
+}
+
+function restorePointLine(point: RestorePoint): string {
+  const { repository, policy, age_ms: ageMs, missing_indices_count: missingCount } = point;
+  const start = `snapshot ${policy || repository}:`;
+  if (ageMs === undefined) return `${start} ${point.is_known ? "none yet" : "unknown"}`;
+  const time = `${timeText(point.restorable_at_ms)} (${durationText(ageMs)} ago)`;
+  const missing = missingCount === 0 ? "" : `, except ${counted(missingCount, "index", "indices")}`;
+  return `${start} restorable to ${time}${missing}${policy === "" ? ", no schedule" : ""}`;
 }
 
 function ratio(part: readonly unknown[], whole: readonly unknown[]): string {
@@ -213,7 +240,10 @@ function pendingLines({ text, owner, ...operation }: PendingOperation__Output): 
   ];
 }
 
-type Report = Pick<ListFindingsResponse__Output, "findings" | "pending" | "now_ms">;
+type Report = Pick<
+  ListFindingsResponse__Output,
+  "findings" | "pending" | "restore_points" | "now_ms"
+>;
 
 const retryMs = 200;
 
@@ -268,7 +298,7 @@ async function olderReleaseReport(context: CommandContext): Promise<Report> {
   for (const text of new Set(sentences)) findings.push(finding("SEVERITY_WARNING", "", text));
   const text = "These masters run an older release, which does not report all problems";
   findings.push(finding("SEVERITY_WARNING", "older_release", text, ["upgrade check"]));
-  return { findings, pending: [], now_ms: clock.wallMs() };
+  return { findings, pending: [], restore_points: [], now_ms: clock.wallMs() };
 }
 
 function finding(

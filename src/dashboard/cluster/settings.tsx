@@ -1,4 +1,4 @@
-/** The page with the changed cluster settings, the deleted indices and the last backup. */
+/** The page with the changed cluster settings, the deleted indices and the backups. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
@@ -10,6 +10,7 @@ import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable } from "../parts/table.js";
 import { Command, IndexLink, Status, When } from "../parts/widgets.js";
+import { SnapshotsSection } from "./snapshots.js";
 
 const settingColumns: readonly Column<SettingRow>[] = [
   { head: "Setting", cell: ({ name }) => name },
@@ -64,6 +65,7 @@ export function SettingsPage({ overview }: { readonly overview: Overview }): JSX
     <>
       <SettingsSection />
       <DeletedSection />
+      <SnapshotsSection overview={overview} />
       <BackupSection overview={overview} />
     </>
   );

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import type { Overview, Pending } from "../../api/dashboard/responses.js";
 import { durationText } from "../../base/text.js";
 import { linkTo } from "../address.js";
+import { restorableText } from "../cluster/snapshots.js";
 import { counted, number } from "../format.js";
 import { RecoveriesSection } from "../indices/recoveries.js";
 import { Section } from "../parts/section.js";
@@ -43,6 +44,7 @@ function Summary({ overview }: { readonly overview: Overview }): JSX.Element {
         ["Changed settings", toSettings(counted(changedSettingsCount, "setting"))],
         ["Deleted indices", toSettings(`${number(deletedIndicesCount)} restorable`)],
         ["Last backup", toSettings(backupText)],
+        ["Restorable to", toSettings(restorableText(overview))],
       ]}
     />
   );

@@ -133,6 +133,24 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "wal inspect {data}", output: /segment/ },
   { line: "wal verify {data}", output: /intact|a write in progress/ },
   { line: "cluster revive {data}", output: /is running: stop it first/, exit: refused },
+  // These data nodes cannot take snapshots. test/e2e/snapshot-commands.test.ts uses real ones.
+  ...["protect", "register"].map((name) => ({
+    line: `snapshot ${name} {scratch}`,
+    output: /quidditch-node/,
+    exit: refused,
+  })),
+  { line: "snapshot status", output: /^no snapshot repository/ },
+  { line: "snapshot list", output: /^no snapshot repository/ },
+  ...[
+    "create",
+    "test",
+    "delete a",
+    "schedule daily",
+    "restore a --at latest",
+    "remove-cluster a",
+  ].map((args) => ({ line: `snapshot ${args}`, output: /no snapshot repository/, exit: refused })),
+  { line: "snapshot unschedule nope", output: /nope/, exit: refused },
+  { line: "snapshot unregister nope", output: /nope/, exit: refused },
   // A backup has the same file format as a snapshot.
   { line: "snapshot inspect {scratch}/a.backup", output: /^snapshot .*a\.backup/ },
   { line: "snapshot verify {scratch}/a.backup", output: /^snapshot .*a\.backup/ },

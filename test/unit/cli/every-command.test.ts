@@ -108,6 +108,14 @@ const operands: Readonly<Record<string, string>> = {
   "index import": "logs {directory}/logs --url 127.0.0.1:{silent} --ca {directory}/none",
   "wal inspect": "{directory}",
   "wal verify": "{directory}",
+  "snapshot protect": "/mnt/snapshots",
+  "snapshot restore": "logs --at latest",
+  "snapshot delete": "none",
+  "snapshot schedule": "daily",
+  "snapshot unschedule": "none",
+  "snapshot register": "/mnt/snapshots",
+  "snapshot unregister": "none",
+  "snapshot remove-cluster": "none",
   "snapshot inspect": "{directory}/none",
   "snapshot verify": "{directory}/none",
   "cluster move": "--to raft",
@@ -228,7 +236,7 @@ describe("--timeout", () => {
   // `status` has its own test; a restore needs a backup, see restore.slow.test.ts.
   const timed = commands.filter(
     ({ group, name, flags }) =>
-      flags.includes("timeout") && group !== "status" && name !== "restore",
+      flags.includes("timeout") && group !== "status" && `${group} ${name}` !== "backup restore",
   );
 
   beforeAll(async () => {

@@ -1,0 +1,162 @@
+/** Implements `snapshot restore`. A dry run comes first, so that a wrong request closes no index. */
+import { counted } from "../../base/counted.js";
+import { errorText, FatalError, refusedExit } from "../../base/errors.js";
+import { commandLine } from "../../base/text.js";
+import type { RestoredIndex__Output } from "../../generated/quidditch/master/RestoredIndex.js";
+import type { RestoreSnapshotRequest } from "../../generated/quidditch/master/RestoreSnapshotRequest.js";
+import type { RestoreSnapshotResponse__Output } from "../../generated/quidditch/master/RestoreSnapshotResponse.js";
+import { type ChangeCall, rejection } from "../connection/call-failures.js";
+import { changeCall, type CommandContext, confirmed, say, show, warn } from "../context.js";
+import { renderTable, right, timeText } from "../output/table.js";
+import { pollWaitMs } from "./limits.js";
+import { chooseRepository } from "./repositories.js";
+import type { RestoreOptions } from "./snapshot-arguments.js";
+import { failureLines, namesText, restoreText } from "./snapshot-view.js";
+import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
+
+type Indices = readonly RestoredIndex__Output[];
+
+export async function restore(options: RestoreOptions, given: CommandContext): Promise<void> {
+  const request = requestOf(options, await chooseRepository(options.repository, given));
+  const check = { budgetMs: repositoryBudgetMs(given), checkCommand: undefined };
+  const plan = await given.client.change("RestoreSnapshot", { ...request, dry_run: true }, check);
+  const existing = plan.indices.filter((index) => index.existing_state !== "");
+  requireTargets(plan.indices, existing, options);
+  say(planLines(plan.indices, options).join("\n"), given);
+  warn(plan.warnings, given);
+  if (options.isDryRun) {
+    show(plan, () => ["dry run: nothing was changed"], given);
+    return;
+  }
+  const question = `Replace ${indicesText(existing)}? Requests fail until the restore has ended.`;
+  const context = existing.length === 0 ? given : await confirmed(question, given);
+  const response = await closeAndRestore(request, existing, context);
+  const newWarnings = response.warnings.filter((text) => !plan.warnings.includes(text));
+  warn(newWarnings, context);
+  if (existing.length > 0) {
+    say(
+      "To list the replaced indices that you can undelete: quidditch-admin index deleted",
+      context,
+    );
+  }
+  await waitForPrimaries(response.indices, context);
+  show(response, () => [`restored ${indicesText(response.indices)}`], context);
+  if (options.indices.length === 0) {
+    say("To back up this cluster from now on: quidditch-admin snapshot protect LOCATION", context);
+  }
+}
+
+function requestOf(options: RestoreOptions, repository: string): RestoreSnapshotRequest {
+  const { indices, snapshot = "", moment = "", clusterUuid = "", newName } = options;
+  const settings = Object.entries(options.settings);
+  return {
+    repository,
+    snapshot,
+    indices: [...indices],
+    point_in_time: moment,
+    cluster_uuid: clusterUuid,
+    include_global_state: indices.length === 0,
+    index_settings: Object.fromEntries(settings.filter(([, value]) => value !== "")),
+    ignore_index_settings: settings.filter(([, value]) => value === "").map(([key]) => key),
+    // An alias of both indices would return each document twice.
+    include_aliases: newName === undefined,
+    ...(newName !== undefined && {
+      rename_pattern: "^(.+)$",
+      rename_replacement: newName.replace(/[$\\]/g, "\\$&").replaceAll("{index}", () => "$1"),
+    }),
+  };
+}
+
+function requireTargets(all: Indices, existing: Indices, options: RestoreOptions): void {
+  if (all.length === 0) {
+    throw rejection("no index matches. To list the snapshots: quidditch-admin snapshot list");
+  }
+  const [first] = existing;
+  if (first === undefined || options.replaces) return;
+  const freeName = `${all.length === 1 ? first.name : "{index}"}-restored`;
+  const beside =
+    options.indices.length === 0
+      ? "To restore only other indices, name them instead of --all"
+      : commandLine`To keep both, use: --as ${freeName}`;
+  throw rejection(
+    `the cluster already has ${indicesText(existing)}\n${beside}\n` +
+      "To replace the current documents, add: --replace",
+  );
+}
+
+function indicesText(indices: Indices): string {
+  const names = indices.map(({ name }) => name);
+  return `${names.length === 1 ? "index" : "the indices"} ${namesText(names)}`;
+}
+
+function planLines(indices: Indices, { moment = "snapshot" }: RestoreOptions): string[] {
+  const rows = indices.map((index) => [
+    index.source_name,
+    index.existing_state === "" ? index.name : `${index.name} (replaced)`,
+    moment,
+    String(index.shards),
+    index.snapshot,
+    timeText(index.snapshot_ended_at_ms),
+  ]);
+  return renderTable(["INDEX", "AS", "AT", right("SHARDS"), "SNAPSHOT", "TAKEN"], rows);
+}
+
+/** Opens the indices again if the restore does not start. */
+async function closeAndRestore(
+  request: RestoreSnapshotRequest,
+  existing: Indices,
+  context: CommandContext,
+): Promise<RestoreSnapshotResponse__Output> {
+  const { client, terminal } = context;
+  const call = (): ChangeCall => {
+    const options = repositoryChange("index list", context);
+    if (existing.length > 0) terminal.interruptNote += `\n${openAdvice("INDEX")}`;
+    return options;
+  };
+  const closed: string[] = [];
+  try {
+    for (const { name } of existing.filter((index) => index.existing_state === "open")) {
+      closed.push(name);
+      await client.change("CloseIndex", { index_name: name }, call());
+    }
+    return await client.change("RestoreSnapshot", request, call());
+  } catch (thrown) {
+    // The timeout may have passed, and must not leave an index closed.
+    for (const name of closed) await reopen(name, { ...context, endMs: undefined });
+    throw thrown;
+  }
+}
+
+async function reopen(name: string, context: CommandContext): Promise<void> {
+  try {
+    const call = changeCall("index list", context);
+    await context.client.change("OpenIndex", { index_name: name }, call);
+  } catch (thrown) {
+    warn([`cannot open ${name} again: ${errorText(thrown)}\n${openAdvice(name)}`], context);
+  }
+}
+
+function openAdvice(name: string): string {
+  return commandLine`If the index is still closed: quidditch-admin index open ${name}`;
+}
+
+async function waitForPrimaries(indices: Indices, context: CommandContext): Promise<void> {
+  const request = { index_uuids: indices.map(({ uuid }) => uuid), wait_ms: pollWaitMs };
+  const { failed_shards: failedCount, failures } = await waitFor(
+    {
+      name: "the restore",
+      checkCommand: "snapshot status",
+      read: (budgetMs) => context.client.read("GetRestore", request, budgetMs),
+      progressOf: (progress) => (progress.is_finished ? undefined : restoreText(progress)),
+    },
+    context,
+  );
+  if (failedCount === 0) return;
+  const lines = [
+    `${counted(failedCount, "shard")} could not be restored:`,
+    ...failureLines(failures),
+    "To try again after you have corrected the cause: quidditch-admin shard retry",
+    "To use another time or snapshot, repeat the command with --replace",
+  ];
+  throw new FatalError(refusedExit, lines.join("\n"));
+}

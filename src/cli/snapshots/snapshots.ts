@@ -1,0 +1,154 @@
+/** Implements `snapshot list`, `snapshot create`, `snapshot test` and `snapshot delete`. */
+import { counted } from "../../base/counted.js";
+import { FatalError, refusedExit } from "../../base/errors.js";
+import { globOf } from "../../base/glob.js";
+import { commandFor, commandLine } from "../../base/text.js";
+import type { CreateSnapshotRequest } from "../../generated/quidditch/master/CreateSnapshotRequest.js";
+import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
+import { isRefusal, rejection } from "../connection/call-failures.js";
+import { type CommandContext, confirmed, show, warn } from "../context.js";
+import { sizeText, span, timeText } from "../output/table.js";
+import { pollWaitMs } from "./limits.js";
+import { chooseRepository, noRepositoryText, readRepositories } from "./repositories.js";
+import { failureLines, namesText, snapshotTable } from "./snapshot-view.js";
+import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
+
+interface Selection {
+  readonly repository: string | undefined;
+  readonly names: string[];
+}
+
+export async function listSnapshots(
+  { repository = "", names, indices }: Selection & { readonly indices: readonly string[] },
+  context: CommandContext,
+): Promise<void> {
+  const hasRepository = (await readRepositories(context)).length > 0;
+  const request = { repository, names };
+  const response = await context.client.read("ListSnapshots", request, repositoryBudgetMs(context));
+  const snapshots = response.snapshots.filter((snapshot) =>
+    indices.every((index) => snapshot.indices.some(globOf(index))),
+  );
+  const none = hasRepository ? "no snapshots found" : noRepositoryText;
+  show({ snapshots }, () => (snapshots.length === 0 ? [none] : snapshotTable(snapshots)), context);
+  warn(response.warnings, context);
+}
+
+export async function createSnapshot(
+  options: {
+    readonly name: string | undefined;
+    readonly repository: string | undefined;
+    readonly policy: string | undefined;
+    readonly indices: string[];
+  },
+  context: CommandContext,
+): Promise<void> {
+  const { policy, indices } = options;
+  if (policy !== undefined) return takeSnapshot({ policy }, context);
+  const repository = await chooseRepository(options.repository, context);
+  const name = options.name ?? `manual-${timeText(context.clock.wallMs()).toLowerCase()}`;
+  return takeSnapshot({ repository, name, content: { indices } }, context);
+}
+
+export async function takeSnapshot(
+  request: CreateSnapshotRequest,
+  context: CommandContext,
+): Promise<void> {
+  const call = repositoryChange("snapshot list", context);
+  const { repository, uuid } = await context.client.change("CreateSnapshot", request, call);
+  await waitForSnapshot(repository, uuid, context);
+}
+
+/** @throws FatalError unless the snapshot has all shards. */
+export async function waitForSnapshot(
+  repository: string,
+  nameOrUuid: string,
+  context: CommandContext,
+): Promise<void> {
+  const request = {
+    repository,
+    names: [nameOrUuid],
+    ignore_unavailable: true,
+    wait_ms: pollWaitMs,
+  };
+  const { snapshots } = await waitFor(
+    {
+      name: "the snapshot",
+      checkCommand: "snapshot list",
+      read: (budgetMs) => context.client.read("ListSnapshots", request, budgetMs),
+      progressOf: ({ snapshots: [one] }) =>
+        one?.state === "IN_PROGRESS" ? `taking snapshot ${contentText(one)}` : undefined,
+    },
+    context,
+  );
+  const [snapshot] = snapshots;
+  if (snapshot === undefined) {
+    const text = "the snapshot was cancelled, or could not be stored. To see problems:";
+    throw new FatalError(refusedExit, `${text} quidditch-admin status`);
+  }
+  const { name, state, reason, failures } = snapshot;
+  const lines = state === "FAILED" ? [] : [`created snapshot ${contentText(snapshot)}`];
+  show(snapshot, () => lines, context);
+  if (state === "SUCCESS") return;
+  const result = state === "FAILED" ? `has failed: ${reason}` : "is incomplete:";
+  const advice = "Correct the cause, and take another snapshot";
+  const text = [`snapshot ${name} ${result}`, ...failureLines(failures), advice].join("\n");
+  throw new FatalError(refusedExit, text);
+}
+
+function contentText(snapshot: SnapshotInfo__Output): string {
+  const shards = `${snapshot.successful_shards} of ${counted(snapshot.total_shards, "shard")}`;
+  const documents = counted(snapshot.documents, "document");
+  return `${snapshot.name}: ${shards}, ${documents}, ${sizeText(snapshot.added_bytes)} added`;
+}
+
+export async function testSnapshot(
+  options: { readonly repository: string | undefined; readonly snapshot: string },
+  context: CommandContext,
+): Promise<void> {
+  const { client } = context;
+  const repository = await chooseRepository(options.repository, context);
+  const start = { repository, snapshot: options.snapshot };
+  const started = await client.read("TestSnapshot", start, repositoryBudgetMs(context));
+  const { snapshot, snapshot_uuid: uuid } = started;
+  const poll = { repository, snapshot_uuid: uuid, wait_ms: pollWaitMs };
+  const test = await waitFor(
+    {
+      name: "the test",
+      checkCommand: commandFor("snapshot test", snapshot, commandLine`--repository ${repository}`),
+      read: (budgetMs) =>
+        client.read("GetSnapshotTest", poll, budgetMs).catch((thrown: unknown) => {
+          if (!isRefusal(thrown)) throw thrown;
+          // A new leader does not know the test.
+          return client.read("TestSnapshot", { repository, snapshot: uuid }, budgetMs);
+        }),
+      progressOf: ({ state, tested_shards: doneCount, total_shards: totalCount }) =>
+        state === "IN_PROGRESS"
+          ? `testing ${snapshot}: ${doneCount} of ${counted(totalCount, "shard")}`
+          : undefined,
+    },
+    context,
+  );
+  const duration = span(test.ended_at_ms - test.started_at_ms);
+  const passed = `${snapshot} can be restored: tested ${counted(test.total_shards, "shard")}`;
+  show(test, () => (test.state === "SUCCESS" ? [`${passed} in ${duration}`] : []), context);
+  if (test.state === "SUCCESS") return;
+  throw new FatalError(
+    refusedExit,
+    `the restore test of ${snapshot} has failed: ${test.reason}\n` +
+      "The next snapshot uploads damaged shards again. To take it now:\n" +
+      commandLine`  quidditch-admin snapshot create --repository ${repository}`,
+  );
+}
+
+export async function deleteSnapshots(options: Selection, given: CommandContext): Promise<void> {
+  const repository = await chooseRepository(options.repository, given);
+  const request = { repository, names: options.names };
+  const question = `Permanently delete ${namesText(options.names)} from ${repository}?`;
+  const context = await confirmed(question, given, "nothing was deleted");
+  const call = repositoryChange("snapshot list", context);
+  const { names } = await context.client.change("DeleteSnapshots", request, call);
+  if (names.length === 0) {
+    throw rejection(`no snapshot of this cluster matches ${namesText(options.names)}`);
+  }
+  show({ names }, () => names.map((name) => `deleted snapshot ${name}`), context);
+}

@@ -1,0 +1,101 @@
+/** The arguments of the `snapshot` commands, and their behaviour after failed calls. */
+import { expect, it } from "vitest";
+
+import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { rejection } from "../../../src/cli/connection/call-failures.js";
+import type { CommandContext } from "../../../src/cli/context.js";
+import { waitFor } from "../../../src/cli/snapshots/waiting.js";
+import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
+
+function parse(line: string, ...more: string[]): ReturnType<typeof parseAdminArguments> {
+  return parseAdminArguments(["snapshot", ...line.split(" "), ...more]);
+}
+
+it.each([
+  ["Latest", "latest"],
+  ["2026-03-14T09:30Z", "2026-03-14T09:30:00Z"],
+  ["2026-03-14 09:30:05 UTC", "2026-03-14T09:30:05Z"],
+  ["2026-03-14T00:30:00+01:00", "2026-03-13T23:30:00Z"],
+  ["2026-03-14 09:30:00,123456 -0530", "2026-03-14T15:00:00.123Z"],
+])("reads the time %s", (text, moment) => {
+  expect(parse("restore books --at", text)).toMatchObject({ options: { moment } });
+});
+
+it.each([
+  ["/mnt//snapshots/", { location: "/mnt/snapshots" }],
+  ["s3://bucket", { bucket: "bucket", base_path: "" }],
+  ["s3://bucket/a/b/", { bucket: "bucket", base_path: "a/b" }],
+])("reads the location %s", (text, settings) => {
+  expect(parse("protect", text)).toMatchObject({ options: { location: { settings } } });
+});
+
+it.each([
+  ["restore books --at 2026-03-14T09:30", /no time zone: write 2026-03-14T09:30Z/],
+  ["restore books --at 2026-03-14", /a date, time and zone/],
+  ["restore books --at 09:30", /a date, time and zone/],
+  ["restore books --at 2026-02-30T09:30Z", /there is no time/],
+  ["restore books --at 2026-13-01T09:30Z", /there is no time/],
+  ["restore books --at=", /--at is empty/],
+  ["restore books --at latest --replace --as=", /--as is empty/],
+  ["restore books", /--at latest or --snapshot/],
+  ["restore --at latest", /INDEX is missing/],
+  ["restore , --at latest", /a name is empty/],
+  ["restore books --all --at latest", /--all takes no INDEX/],
+  ["protect snapshots", /absolute path/],
+  ["protect s3://id:hidden@bucket/path", /^(?!.*hidden).*s3\.keys_file/],
+  ["protect /mnt --set location=/srv", /already has this setting/],
+  ["protect /mnt --keep 14", /with a unit/],
+  ["schedule nightly", /hourly, daily, weekly/],
+  ["create first --policy backups", /--policy takes no/],
+])("rejects 'snapshot %s'", (line, message) => {
+  expect(() => parse(line)).toThrow(message);
+});
+
+function waitWith(failuresCount: number, timeoutMs = Infinity): Promise<string> {
+  const clock = VirtualClock.skippingWaits();
+  let callsCount = 0;
+  const read = (): Promise<string> =>
+    ++callsCount > failuresCount
+      ? Promise.resolve("done")
+      : Promise.reject(new FatalError(exitCode.temporary, "no leader"));
+  return waitFor(
+    { name: "the restore", checkCommand: "snapshot status", read, progressOf: () => undefined },
+    {
+      clock,
+      terminal: new RecordedTerminal(),
+      json: false,
+      endMs: clock.monotonicMs() + timeoutMs,
+    },
+  );
+}
+
+it("waits through an election, but not without end", async () => {
+  expect(await waitWith(50)).toBe("done");
+  await expect(waitWith(50, 1_000)).rejects.toThrow(/--timeout .* the restore continues/);
+  await expect(waitWith(Infinity)).rejects.toThrow(/no leader\nthe restore continues/);
+});
+
+it("opens the indices that it has closed if the restore is rejected", async () => {
+  const indices = ["open", "closed"].map((state) => ({
+    name: `${state}-index`,
+    existing_state: state,
+    snapshot_ended_at_ms: 0,
+  }));
+  const calls: string[] = [];
+  const change = (method: string, request: { dry_run?: true; index_name?: string }): unknown => {
+    if (request.dry_run) return { indices, warnings: [] };
+    if (method === "RestoreSnapshot") throw rejection("the snapshot was deleted");
+    return calls.push(`${method} ${request.index_name ?? ""}`);
+  };
+  const invocation = parse("restore * --at latest --replace --repository backups");
+  if (invocation.kind !== "command" || !invocation.isOnline) throw new Error("not a command");
+  const context = {
+    clock: new VirtualClock(),
+    terminal: new RecordedTerminal(),
+    client: { change },
+  };
+  await expect(invocation.run(context as unknown as CommandContext)).rejects.toThrow("was deleted");
+  expect(calls).toEqual(["CloseIndex open-index", "OpenIndex open-index"]);
+});
