@@ -129,6 +129,7 @@ export function movePage(
     fromNode: one.moves_from,
     toNode: one.target_node,
     sourceNode: one.source_node,
+    ...(one.snapshot !== undefined && { snapshot: one.snapshot }),
     sinceMs: one.since_ms,
     doneBytes: one.bytes_done ?? null,
     totalBytes: one.bytes_total ?? null,

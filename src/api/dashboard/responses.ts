@@ -227,6 +227,8 @@ export interface MoveRow {
   readonly toNode: string;
   /** Node of the primary, which sends the documents. */
   readonly sourceNode: string;
+  /** Set for a restore, as `repository:name`. */
+  readonly snapshot?: string;
   readonly sinceMs: number;
   readonly doneBytes: number | null;
   readonly totalBytes: number | null;

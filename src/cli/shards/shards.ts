@@ -203,7 +203,7 @@ function renderRecoveries(response: ListRecoveriesResponse__Output): string[] {
       one.is_primary ? "primary" : "replica",
       orDash(one.moves_from),
       one.target_node,
-      orDash(one.source_node),
+      orDash(one.snapshot ?? one.source_node),
       orDash(share),
       total === undefined ? "-" : sizeText(total),
       timeText(one.since_ms),

@@ -42,7 +42,7 @@ function remarkOf(shownCount: number, count: number): string {
 }
 
 function Nodes({
-  move: { fromNode, toNode, sourceNode },
+  move: { fromNode, toNode, sourceNode, snapshot },
 }: {
   readonly move: MoveRow;
 }): JSX.Element {
@@ -56,6 +56,7 @@ function Nodes({
     <>
       new on <NodeLink nodeId={toNode} />
       {sourceNode !== "" && `, copied from ${sourceNode}`}
+      {snapshot !== undefined && `, restored from ${snapshot}`}
     </>
   );
 }
