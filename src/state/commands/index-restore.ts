@@ -162,11 +162,13 @@ function withoutTakenWrites(index: NewIndex, writers: ReadonlyMap<string, string
 
 /** An alias with several indices accepts writes only if one of them has the mark. */
 function markWriteIndices(draft: Draft, writers: ReadonlyMap<string, string>): void {
-  for (const [name, entries] of Map.groupBy(writers, ([, writer]) => writer)) {
+  for (const name of new Set(writers.values())) {
     const index = assertDefined(draft.index(name), "a write index exists");
-    const marked = entries
-      .filter(([alias]) => optionsOf(index, alias).isWriteIndex !== true)
-      .map(([alias]) => [alias, { ...optionsOf(index, alias), isWriteIndex: true }] as const);
+    const marked = Object.keys(index.aliases)
+      .filter(
+        (alias) => writers.get(alias) === name && optionsOf(index, alias).isWriteIndex !== true,
+      )
+      .map((alias) => [alias, { ...optionsOf(index, alias), isWriteIndex: true }] as const);
     if (marked.length === 0) continue;
     const options = new Map<string, AliasOptions>([
       ...Object.entries(index.aliasOptions ?? {}),
