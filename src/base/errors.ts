@@ -19,6 +19,7 @@ export type ErrorCode =
   | "repository_failed"
   | "repository_unverified"
   | "restore_rejected"
+  | "invalid_index_name"
   | "index_already_exists"
   | "not_leader"
   | "no_leader"
@@ -95,6 +96,7 @@ export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   repository_failed: row(grpcStatus.aborted, 500, "repository_exception", false),
   repository_unverified: row(grpcStatus.aborted, 500, "repository_verification_exception", false),
   restore_rejected: row(grpcStatus.aborted, 500, "snapshot_restore_exception", false),
+  invalid_index_name: row(grpcStatus.invalidArgument, 400, "invalid_index_name_exception", false),
   index_already_exists: row(
     grpcStatus.alreadyExists,
     400,

@@ -294,7 +294,12 @@ const modes = ["off", "optional", "required"] as const;
 
 describe("authorization of API calls", () => {
   it("every gRPC method has an entry in the permission table", () => {
-    const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
+    const services = [
+      wire.MasterService,
+      wire.AdminService,
+      wire.AllocationAdmin,
+      wire.SnapshotAdmin,
+    ];
     const methods = services.flatMap(({ service }) => Object.values(service));
     const paths = methods.map(({ path }) => path);
     expect(paths.filter((path) => !grpcPermissions.has(path))).toEqual([]);

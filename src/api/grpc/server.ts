@@ -1,7 +1,4 @@
-/**
- * Creates the gRPC server, which serves MasterService, AdminService, AllocationAdmin, health and
- * reflection on one port.
- */
+/** Creates the gRPC server, which serves all services, health and reflection on one port. */
 import type { Server } from "@grpc/grpc-js";
 import { HealthImplementation } from "grpc-health-check";
 

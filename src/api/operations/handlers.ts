@@ -7,7 +7,7 @@ import {
   type ResponseOf,
   type UnaryMethod,
 } from "../../net/protocol/methods.js";
-import { MasterError } from "../../base/errors.js";
+import { isAllowed } from "../../security/access/callers.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "../call-context.js";
 import type { AtLeader, LeaderContext, LeaderMethod } from "./leader-calls.js";
@@ -63,6 +63,25 @@ import { reroute, retryFailed } from "./reroute.js";
 import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
 import { createToken, listTokens, revokeToken } from "./tokens.js";
 import { addGuessedFields } from "./guessed-fields.js";
+import { listSnapshots } from "./snapshots/list-snapshots.js";
+import {
+  deleteSnapshotPolicy,
+  enableSnapshotPolicy,
+  listSnapshotPolicies,
+  putSnapshotPolicy,
+} from "./snapshots/policies.js";
+import {
+  cleanUpRepository,
+  deleteRepository,
+  listRepositories,
+  putRepository,
+  verifyRepository,
+} from "./snapshots/repositories.js";
+import { getRestore } from "./snapshots/restore-progress.js";
+import { getSnapshotTest, testSnapshot } from "./snapshots/restore-tests.js";
+import { restoreSnapshot } from "./snapshots/restore.js";
+import { withSnapshotCall } from "./snapshots/snapshot-call.js";
+import { createSnapshot, deleteSnapshots } from "./snapshots/snapshots.js";
 
 export interface HandlerDeps extends AllocationDeps, NodeDeps, ReadDeps, AccessDeps {}
 
@@ -83,10 +102,6 @@ type Handler<M extends UnaryMethod> = (
   context: M extends MethodWith<{ runsOn: "leader" }> ? AtLeader : CallContext,
   deps: DepsOf<M>,
 ) => Result<M> | Promise<Result<M>>;
-
-function unimplemented(): never {
-  throw new MasterError("unimplemented", "this master does not support snapshots");
-}
 
 const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   GetClusterState: getClusterState,
@@ -131,22 +146,22 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   ListDeletedIndices: listDeletedIndices,
   UndeleteIndex: undeleteIndex,
   PurgeIndex: purgeIndex,
-  PutRepository: unimplemented,
-  ListRepositories: unimplemented,
-  DeleteRepository: unimplemented,
-  VerifyRepository: unimplemented,
-  CleanUpRepository: unimplemented,
-  CreateSnapshot: unimplemented,
-  ListSnapshots: unimplemented,
-  DeleteSnapshots: unimplemented,
-  RestoreSnapshot: unimplemented,
-  GetRestore: unimplemented,
-  TestSnapshot: unimplemented,
-  GetSnapshotTest: unimplemented,
-  PutSnapshotPolicy: unimplemented,
-  ListSnapshotPolicies: unimplemented,
-  EnableSnapshotPolicy: unimplemented,
-  DeleteSnapshotPolicy: unimplemented,
+  PutRepository: withSnapshotCall(putRepository),
+  ListRepositories: listRepositories,
+  DeleteRepository: withSnapshotCall(deleteRepository),
+  VerifyRepository: withSnapshotCall(verifyRepository),
+  CleanUpRepository: withSnapshotCall(cleanUpRepository),
+  CreateSnapshot: withSnapshotCall(createSnapshot),
+  ListSnapshots: withSnapshotCall(listSnapshots),
+  DeleteSnapshots: withSnapshotCall(deleteSnapshots),
+  RestoreSnapshot: withSnapshotCall(restoreSnapshot),
+  GetRestore: withSnapshotCall(getRestore),
+  TestSnapshot: withSnapshotCall(testSnapshot),
+  GetSnapshotTest: withSnapshotCall(getSnapshotTest),
+  PutSnapshotPolicy: withSnapshotCall(putSnapshotPolicy),
+  ListSnapshotPolicies: withSnapshotCall(listSnapshotPolicies),
+  EnableSnapshotPolicy: withSnapshotCall(enableSnapshotPolicy),
+  DeleteSnapshotPolicy: withSnapshotCall(deleteSnapshotPolicy),
   ListMembers: listMembers,
   AddMember: addMember,
   PromoteMember: promoteMember,
@@ -184,10 +199,18 @@ export function bindHandler<M extends UnaryMethod>(name: M, deps: DepsOf<M>): Bo
           Promise.resolve(handle(request, context, deps)),
         );
     case "leader":
-      return async (request, context) => {
+      return async (given, context) => {
+        const request = withinRights(name, given, context);
         const serve = async (leader: LeaderContext): Promise<unknown> =>
           await handle(request, { context, leader }, deps);
         return await leaderCalls.run({ method, request, context, serve });
       };
   }
+}
+
+/** The receiving member must limit a request, because a forwarded call has the role admin. */
+function withinRights(method: UnaryMethod, request: object, { caller }: CallContext): object {
+  if (method !== "RestoreSnapshot") return request;
+  const mayStorePolicies = isAllowed(caller, methodFacts.PutSnapshotPolicy.permission);
+  return mayStorePolicies ? request : { ...request, skip_policies: true };
 }

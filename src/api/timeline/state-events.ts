@@ -93,6 +93,10 @@ function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterS
 }
 
 function newIndexText(index: IndexRecord): string {
+  const origin = index.restoredFrom;
+  if (origin !== undefined) {
+    return `${creationText(index)}, from snapshot ${origin.repository}:${origin.snapshotName}`;
+  }
   const copy = index.shards[0]?.copies[0];
   const isAdopted = copy?.state === "UNASSIGNED" && copy.reason === "index_adopted";
   return isAdopted ? `${creationText(index)}, from adopted files` : creationText(index);

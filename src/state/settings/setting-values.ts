@@ -179,7 +179,7 @@ function ratioOf(text: string): number | undefined {
   return ratio <= 1 ? ratio : undefined;
 }
 
-function bytesOf(text: string): number | undefined {
+export function bytesOf(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,15}(?:\.\d{1,3})?)(b|[kmgtp]b?)$/.exec(text.toLowerCase()) ?? [];
   const bytes = Math.floor(Number(digits) * (bytesPerUnit[unit?.[0] ?? ""] ?? Number.NaN));
   return Number.isSafeInteger(bytes) ? bytes : undefined;

@@ -26,6 +26,7 @@ const rows: readonly (readonly [ErrorCode, keyof typeof grpcStatus, number, bool
   ["repository_failed", "aborted", 500, false],
   ["repository_unverified", "aborted", 500, false],
   ["restore_rejected", "aborted", 500, false],
+  ["invalid_index_name", "invalidArgument", 400, false],
   ["index_already_exists", "alreadyExists", 400, false],
   ["not_leader", "failedPrecondition", 503, true],
   ["no_leader", "failedPrecondition", 503, true],

@@ -58,7 +58,12 @@ function namesWith(holds: (facts: MethodFacts) => boolean): string[] {
 
 describe("gRPC method definitions", () => {
   it("exist for exactly the methods of the master's services", () => {
-    const services = [wire.MasterService, wire.AllocationAdmin, wire.AdminService];
+    const services = [
+      wire.MasterService,
+      wire.AllocationAdmin,
+      wire.AdminService,
+      wire.SnapshotAdmin,
+    ];
     const names = services.flatMap(({ service }) => Object.keys(service));
     expect(Object.keys(methodFacts).sort()).toEqual(names.sort());
   });

@@ -24,7 +24,7 @@ import { outlineOf, type Template, templateKey } from "../../../state/model/temp
 import { requireAliasName, requireNewAliases } from "./alias-checks.js";
 import { illegalArgument, RestError } from "../../../rest/errors.js";
 import { failureBecauseOf, rootReasonOf } from "./object-parser.js";
-import { doOverlap } from "./pattern-overlap.js";
+import { overlappingTemplates } from "../../operations/pattern-overlap.js";
 import { mappingOf, requireValidReferences, withRestErrors } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
 import { readOutlines, TemplateComposer } from "./template-composer.js";
@@ -285,26 +285,4 @@ function inErrorContext<T>(messageStart: string, check: Steps<T>): Steps<T> {
   return withConvertedErrors(check, (thrown) =>
     failureBecauseOf("illegal_argument_exception", messageStart, thrown),
   );
-}
-
-export function* overlappingTemplates(
-  kind: "index" | "legacy",
-  patterns: readonly string[],
-  { templates }: ClusterState,
-): Steps<readonly Template[]> {
-  const found: Template[] = [];
-  for (const template of templates.sortedValues()) {
-    if (template.kind !== kind) continue;
-    if (yield* doAnyOverlap(outlineOf(template).indexPatterns, patterns)) found.push(template);
-  }
-  return found;
-}
-
-function* doAnyOverlap(patterns: readonly string[], others: readonly string[]): Steps<boolean> {
-  for (const one of patterns) {
-    const overlapping = yield* filterSteps(others, (other) => doOverlap(one, other));
-    if (overlapping.length > 0) return true;
-    yield;
-  }
-  return false;
 }

@@ -52,11 +52,8 @@ import {
   templateBodyOf,
   templateText,
 } from "../requests/template-bodies.js";
-import {
-  overlappingTemplates,
-  requireTemplateName,
-  requireValidTemplate,
-} from "../requests/template-checks.js";
+import { overlappingTemplates } from "../../operations/pattern-overlap.js";
+import { requireTemplateName, requireValidTemplate } from "../requests/template-checks.js";
 import { readOutlines, TemplateComposer } from "../requests/template-composer.js";
 import { templateWarnings } from "../requests/mapping-warnings.js";
 

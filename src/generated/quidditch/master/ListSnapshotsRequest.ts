@@ -7,6 +7,8 @@ export interface ListSnapshotsRequest {
   'ignore_unavailable'?: (boolean);
   'with_shards'?: (boolean);
   'wait_ms'?: (number);
+  'page_token'?: (string);
+  '_page_token'?: "page_token";
 }
 
 export interface ListSnapshotsRequest__Output {
@@ -15,4 +17,6 @@ export interface ListSnapshotsRequest__Output {
   'ignore_unavailable': (boolean);
   'with_shards': (boolean);
   'wait_ms': (number);
+  'page_token'?: (string);
+  '_page_token'?: "page_token";
 }

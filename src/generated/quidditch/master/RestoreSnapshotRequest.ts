@@ -18,11 +18,13 @@ export interface RestoreSnapshotRequest {
   'point_in_time'?: (string);
   'dry_run'?: (boolean);
   'cluster_uuid'?: (string);
+  'skip_policies'?: (boolean);
   '_include_aliases'?: "include_aliases";
   '_rename_pattern'?: "rename_pattern";
   '_rename_replacement'?: "rename_replacement";
   '_rename_alias_pattern'?: "rename_alias_pattern";
   '_rename_alias_replacement'?: "rename_alias_replacement";
+  '_skip_policies'?: "skip_policies";
 }
 
 export interface RestoreSnapshotRequest__Output {
@@ -42,9 +44,11 @@ export interface RestoreSnapshotRequest__Output {
   'point_in_time': (string);
   'dry_run': (boolean);
   'cluster_uuid': (string);
+  'skip_policies'?: (boolean);
   '_include_aliases'?: "include_aliases";
   '_rename_pattern'?: "rename_pattern";
   '_rename_replacement'?: "rename_replacement";
   '_rename_alias_pattern'?: "rename_alias_pattern";
   '_rename_alias_replacement'?: "rename_alias_replacement";
+  '_skip_policies'?: "skip_policies";
 }

@@ -12,6 +12,10 @@ export interface SnapshotShardInfo {
   'documents'?: (number | string | Long);
   'total_bytes'?: (number | string | Long);
   'added_bytes'?: (number | string | Long);
+  'total_objects'?: (number | string | Long);
+  'added_objects'?: (number | string | Long);
+  '_total_objects'?: "total_objects";
+  '_added_objects'?: "added_objects";
 }
 
 export interface SnapshotShardInfo__Output {
@@ -24,4 +28,8 @@ export interface SnapshotShardInfo__Output {
   'documents': (number);
   'total_bytes': (number);
   'added_bytes': (number);
+  'total_objects'?: (number);
+  'added_objects'?: (number);
+  '_total_objects'?: "total_objects";
+  '_added_objects'?: "added_objects";
 }

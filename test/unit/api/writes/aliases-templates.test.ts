@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { plainCaller } from "../../../../src/security/access/callers.js";
 import { createIndex } from "../../../../src/api/operations/indices.js";
 import { wire } from "../../../../src/net/protocol/load.js";
-import { doOverlap } from "../../../../src/api/opensearch/requests/pattern-overlap.js";
+import { doOverlap } from "../../../../src/api/operations/pattern-overlap.js";
 import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";

@@ -14,7 +14,12 @@ import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { httpPermissions, allowsChanges } from "../../../support/api/http-permissions.js";
 
 it("the gRPC permission table lists exactly the methods of the Quidditch services", () => {
-  const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
+  const services = [
+    wire.MasterService,
+    wire.AdminService,
+    wire.AllocationAdmin,
+    wire.SnapshotAdmin,
+  ];
   const served = services.flatMap(({ service }) => Object.values(service).map(({ path }) => path));
   const known = [...grpcPermissions.keys()].filter((path) => path.startsWith("/quidditch."));
   expect(known.toSorted()).toEqual(served.toSorted());

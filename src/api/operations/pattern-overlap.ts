@@ -1,5 +1,30 @@
 /** Tests if two index patterns can match the same name, to find templates that overlap. */
-import { globOf } from "../../../base/glob.js";
+import { globOf } from "../../base/glob.js";
+import { filterSteps, type Steps } from "../../base/steps.js";
+import type { ClusterState } from "../../state/model/model.js";
+import { outlineOf, type Template } from "../../state/model/template.js";
+
+export function* overlappingTemplates(
+  kind: "index" | "legacy",
+  patterns: readonly string[],
+  { templates }: ClusterState,
+): Steps<readonly Template[]> {
+  const found: Template[] = [];
+  for (const template of templates.sortedValues()) {
+    if (template.kind !== kind) continue;
+    if (yield* doAnyOverlap(outlineOf(template).indexPatterns, patterns)) found.push(template);
+  }
+  return found;
+}
+
+function* doAnyOverlap(patterns: readonly string[], others: readonly string[]): Steps<boolean> {
+  for (const one of patterns) {
+    const overlapping = yield* filterSteps(others, (other) => doOverlap(one, other));
+    if (overlapping.length > 0) return true;
+    yield;
+  }
+  return false;
+}
 
 export function doOverlap(one: string, other: string): boolean {
   // Most pairs of patterns already differ in their first character.

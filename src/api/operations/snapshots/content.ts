@@ -1,0 +1,86 @@
+/** Checks the content that a snapshot or a policy requests, and resolves index expressions. */
+import { isJsonObject } from "../../../base/canonical-json.js";
+import { invalidField, MasterError } from "../../../base/errors.js";
+import type { Steps } from "../../../base/steps.js";
+import type { SnapshotContent__Output as Content } from "../../../generated/quidditch/master/SnapshotContent.js";
+import { RestError } from "../../../rest/errors.js";
+import { type IndexCatalog, selectNames } from "../../../rest/index-expressions.js";
+import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
+import { metadataBytesMax } from "./limits.js";
+
+export type Selection = Pick<Content, "indices" | "ignore_unavailable">;
+
+export const defaultContent: Content = {
+  indices: [],
+  ignore_unavailable: false,
+  partial: false,
+  metadata_json: "",
+};
+
+/** @throws MasterError */
+export function optionsOfContent(content: Content): SnapshotOptions {
+  const { metadata_json: metadataJson, include_global_state: includesGlobalState = true } = content;
+  if (metadataJson !== "" && !isSmallObject(metadataJson)) {
+    const text = `metadata must be a JSON object of at most ${String(metadataBytesMax)} bytes`;
+    throw invalidField("metadata", text);
+  }
+  return { includesGlobalState, allowsPartial: content.partial, metadataJson };
+}
+
+function isSmallObject(json: string): boolean {
+  try {
+    return Buffer.byteLength(json) <= metadataBytesMax && isJsonObject(JSON.parse(json));
+  } catch {
+    return false;
+  }
+}
+
+/** A list that begins with an exclusion starts from all indices. */
+export function expressionParts(indices: readonly string[]): string[] {
+  const parts = indices.flatMap((part) => part.split(","));
+  return parts[0]?.startsWith("-") === true ? ["*", ...parts] : parts;
+}
+
+/** Patterns also match closed and hidden indices. @throws MasterError */
+export function selectInCluster(
+  selection: Selection,
+  state: ClusterState,
+): Steps<readonly string[]> {
+  return select(selection, {
+    indices: state.indices,
+    aliasNames: () => aliasNames(state),
+    indexNamesOf: (alias) => indexNamesOfAlias(state, alias),
+    isHiddenAlias: () => false,
+  });
+}
+
+/** @throws MasterError */
+export function selectAmong(
+  selection: Selection,
+  names: Iterable<string>,
+): Steps<readonly string[]> {
+  const index = { state: "open", settings: { custom: {} } } as const;
+  return select(selection, {
+    indices: new Map(Array.from(names, (name) => [name, index])),
+    aliasNames: () => [],
+    indexNamesOf: () => [],
+    isHiddenAlias: () => false,
+  });
+}
+
+function* select(selection: Selection, catalog: IndexCatalog): Steps<readonly string[]> {
+  const { indices, ignore_unavailable: skipsMissing } = selection;
+  const expression = indices.length === 0 ? "*" : expressionParts(indices).join();
+  const query = { expand_wildcards: "all", ignore_unavailable: String(skipsMissing) };
+  try {
+    return yield* selectNames(expression, query, { catalog, hasAliases: true });
+  } catch (thrown) {
+    if (!(thrown instanceof RestError)) throw thrown;
+    const { index } = thrown.details;
+    const code = thrown.statusCode === 404 ? "index_not_found" : "invalid_argument";
+    const details = typeof index === "string" ? { index, indexUuid: "_na_" } : {};
+    throw new MasterError(code, thrown.message, details);
+  }
+}

@@ -1,0 +1,86 @@
+/** Plans the restore of templates, policies and persistent settings. It removes none of them. */
+import { MasterError } from "../../../base/errors.js";
+import type { Steps } from "../../../base/steps.js";
+import type { StateLine } from "../../../repository/manifest.js";
+import { recordPrefix } from "../../../state/model/rollout-record.js";
+import type { PolicySpec } from "../../../state/model/snapshot-policy.js";
+import { outlineOf, type Template } from "../../../state/model/template.js";
+import { checkSetting } from "../../../state/settings/requested-settings.js";
+import type { Author } from "../../../state/settings/settings-history.js";
+import { isHiddenEntry, layeredChanges } from "../../../state/settings/transient-settings.js";
+import { excludedNodeWarnings } from "../indices.js";
+import { overlappingTemplates } from "../pattern-overlap.js";
+import type { CommandDraft } from "./command-draft.js";
+
+/** @throws MasterError */
+export function* addGlobalState(
+  draft: CommandDraft,
+  lines: readonly StateLine[],
+  { author, skipsPolicies }: { readonly author: Author; readonly skipsPolicies: boolean },
+): Steps<void> {
+  const templates = lines.flatMap((line) => (line.kind === "template" ? line.template : []));
+  yield* addTemplates(draft, templates);
+  for (const { policy } of lines.filter((line) => line.kind === "policy")) {
+    if (skipsPolicies) draft.warn(["skipped the snapshot policies: they require the role admin"]);
+    else addPolicy(draft, policy);
+    yield;
+  }
+  // Settings come last, because they can block all further changes.
+  yield* addSettings(draft, lines, author);
+}
+
+function* addTemplates(draft: CommandDraft, templates: readonly Template[]): Steps<void> {
+  const composed = templates.filter(({ kind }) => kind === "index");
+  const others = templates.filter(({ kind }) => kind !== "index");
+  for (const { kind, name, body } of [...others, ...composed]) {
+    draft.add({ kind: "template.set", template: kind, name, body, mustBeNew: false });
+    yield;
+  }
+  const restored = new Set(composed.map(({ name }) => name));
+  for (const template of composed) {
+    const { indexPatterns, priority } = outlineOf(template);
+    const rival = (yield* overlappingTemplates("index", indexPatterns, draft.before)).find(
+      (other) => !restored.has(other.name) && outlineOf(other).priority === priority,
+    );
+    if (rival === undefined) continue;
+    const text =
+      `cannot restore index template [${template.name}], because [${rival.name}] matches the ` +
+      "same indices with the same priority; change that template, or omit [include_global_state]";
+    throw new MasterError("restore_rejected", text, { template: rival.name });
+  }
+}
+
+/** An existing policy stays, because a restore must not stop the backups of the cluster. */
+function addPolicy(draft: CommandDraft, policy: PolicySpec): void {
+  if (draft.before.snapshotPolicies.has(policy.name)) {
+    draft.warn([`kept the existing snapshot policy [${policy.name}]`]);
+    return;
+  }
+  const stopped = { ...policy, isEnabled: false };
+  draft.add({ kind: "snapshotPolicy.set", policy: stopped, expectedVersion: 0 });
+  draft.warn([
+    `the restored snapshot policy [${policy.name}] is stopped; start it after the restore`,
+  ]);
+}
+
+function* addSettings(
+  draft: CommandDraft,
+  lines: readonly StateLine[],
+  author: Author,
+): Steps<void> {
+  const restored = new Map<string, string>();
+  for (const { name, value } of lines.filter((line) => line.kind === "setting")) {
+    // Voting exclusions and rollouts describe the processes of the original cluster.
+    if (isHiddenEntry(name) || name.startsWith(recordPrefix)) continue;
+    const checked = checkSetting("cluster", name, value);
+    if (typeof checked === "string") draft.warn([`skipped an invalid setting: ${checked}`]);
+    else restored.set(name, value);
+    yield;
+  }
+  if (restored.size === 0) return;
+  const { settings } = draft.before;
+  const persistent = Object.fromEntries(restored);
+  const changes = layeredChanges(settings, { persistent, transient: {} });
+  draft.add({ kind: "cluster.settings", changes, author });
+  draft.warn(yield* excludedNodeWarnings(draft.state, settings));
+}

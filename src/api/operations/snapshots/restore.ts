@@ -1,0 +1,166 @@
+/** Handler of RestoreSnapshot. It checks the whole request before it changes the cluster. */
+import { MasterError } from "../../../base/errors.js";
+import { sortedBy } from "../../../base/sorted.js";
+import type { Steps } from "../../../base/steps.js";
+import type { RestoredIndex__Output as RestoredIndex } from "../../../generated/quidditch/master/RestoredIndex.js";
+import type { HandlerRequest, ResponseOf } from "../../../net/protocol/methods.js";
+import type { IndexRestore } from "../../../state/commands/index-restore.js";
+import {
+  type ClusterState,
+  hasCapability,
+  type IndexMetadata,
+} from "../../../state/model/model.js";
+import type { RestoreOrigin } from "../../../state/model/restore-origin.js";
+import { withCustom } from "../../../state/settings/requested-settings.js";
+import { indexNameProblem } from "../../../state/validation.js";
+import { authorOf } from "../cluster-settings.js";
+import { providedNameKey } from "../indices.js";
+import { freshSnapshots, unreadableWarnings } from "./catalog.js";
+import { CommandDraft } from "./command-draft.js";
+import { addGlobalState } from "./global-state.js";
+import { momentOf } from "./moments.js";
+import { type Renamer, renamerOf } from "./renaming.js";
+import { restoreScope } from "./restore-scope.js";
+import { type IndexSource, RestoreSources } from "./restore-sources.js";
+import { existingAliases, keepWriteIndices, renamedAliases } from "./restored-aliases.js";
+import { restoredSettings } from "./restored-settings.js";
+import type { SnapshotCall } from "./snapshot-call.js";
+
+type Request = HandlerRequest<"RestoreSnapshot">;
+/** By the name of the new index. */
+type Targets = ReadonlyMap<string, IndexSource>;
+
+export async function restoreSnapshot(
+  request: Request,
+  call: SnapshotCall,
+): Promise<ResponseOf<"RestoreSnapshot">> {
+  const rename = renamerOf("rename", request.rename_pattern, request.rename_replacement);
+  const moment = momentOf(request.point_in_time, call.deps.clock.wallMs());
+  const entries = await freshSnapshots(request.repository, call);
+  const scope = await call.run(restoreScope(request, entries, moment, call.state.clusterUuid));
+  const sources = new RestoreSources(request, moment, call);
+  const indices = await sources.readIndices(scope);
+  const globalState = request.include_global_state ? await sources.readGlobalState(scope) : [];
+  const targets = await call.run(targetsOf(indices, rename));
+
+  const draft = new CommandDraft(call);
+  if (request.snapshot === "") draft.warn(unreadableWarnings(entries));
+  await call.run(addIndices(draft, targets, request, call.checkedVersion));
+  const author = authorOf("", call.context);
+  const skipsPolicies = request.skip_policies ?? false;
+  await call.run(addGlobalState(draft, globalState, { author, skipsPolicies }));
+  draft.warn(sources.warnings);
+
+  const uuids = request.dry_run ? new Map<string, string>() : await draft.commit();
+  return {
+    snapshot: (indices[0]?.snapshot ?? scope.snapshots[0])?.name ?? "",
+    indices: restoredIndices(targets, uuids, draft.before),
+    warnings: draft.warnings,
+  };
+}
+
+function* targetsOf(sources: readonly IndexSource[], rename: Renamer): Steps<Targets> {
+  const targets = new Map<string, IndexSource>();
+  for (const source of sortedBy(sources, ({ index }) => index.name)) {
+    const name = yield* rename(source.index.name);
+    const problem = indexNameProblem("index", name);
+    if (problem !== undefined) {
+      throw new MasterError("invalid_index_name", problem.message, {
+        index: name,
+        indexUuid: "_na_",
+      });
+    }
+    const other = targets.get(name);
+    if (other !== undefined) {
+      const text =
+        `indices [${other.index.name}] and [${source.index.name}] are renamed into the same ` +
+        `index [${name}]; use a group such as $1 in [rename_replacement]`;
+      throw new MasterError("restore_rejected", text);
+    }
+    targets.set(name, source);
+  }
+  return targets;
+}
+
+function* addIndices(
+  draft: CommandDraft,
+  targets: Targets,
+  request: Request,
+  checkedVersion: number,
+): Steps<void> {
+  const { rename_alias_pattern: pattern, rename_alias_replacement: replacement } = request;
+  const rename = renamerOf("rename_alias", pattern, replacement);
+  const commands: IndexRestore[] = [];
+  for (const [name, source] of targets) {
+    const { index } = source;
+    const { settings, warnings } = restoredSettings(index, request, draft.before);
+    draft.warn(warnings);
+    const aliases =
+      request.include_aliases === false
+        ? existingAliases(draft.before.indices.get(name))
+        : yield* renamedAliases(index, rename);
+    commands.push({
+      kind: "index.restore",
+      name,
+      // A rollover derives the next name from the provided name.
+      settings: name === index.name ? settings : withCustom(settings, { [providedNameKey]: null }),
+      mappings: index.mappings,
+      ...aliases,
+      origin: originOf(source, request.repository),
+      checkedVersion,
+      engineKind: engineKindFor(index, draft.before),
+      createdAtMs: index.createdAtMs,
+      formats: index.formats,
+      rollovers: index.rollovers,
+    });
+    yield;
+  }
+  yield* keepWriteIndices(draft, commands);
+  for (const command of commands) {
+    const { name } = command;
+    if (request.dry_run && draft.before.indices.get(name)?.state === "open") {
+      draft.add({ kind: "index.state", name, state: "closed" });
+    }
+    draft.add(command);
+    yield;
+  }
+}
+
+function originOf({ snapshot, index, until }: IndexSource, repository: string): RestoreOrigin {
+  return {
+    repository,
+    snapshotId: snapshot.id,
+    snapshotName: snapshot.name,
+    manifestFolder: snapshot.folder,
+    indexName: index.name,
+    indexUuid: index.uuid,
+    until,
+  };
+}
+
+function engineKindFor({ name, engineKind = "" }: IndexMetadata, { nodes }: ClusterState): string {
+  for (const node of nodes.values()) {
+    if (node.engineKind === engineKind && hasCapability(node, "snapshots")) return engineKind;
+  }
+  const text =
+    `no data node can restore index [${name}]; ` +
+    `start one that has the engine [${engineKind}] and supports snapshots`;
+  throw new MasterError("restore_rejected", text, { index: name });
+}
+
+function restoredIndices(
+  targets: Targets,
+  uuids: ReadonlyMap<string, string>,
+  before: ClusterState,
+): RestoredIndex[] {
+  return [...targets].map(([name, { index, snapshot, docsCount }]) => ({
+    name,
+    uuid: uuids.get(name) ?? "",
+    source_name: index.name,
+    snapshot: snapshot.name,
+    shards: index.settings.numberOfShards,
+    documents: docsCount,
+    existing_state: before.indices.get(name)?.state ?? "",
+    snapshot_ended_at_ms: snapshot.endedAtMs,
+  }));
+}
