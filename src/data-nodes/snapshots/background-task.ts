@@ -27,7 +27,12 @@ export class BackgroundTask {
 
   request(attempt: () => Promise<unknown>): void {
     if (this.isRunning || this.#context.monotonicMs() < this.#notBeforeMs) return;
-    void this.#run(attempt);
+    const end = (): void => {
+      this.isRunning = false;
+      this.#context.wake();
+    };
+    this.isRunning = true;
+    this.#run(attempt).then(end, end);
   }
 
   forgetFailures(): void {
@@ -58,14 +63,11 @@ export class BackgroundTask {
   }
 
   async #run(attempt: () => Promise<unknown>): Promise<void> {
-    this.isRunning = true;
     try {
       await attempt();
       this.forgetFailures();
     } catch (thrown) {
       this.noteFailure(thrown);
     }
-    this.isRunning = false;
-    this.#context.wake();
   }
 }

@@ -87,13 +87,6 @@ export class ClusterCatalog {
     this.#publish();
   }
 
-  /** Lets the next listing drop even recent writes, after a registration has found no folder. */
-  noteErased(): void {
-    for (const [name, known] of this.#known) {
-      this.#known.set(name, { ...known, writtenAtMs: -Infinity });
-    }
-  }
-
   #noteWritten(name: string, manifest: CachedManifest | undefined): void {
     const key = parseSnapshotKey(name);
     const writtenAtMs = this.#context.monotonicMs();
@@ -102,22 +95,33 @@ export class ClusterCatalog {
 
   async #load(): Promise<void> {
     const startMs = this.#context.monotonicMs();
-    const keys = new Map<string, SnapshotKey>();
-    for (const name of await this.#link.list(snapshotsFolder(this.clusterUuid), "deep")) {
-      const key = parseSnapshotKey(name);
-      if (key !== undefined) keys.set(key.kind === "marker" ? name : key.folder, key);
-    }
+    const keys = await this.#list();
     const found = new Map<string, Known>();
     await inParallel([...keys], async ([name, key]) => {
       const manifest = key.kind === "marker" ? undefined : await this.#read(key.id, name);
       found.set(name, { key, manifest, writtenAtMs: -Infinity });
     });
-    this.#known = merged(this.#known, found, startMs - limits.staleListingMs);
+    this.#known = merged(this.#known, found, startMs);
     for (const folder of this.#manifests.keys()) {
       if (!this.#known.has(folder)) this.#manifests.delete(folder);
     }
     this.stored ??= [];
     this.#publish();
+  }
+
+  async #list(): Promise<Map<string, SnapshotKey>> {
+    const keys = new Map<string, SnapshotKey>();
+    for (const name of await this.#link.list(snapshotsFolder(this.clusterUuid), "deep")) {
+      const key = parseSnapshotKey(name);
+      if (key !== undefined) keys.set(key.kind === "marker" ? name : key.folder, key);
+    }
+    // An incomplete listing must not cost a snapshot its chains, so a read confirms each loss.
+    const unlisted = [...this.#known].filter(([name]) => !keys.has(name));
+    await inParallel(unlisted, async ([name, { key }]) => {
+      const object = key.kind === "marker" ? name : manifestHeadKey(name);
+      if (await this.#link.has(object)) keys.set(name, key);
+    });
+    return keys;
   }
 
   #publish(): void {
@@ -161,13 +165,13 @@ export class ClusterCatalog {
   }
 }
 
-/** A listing can be stale. It removes no recent write, and no marker that still hides a manifest. */
+/** A listing removes no write that has ended after its start, and no marker that hides a manifest. */
 function merged(
   known: ReadonlyMap<string, Known>,
   found: ReadonlyMap<string, Known>,
-  recentMs: number,
+  startMs: number,
 ): Map<string, Known> {
-  const recent = [...known].filter(([, { writtenAtMs }]) => writtenAtMs >= recentMs);
+  const recent = [...known].filter(([, { writtenAtMs }]) => writtenAtMs >= startMs);
   const present = [...found, ...recent];
   const ids = new Set(present.flatMap(([, { manifest }]) => manifest?.id ?? []));
   const hiding = [...known].filter(([, { key }]) => key.kind === "marker" && ids.has(key.id));

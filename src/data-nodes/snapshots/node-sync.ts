@@ -42,7 +42,10 @@ export class NodeSync {
       if (last?.text === text && nowMs < last.repeatAtMs) continue;
       const sent = { text, repeatAtMs: Infinity };
       this.#sent.set(node, sent);
-      void this.#send(node, orders, sent);
+      this.#send(node, orders, sent).catch((thrown: unknown) => {
+        crashLaterIfAssertion(thrown, this.#context.session.clock);
+        sent.repeatAtMs = this.#context.monotonicMs() + limits.retryMsMin;
+      });
     }
   }
 
@@ -52,18 +55,13 @@ export class NodeSync {
     // The clock keeps the numbers growing if one epoch has a second session.
     this.#number = Math.max(this.#number + 1, Math.floor(startMs) * 1000);
     const request = { ...orders, number: this.#number, wait_ms: limits.syncWaitMs };
-    try {
-      const reports = await context.call(node, "SyncSnapshots", request);
-      if (this.#sent.get(node) !== sent || isEmpty(orders)) return;
-      const isBusy = isUnfinished(orders, reports);
-      sent.repeatAtMs = startMs + (isBusy ? limits.syncGapMs : context.tuning.reportIntervalMs);
-      this.#onReports(node.nodeId, reports);
-      if (isBusy) context.session.clock.after(limits.syncGapMs, context.wake);
-      context.wake();
-    } catch (thrown) {
-      crashLaterIfAssertion(thrown, context.session.clock);
-      sent.repeatAtMs = context.monotonicMs() + limits.retryMsMin;
-    }
+    const reports = await context.call(node, "SyncSnapshots", request);
+    if (this.#sent.get(node) !== sent || isEmpty(orders)) return;
+    const isBusy = isUnfinished(orders, reports);
+    sent.repeatAtMs = startMs + (isBusy ? limits.syncGapMs : context.tuning.reportIntervalMs);
+    this.#onReports(node.nodeId, reports);
+    if (isBusy) context.session.clock.after(limits.syncGapMs, context.wake);
+    context.wake();
   }
 }
 

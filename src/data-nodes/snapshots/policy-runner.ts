@@ -115,7 +115,7 @@ export class PolicyRunner {
     const { state, session } = this.#context;
     const { repository, includesGlobalState, allowsPartial, metadataJson } = this.policy;
     const name = snapshotNameOf(this.policy, this.#context.wallMs(), session.random.uint32());
-    const { indexUuid: id = "" } = await this.#context.propose({
+    const { indexUuid: id } = await this.#context.propose({
       kind: "snapshot.create",
       snapshot: {
         repository,

@@ -4,7 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { crashLaterIfAssertion } from "../../base/crash-later.js";
-import { errorText, MasterError } from "../../base/errors.js";
+import { errorText, hasErrorCode, MasterError } from "../../base/errors.js";
 import type { RestoreTestOrder } from "../../generated/quidditch/data/RestoreTestOrder.js";
 import type { RestoreTestReport__Output } from "../../generated/quidditch/data/RestoreTestReport.js";
 import { readState } from "../../repository/manifest.js";
@@ -96,6 +96,7 @@ export class RestoreTests {
   async #run(test: Test): Promise<void> {
     const { clock, log, signal } = this.#context.session;
     const { status, snapshot, worker } = test;
+    let isInterrupted = false;
     try {
       await this.#testRecords(test);
       // The test continues after damage, so that the next snapshot replaces all damaged chains.
@@ -104,11 +105,12 @@ export class RestoreTests {
       }
     } catch (thrown) {
       crashLaterIfAssertion(thrown, clock);
+      isInterrupted = status.reason === "" && hasErrorCode(thrown, "not_leader");
       status.reason ||= errorText(thrown);
     }
     this.#attempt = undefined;
     if (signal.aborted) return;
-    await this.#record(test);
+    if (!isInterrupted) await this.#record(test);
     const { reason } = status;
     status.state = reason === "" ? "SUCCESS" : "FAILED";
     status.endedAtMs = this.#context.wallMs();

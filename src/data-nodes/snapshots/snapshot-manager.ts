@@ -11,7 +11,6 @@ import {
   type StateLine,
 } from "../../repository/manifest.js";
 import { BadObjectError } from "../../repository/object-store.js";
-import { repositoryLocationCodec } from "../../state/model/repository-location.js";
 import type { RepositorySpec } from "../../state/model/repository.js";
 import { policyNotFound } from "../../state/snapshots/policy-runs.js";
 import { repositoryNotFound } from "../../state/snapshots/repository-use.js";
@@ -96,14 +95,10 @@ export class SnapshotManager implements LeaderSnapshots {
   }
 
   async verify(spec: RepositorySpec, options: Verification): Promise<readonly string[]> {
-    const place = repositoryLocationCodec.text(spec.location);
-    return await verifyRepository(this.#context, spec, options, () => {
-      const worker = this.#workers.get(spec.name);
-      if (worker && repositoryLocationCodec.text(worker.link.spec.location) === place) {
-        worker.catalog.own.noteErased();
-        worker.catalog.keepFresh(0);
-      }
-    });
+    const nodeIds = await verifyRepository(this.#context, spec, options);
+    // A registration can have created the folder again, so the cache may be outdated.
+    this.#workers.get(spec.name)?.catalog.keepFresh(0);
+    return nodeIds;
   }
 
   async refresh(repository: string, scope: "own" | "all"): Promise<void> {

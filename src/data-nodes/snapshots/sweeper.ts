@@ -21,6 +21,8 @@ export class Sweeper {
   readonly #context: Context;
   readonly #link: RepositoryLink;
   readonly #catalog: ClusterCatalog;
+  /** The snapshots that previous leaders have finished last, and the time to wait for them. */
+  readonly #awaited: { readonly ids: readonly string[]; readonly untilMs: number };
   #listingsCount = 0;
   #sweptAtMs = 0;
   /** Time of the next sweep that no deletion causes. It removes unfinished bases and old markers. */
@@ -31,6 +33,8 @@ export class Sweeper {
     this.#link = link;
     this.#catalog = catalog;
     this.task = new BackgroundTask(context, `sweep ${link.spec.name}`);
+    const untilMs = context.monotonicMs() + limits.staleListingMs;
+    this.#awaited = { ids: this.#finishedIds(), untilMs };
     this.#routineAtMs = context.wallMs() + context.tuning.sweepIntervalMs;
   }
 
@@ -53,10 +57,9 @@ export class Sweeper {
   async cleanUp(): Promise<number> {
     await this.#context.until(() => this.#isQuiet(), limits.readyWaitMs);
     const input = await this.#list();
-    // A stale listing can lack the manifest of a snapshot that has just finished.
-    const { endedJobs = [] } = this.#context.state.repositories.get(this.#link.spec.name) ?? {};
-    const finished = endedJobs.filter(({ outcome }) => outcome !== "abandoned");
-    const ids = interruptedIds(input).filter((id) => !finished.some((job) => job.id === id));
+    // A finished snapshot without a head is damaged. The operator may be able to repair it.
+    const finishedIds = this.#finishedIds();
+    const ids = interruptedIds(input).filter((id) => !finishedIds.includes(id));
     await this.#catalog.writeMarkers(ids);
     return await this.#sweep(ids.length === 0 ? input : await this.#list());
   }
@@ -70,6 +73,7 @@ export class Sweeper {
       const chainFolders = await this.#link.list(chainsFolder(clusterUuid), "shallow");
       await this.#catalog.refresh();
       const { stored: snapshots = [] } = this.#catalog;
+      this.#requireAwaited(snapshots);
       await this.#context.confirmLeadership();
       this.#requireQuiet();
       const restoringIds = this.#context.restoringIds();
@@ -102,6 +106,24 @@ export class Sweeper {
     const fields = { event: "repository-swept", repository: this.#link.spec.name, objectsCount };
     if (objectsCount > 0) this.#context.session.log.info(fields, "deleted unused objects");
     return objectsCount;
+  }
+
+  /** The state names only the last few. */
+  #finishedIds(): string[] {
+    const { endedJobs = [] } = this.#context.state.repositories.get(this.#link.spec.name) ?? {};
+    const outcomes = new Map(endedJobs.map(({ id, outcome }) => [id, outcome]));
+    return [...outcomes]
+      .filter(([, outcome]) => outcome !== "abandoned" && outcome !== "deleted")
+      .map(([id]) => id);
+  }
+
+  /** A stale listing can lack the only manifest that protects an old chain. */
+  #requireAwaited(snapshots: SweepInput["snapshots"]): void {
+    const { ids, untilMs } = this.#awaited;
+    const missing = ids.find((id) => !snapshots.some((snapshot) => snapshot.id === id));
+    if (missing === undefined || this.#context.monotonicMs() >= untilMs) return;
+    const text = `the repository does not list snapshot ${missing} yet; try again in a few minutes`;
+    throw new MasterError("snapshot_in_use", text, { repository: this.#link.spec.name });
   }
 
   #times(): SweepTimes {

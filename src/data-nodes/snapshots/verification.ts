@@ -16,12 +16,11 @@ interface NodeLink {
 
 const sharingAdvice = "all data nodes must share the same folder or bucket";
 
-/** Returns the IDs of the checked nodes. Calls `onCreated` if the cluster had no folder yet. */
+/** Returns the IDs of the checked nodes. */
 export async function verifyRepository(
   context: Context,
   spec: RepositorySpec,
   options: Verification,
-  onCreated: () => void,
 ): Promise<readonly string[]> {
   const link = new RepositoryLink(context, spec);
   const rootKeys = await link.list("", "shallow");
@@ -35,7 +34,7 @@ export async function verifyRepository(
   try {
     if (spec.isReadOnly) await compareRoots(nodes, rootKeys);
     else {
-      if (options.isRegistration) await createFormat(context, link, onCreated);
+      if (options.isRegistration) await createFormat(context, link);
       await probe(context, link, nodes);
     }
   } catch (thrown) {
@@ -66,11 +65,7 @@ async function compareRoots(nodes: readonly NodeLink[], keys: readonly string[])
 }
 
 /** It also repairs a damaged `format`. */
-async function createFormat(
-  context: Context,
-  link: RepositoryLink,
-  onCreated: () => void,
-): Promise<void> {
+async function createFormat(context: Context, link: RepositoryLink): Promise<void> {
   const key = formatKey(context.leadership.clusterUuid);
   try {
     if (new TextDecoder().decode(await link.read(key)) === formatText) return;
@@ -78,7 +73,6 @@ async function createFormat(
     if (!(thrown instanceof BadObjectError)) throw thrown;
     if (thrown.fault !== "from a newer release") {
       await link.write(key, new TextEncoder().encode(formatText));
-      if (thrown.fault === "missing") onCreated();
       return;
     }
   }
@@ -119,12 +113,13 @@ async function rejectSecondName(context: Context, name: string, key: string): Pr
   const twins: string[] = [];
   let openCount = others.length;
   const search = async (other: RepositorySpec): Promise<void> => {
-    const isFound = await new RepositoryLink(context, other).has(key).catch(() => false);
-    if (isFound) twins.push(other.name);
+    if (await new RepositoryLink(context, other).has(key)) twins.push(other.name);
+  };
+  const end = (): void => {
     openCount -= 1;
     context.wake();
   };
-  for (const other of others) void search(other);
+  for (const other of others) search(other).then(end, end);
   // A repository that fails or hangs must not prevent the registration of its replacement.
   await context.until(() => openCount === 0, limits.readyWaitMs);
   if (twins.length === 0) return;
