@@ -14,10 +14,10 @@ export type CatalogEntry = { readonly repository: string; readonly clusterUuid: 
   | ({ readonly kind: "unreadable" } & UnreadableSnapshot)
 );
 
-export function unfinishedSnapshots(repository: string, { state }: SnapshotCall): CatalogEntry[] {
-  return jobsOf(state, repository)
+export function unfinishedSnapshots(repository: string, call: SnapshotCall): CatalogEntry[] {
+  return jobsOf(call.state, repository)
     .filter((job) => job.stage !== "deleting")
-    .map((job) => ({ ...job, kind: "unfinished", clusterUuid: state.clusterUuid }));
+    .map((job) => ({ ...job, kind: "unfinished", clusterUuid: call.clusterUuid }));
 }
 
 /** Reads only memory, so it also works while the repository hangs. The oldest comes first. */

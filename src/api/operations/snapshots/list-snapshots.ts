@@ -39,10 +39,10 @@ export async function listSnapshots(
 }
 
 async function findSnapshots(request: Request, call: SnapshotCall): Promise<CatalogEntry[]> {
-  const { clusterUuid, repositories } = call.state;
+  const { clusterUuid } = call;
   const sources =
     request.repository === ""
-      ? [...repositories.sortedValues()]
+      ? [...call.state.repositories.sortedValues()]
       : [call.repository(request.repository)];
   const names = request.names.length === 0 ? ["_all"] : request.names;
   const jobs = sources.flatMap(({ name }) => unfinishedSnapshots(name, call));
@@ -72,9 +72,7 @@ async function entriesOf(
   if (abandoned === undefined || names.length > 1)
     return await snapshotsFor(repository, names, call);
   const { id, name, detail: reason } = abandoned;
-  return [
-    { kind: "unreadable", repository, clusterUuid: call.state.clusterUuid, id, name, reason },
-  ];
+  return [{ kind: "unreadable", repository, clusterUuid: call.clusterUuid, id, name, reason }];
 }
 
 function* pageOf(

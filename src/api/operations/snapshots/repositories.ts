@@ -80,14 +80,14 @@ export async function cleanUpRepository(
 ): Promise<ResponseOf<"CleanUpRepository">> {
   const { name, dead_cluster_uuid: uuid } = request;
   call.requireWritable(name, "run cleanup on");
-  if (uuid !== "") requireRemovable(request, call.state);
+  if (uuid !== "") requireRemovable(request, call.clusterUuid);
   const work = uuid === "" ? call.leader.cleanUp(name) : call.leader.removeCluster(name, uuid);
   return { deleted_objects: await call.inTime(work), deleted_bytes: 0 };
 }
 
-function requireRemovable(request: HandlerRequest<"CleanUpRepository">, state: ClusterState): void {
+function requireRemovable(request: HandlerRequest<"CleanUpRepository">, ownUuid: string): void {
   const uuid = request.dead_cluster_uuid;
-  if (!/^[\w-]{1,64}$/.test(uuid) || uuid === state.clusterUuid) {
+  if (!/^[\w-]{1,64}$/.test(uuid) || uuid === ownUuid) {
     throw invalidField("dead_cluster_uuid", "name another cluster by the UUID in its snapshots");
   }
   if (request.accept_data_loss) return;

@@ -19,7 +19,7 @@ export async function testSnapshot(
   call: SnapshotCall,
 ): Promise<ResponseOf<"TestSnapshot">> {
   const entries = await freshSnapshots(repository, call);
-  const { clusterUuid } = call.state;
+  const { clusterUuid } = call;
   const snapshot =
     name === "" ? newestSuccess(entries, clusterUuid) : findRestorable(name, entries, clusterUuid);
   if (snapshot !== undefined) return testInfo(call.leader.startTest(repository, snapshot));

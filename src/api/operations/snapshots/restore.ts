@@ -37,7 +37,7 @@ export async function restoreSnapshot(
   const rename = renamerOf("rename", request.rename_pattern, request.rename_replacement);
   const moment = momentOf(request.point_in_time, call.deps.clock.wallMs());
   const entries = await freshSnapshots(request.repository, call);
-  const scope = await call.run(restoreScope(request, entries, moment, call.state.clusterUuid));
+  const scope = await call.run(restoreScope(request, entries, moment, call.clusterUuid));
   const sources = new RestoreSources(request, moment, call);
   const indices = await sources.readIndices(scope);
   const globalState = request.include_global_state ? await sources.readGlobalState(scope) : [];

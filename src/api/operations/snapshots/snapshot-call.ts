@@ -4,6 +4,7 @@ import type { Steps } from "../../../base/steps.js";
 import { shortened } from "../../../base/text.js";
 import type { LeaderSnapshots } from "../../../data-nodes/controller.js";
 import type { Command } from "../../../state/commands.js";
+import { leadershipOf } from "../../../state/model/adopted-cluster.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import type { Repository } from "../../../state/model/repository.js";
 import { repositoryNotFound } from "../../../state/snapshots/repository-use.js";
@@ -37,6 +38,11 @@ export class SnapshotCall {
 
   get state(): ClusterState {
     return this.deps.controlPlane.local().state;
+  }
+
+  /** The name of this cluster's folder. After a takeover, it differs from the UUID in the state. */
+  get clusterUuid(): string {
+    return leadershipOf(this.state, 0).clusterUuid;
   }
 
   /** @throws MasterError `not_leader`, which promises that the call has changed nothing. */

@@ -22,7 +22,7 @@ export function snapshotInfo(entry: CatalogEntry, call: SnapshotCall): SnapshotI
     name: entry.name,
     uuid: entry.id,
     cluster_uuid: entry.clusterUuid,
-    is_foreign: entry.clusterUuid !== call.state.clusterUuid,
+    is_foreign: entry.clusterUuid !== call.clusterUuid,
     state: "FAILED",
     reason: "",
     indices: [],

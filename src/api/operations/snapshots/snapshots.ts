@@ -63,7 +63,7 @@ async function requireNewName(repository: string, name: string, call: SnapshotCa
   }
   const isTaken = (): boolean =>
     cachedSnapshots(repository, call).some(
-      (entry) => entry.name === name && entry.clusterUuid === call.state.clusterUuid,
+      (entry) => entry.name === name && entry.clusterUuid === call.clusterUuid,
     );
   // Only the leader adds snapshots of this cluster, so its cache can prove that a name is free.
   if (call.leader.list(repository) !== undefined && !isTaken()) return;
@@ -88,7 +88,7 @@ export async function deleteSnapshots(
 ): Promise<ResponseOf<"DeleteSnapshots">> {
   call.requireWritable(repository, "delete snapshot from");
   requireNames(names);
-  const { clusterUuid } = call.state;
+  const { clusterUuid } = call;
   const entries = await snapshotsFor(repository, names, call);
   const own = entries.filter((entry) => entry.clusterUuid === clusterUuid);
   const { selected, unmatched } = await call.run(selectSnapshots(own, names, clusterUuid));
