@@ -29,7 +29,17 @@ import type { LeaderSnapshots } from "./snapshots/leader-snapshots.js";
 
 export type { CopyComparison } from "./requests/data-node-calls.js";
 export { withLaterPrimaries } from "./restore/later-primaries.js";
-export type * from "./snapshots/leader-snapshots.js";
+export type {
+  Coverage,
+  LeaderSnapshots,
+  ListedIndex,
+  ListedSnapshot,
+  PolicyHealth,
+  RepositoryHealth,
+  RestoreTestStatus,
+  SnapshotHealth,
+  UnreadableSnapshot,
+} from "./snapshots/leader-snapshots.js";
 export { policyTimes, scheduleProblem } from "./snapshots/schedule.js";
 export type { NodeResponse };
 

@@ -352,12 +352,12 @@ export class Prober {
 
 /**
  * Masters that never had a copy do not bind an empty node to their cluster yet. They may still take
- * over another cluster (`index adopt --all`), and the node would then reject them.
+ * over another cluster (`index adopt --all`), and the node would then reject them. A call
+ * for a repository binds the node in any case.
  */
-function mayBind({ lastMoveSeq, indices, version }: ClusterState, node: NodeRecord): boolean {
-  return (
-    node.engineKind === undefined || lastMoveSeq > 0 || indices.size > 0 || isFromClock(version)
-  );
+function mayBind(state: ClusterState, node: NodeRecord): boolean {
+  const isInUse = state.lastMoveSeq > 0 || state.indices.size > 0 || state.repositories.size > 0;
+  return node.engineKind === undefined || isInUse || isFromClock(state.version);
 }
 
 /** Replaces reported names and IDs by the equal texts in the state, which saves memory. */

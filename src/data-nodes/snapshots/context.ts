@@ -52,11 +52,8 @@ export class Context {
     const { fence, trackers } = this.session;
     if (!fence.maySend()) return [];
     return [...trackers.values()].filter(
-      ({ record, liveness, held, isUnbound }) =>
-        hasCapability(record, "snapshots") &&
-        liveness.reachable &&
-        held !== undefined &&
-        !isUnbound,
+      ({ record, liveness, held }) =>
+        hasCapability(record, "snapshots") && liveness.reachable && held !== undefined,
     );
   }
 

@@ -17,17 +17,20 @@ interface LiveChain {
   readonly isKnown: boolean;
 }
 
+/** `hasPolicy` is true if an enabled policy uses the repository now. */
 export async function flushAndCover(
   worker: RepositoryWorker,
   snapshot: ListedSnapshot,
   indexUuids: readonly string[],
+  hasPolicy: boolean,
 ): Promise<ReadonlyMap<string, Coverage>> {
   const uuids = new Set(indexUuids);
   const indices = restorableIndices(snapshot).filter(({ uuid }) => uuids.has(uuid));
   const live = await worker.chains.flush(indices, () => liveChains(worker, indices));
-  const later = worker.catalog
-    .list()
-    .snapshots.filter(({ clusterUuid }) => clusterUuid === snapshot.clusterUuid)
+  const { snapshots } = worker.catalog.list();
+  const ofCluster = snapshots.filter(({ clusterUuid }) => clusterUuid === snapshot.clusterUuid);
+  const mayBeFollowed = hasPolicy || ofCluster.some(({ policy }) => policy !== "");
+  const later = ofCluster
     .filter((other) => compareSnapshots(other, snapshot) > 0)
     .sort(compareSnapshots);
   const tips = [snapshot, ...later].flatMap((one) =>
@@ -44,7 +47,7 @@ export async function flushAndCover(
       const report = live.get(orderKey(uuid, shard.number));
       parts.push(await coverShard(shard, histories.get(uuid) ?? [], read, report));
     }
-    coverages.set(uuid, intersection(parts));
+    coverages.set(uuid, intersection(parts, mayBeFollowed));
   }
   return coverages;
 }
@@ -63,19 +66,18 @@ async function coverShard(
     ),
   );
   const replacedMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
-  const wasFollowed = history.some(({ snapshot }) => snapshot.policy !== "");
   return {
     fromMs: first?.timeMs ?? 0,
     untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
-    mayContinue: next === undefined && wasFollowed && !live.isKnown,
+    mayContinue: next === undefined && !live.isKnown,
   };
 }
 
-function intersection(shards: readonly Coverage[]): Coverage {
+function intersection(shards: readonly Coverage[], mayBeFollowed: boolean): Coverage {
   return {
     fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
     untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
-    mayContinue: shards.every(({ mayContinue }) => mayContinue),
+    mayContinue: mayBeFollowed && shards.every(({ mayContinue }) => mayContinue),
   };
 }
 

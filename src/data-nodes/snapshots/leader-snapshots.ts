@@ -67,7 +67,7 @@ export interface Coverage {
   readonly fromMs: number;
   /** The chains have each write that was acknowledged before this time. */
   readonly untilMs: number;
-  /** True if a policy has continued the chains, and no primary can say for how long. */
+  /** True if a policy may have continued the chains, and no primary can say for how long. */
   readonly mayContinue: boolean;
 }
 

@@ -131,8 +131,11 @@ export class SnapshotManager implements LeaderSnapshots {
     indexUuids: readonly string[],
   ): Promise<ReadonlyMap<string, Coverage>> {
     const worker = this.#worker(repository);
+    const hasPolicy = [...this.#policies.values()].some(
+      ({ policy }) => policy.isEnabled && policy.repository === repository,
+    );
     try {
-      return await flushAndCover(worker, snapshot, indexUuids);
+      return await flushAndCover(worker, snapshot, indexUuids, hasPolicy);
     } catch (thrown) {
       throw converted(worker.link, thrown);
     }
