@@ -40,7 +40,7 @@ import { fits } from "./requests/keep-or-delete.js";
 import { ShardEvents } from "./requests/shard-events.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
 import { FormatSwitcher } from "./format-switcher.js";
-import { SnapshotManager } from "./snapshots/snapshot-manager.js";
+import { SnapshotDriver } from "./snapshots/snapshot-driver.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -50,7 +50,7 @@ import { SnapshotManager } from "./snapshots/snapshot-manager.js";
 export class LeaderSession {
   readonly shared: Session;
   readonly freshReports: FreshReports;
-  readonly snapshots: SnapshotManager;
+  readonly snapshots: SnapshotDriver;
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
   readonly #shardEvents: ShardEvents;
@@ -120,7 +120,7 @@ export class LeaderSession {
     this.#extraProbes = new ExtraProbes(this.shared);
     this.#switcher = new FormatSwitcher(this.shared);
     this.#roster = new NodeRoster(this.shared);
-    this.snapshots = new SnapshotManager(this.shared, options.snapshotTuning);
+    this.snapshots = new SnapshotDriver(this.shared, options.snapshotTuning);
   }
 
   start(missed: MissedChanges): void {

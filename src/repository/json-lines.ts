@@ -1,6 +1,6 @@
 /**
- * Stores a long list as lines of JSON, in the objects `0`, `1` and so on of a folder. A part can end
- * at any byte. Readers and writers handle one part at a time, so no list blocks the event loop.
+ * Stores a long list as lines of JSON, in the objects `0`, `1` and so on of a folder. A part can
+ * end at any byte. Each step handles one part, so no list blocks the event loop.
  */
 import { Buffer } from "node:buffer";
 

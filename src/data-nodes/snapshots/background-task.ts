@@ -27,12 +27,17 @@ export class BackgroundTask {
 
   request(attempt: () => Promise<unknown>): void {
     if (this.isRunning || this.#context.monotonicMs() < this.#notBeforeMs) return;
-    const end = (): void => {
-      this.isRunning = false;
-      this.#context.wake();
-    };
     this.isRunning = true;
-    this.#run(attempt).then(end, end);
+    attempt().then(
+      () => {
+        this.forgetFailures();
+        this.#end();
+      },
+      (thrown: unknown) => {
+        this.noteFailure(thrown);
+        this.#end();
+      },
+    );
   }
 
   forgetFailures(): void {
@@ -62,12 +67,8 @@ export class BackgroundTask {
     this.#notBeforeMs = context.monotonicMs() + Math.min(pauseMs, context.tuning.retryMsMax);
   }
 
-  async #run(attempt: () => Promise<unknown>): Promise<void> {
-    try {
-      await attempt();
-      this.forgetFailures();
-    } catch (thrown) {
-      this.noteFailure(thrown);
-    }
+  #end(): void {
+    this.isRunning = false;
+    this.#context.wake();
   }
 }

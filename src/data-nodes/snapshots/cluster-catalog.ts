@@ -57,7 +57,8 @@ export class ClusterCatalog {
       this.#next = undefined;
       return this.#load();
     });
-    this.#running = this.#next.catch(() => undefined);
+    // The callers receive the error.
+    this.#running = Promise.allSettled([this.#next]);
     return this.#next;
   }
 
@@ -165,7 +166,7 @@ export class ClusterCatalog {
   }
 }
 
-/** A listing removes no write that has ended after its start, and no marker that hides a manifest. */
+/** Keeps the writes that ended after the listing began, and the markers that hide a manifest. */
 function merged(
   known: ReadonlyMap<string, Known>,
   found: ReadonlyMap<string, Known>,

@@ -14,7 +14,7 @@ import { limits, type SnapshotTuning } from "./limits.js";
 export class Context {
   readonly session: Session;
   readonly tuning: SnapshotTuning;
-  /** Schedules a step of the `SnapshotManager`. */
+  /** Schedules a step of the `SnapshotDriver`. */
   readonly wake: () => void;
   readonly #waits = new Set<() => void>();
 

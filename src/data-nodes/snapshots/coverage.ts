@@ -1,6 +1,7 @@
 /**
- * Finds the moments to which the indices of a snapshot can be restored. The end of a log cannot show
- * that its chain was replaced or had a gap, so a restore to a later moment would silently lack writes.
+ * Finds the moments to which the indices of a snapshot can be restored. The end of a log cannot
+ * show that its chain was replaced or had a gap. Without this check, a restore to a later moment
+ * would silently lack writes.
  */
 import { readShards, type StoredShard } from "../../repository/manifest.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";

@@ -1,4 +1,4 @@
-/** The calls of the API for snapshots. The API proposes creations, deletions and restores itself. */
+/** The interface for the API, which proposes creations, deletions and restores itself. */
 import type {
   FailedShard,
   IndexShards,

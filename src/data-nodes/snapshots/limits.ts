@@ -39,9 +39,11 @@ export const defaultTuning: SnapshotTuning = {
 export const limits = {
   /** Interval of the steps while nothing changes. */
   idleStepMs: 500,
-  /** Steps are this far apart for each so many indices and orders, because they read them all. */
-  stepGapMs: 100,
-  itemsPerStepGapCount: 500,
+  /** A step reads all orders. After a slow one, the pause is a multiple of its duration. */
+  slowStepMs: 5,
+  busyPauseFactor: 10,
+  idlePauseFactor: 100,
+  stepPauseMsMax: 3_000,
   retryMsMin: 250,
   /** A call that takes longer is shown as a problem. */
   slowCallMs: 10_000,

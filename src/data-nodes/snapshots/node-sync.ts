@@ -61,12 +61,17 @@ export class NodeSync {
     sent.repeatAtMs = startMs + (isBusy ? limits.syncGapMs : context.tuning.reportIntervalMs);
     this.#onReports(node.nodeId, reports);
     if (isBusy) context.session.clock.after(limits.syncGapMs, context.wake);
-    context.wake();
+    if (isAwaited(orders)) context.wake();
   }
 }
 
 function isEmpty({ chains, tests }: NodeOrders): boolean {
   return chains.length + tests.length === 0;
+}
+
+/** False if the node only follows chains. Such reports can wait for the next regular step. */
+function isAwaited({ chains, tests }: NodeOrders): boolean {
+  return tests.length > 0 || chains.some((one) => one.snapshot_id !== "" || one.flush_id !== "");
 }
 
 function isUnfinished(orders: NodeOrders, reports: SyncSnapshotsResponse__Output): boolean {

@@ -1,4 +1,4 @@
-/** Connects the parts that work on one repository, as long as it keeps its location and its mode. */
+/** Connects the parts that work on one repository, while it keeps its location and its mode. */
 import { MasterError, throwIfRejected } from "../../base/errors.js";
 import type { ChainReport__Output } from "../../generated/quidditch/data/ChainReport.js";
 import { clusterFolder, clusterOfKey, formatKey } from "../../repository/keys.js";

@@ -1,10 +1,10 @@
 /**
- * Decides which objects a sweep deletes. A plan stays correct for ever, so its requests can be late:
+ * Decides which objects a sweep deletes. A plan stays correct, so its requests can be late:
  *
  * - A snapshot continues only a chain of a listed snapshot, or begins one under its own ID. A swept
  *   chain has no listed snapshot, and the snapshot that began it has ended.
- * - A head is written only after its parts, and after a confirmation of the leader. So if a head can
- *   still arrive, the listing shows its folder, which stops the sweep.
+ * - A head is written only after its parts, and after a confirmation of the leader. So if a head
+ *   can still arrive, the listing shows its folder, which stops the sweep.
  * - A marker is deleted only after a listing without any other object of its snapshot. So a
  *   manifest that is half deleted never becomes visible.
  *

@@ -25,7 +25,7 @@ export class Sweeper {
   readonly #awaited: { readonly ids: readonly string[]; readonly untilMs: number };
   #listingsCount = 0;
   #sweptAtMs = 0;
-  /** Time of the next sweep that no deletion causes. It removes unfinished bases and old markers. */
+  /** Time of the next routine sweep, which removes unfinished bases and old markers. */
   #routineAtMs: number;
 
   constructor(context: Context, link: RepositoryLink, catalog: ClusterCatalog) {
@@ -141,7 +141,7 @@ export class Sweeper {
   #requireQuiet(): void {
     if (this.#isQuiet()) return;
     const repository = this.#link.spec.name;
-    const text = `a snapshot in repository [${repository}] runs or is being deleted; try again later`;
+    const text = `a snapshot in [${repository}] runs or is being deleted; try again later`;
     throw new MasterError("snapshot_in_use", text, { repository });
   }
 }

@@ -1,4 +1,5 @@
 /** Checks that the data nodes can use a repository, and that they all see the same objects. */
+import { crashLaterIfAssertion } from "../../base/crash-later.js";
 import { errorText, hasErrorCode, MasterError } from "../../base/errors.js";
 import { formatKey, formatText, probesFolder } from "../../repository/keys.js";
 import { BadObjectError } from "../../repository/object-store.js";
@@ -119,7 +120,12 @@ async function rejectSecondName(context: Context, name: string, key: string): Pr
     openCount -= 1;
     context.wake();
   };
-  for (const other of others) search(other).then(end, end);
+  for (const other of others) {
+    search(other).then(end, (thrown: unknown) => {
+      crashLaterIfAssertion(thrown, context.session.clock);
+      end();
+    });
+  }
   // A repository that fails or hangs must not prevent the registration of its replacement.
   await context.until(() => openCount === 0, limits.readyWaitMs);
   if (twins.length === 0) return;

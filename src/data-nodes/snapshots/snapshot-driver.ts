@@ -36,7 +36,7 @@ import { RepositoryWorker } from "./repository-worker.js";
 import { RestoreTests } from "./restore-tests.js";
 import { verifyRepository } from "./verification.js";
 
-export class SnapshotManager implements LeaderSnapshots {
+export class SnapshotDriver implements LeaderSnapshots {
   readonly #context: Context;
   readonly #workers = new Map<string, RepositoryWorker>();
   readonly #policies = new Map<string, PolicyRunner>();
@@ -47,7 +47,8 @@ export class SnapshotManager implements LeaderSnapshots {
   #isActive = false;
   #hasChanges = false;
   #steppedAtMs = -Infinity;
-  #stepGapMs = 0;
+  /** Duration of the last step. */
+  #stepMs = 0;
 
   constructor(session: Session, tuning: Partial<SnapshotTuning> = {}) {
     this.#context = new Context(session, { ...defaultTuning, ...tuning }, () => {
@@ -82,11 +83,14 @@ export class SnapshotManager implements LeaderSnapshots {
 
   /** Called in each iteration of the session. */
   run(nowMs: number): void {
-    const gapMs = Math.max(this.#stepGapMs, this.#hasChanges ? 0 : limits.idleStepMs);
-    if (nowMs - this.#steppedAtMs < gapMs) return;
+    if (nowMs - this.#steppedAtMs < this.#pauseMs()) return;
     this.#steppedAtMs = nowMs;
     this.#hasChanges = false;
-    if (this.#isActive) this.#step(nowMs);
+    if (this.#isActive) {
+      const startMs = this.#context.monotonicMs();
+      this.#step(nowMs);
+      this.#stepMs = this.#context.monotonicMs() - startMs;
+    }
     this.#context.resumeWaits();
   }
 
@@ -171,6 +175,12 @@ export class SnapshotManager implements LeaderSnapshots {
     };
   }
 
+  #pauseMs(): number {
+    if (this.#stepMs < limits.slowStepMs) return this.#hasChanges ? 0 : limits.idleStepMs;
+    const factor = this.#hasChanges ? limits.busyPauseFactor : limits.idlePauseFactor;
+    return Math.min(this.#stepMs * factor, limits.stepPauseMsMax);
+  }
+
   #worker(name: string): RepositoryWorker {
     const worker = this.#workers.get(name);
     if (worker === undefined) throw rejectionError(repositoryNotFound(name));
@@ -204,8 +214,6 @@ export class SnapshotManager implements LeaderSnapshots {
     }
     for (const runner of runners) runner.step(this.#workers.get(runner.policy.repository));
     const orders = [...this.#workers.values()].flatMap(({ chains }) => [...chains.orders.values()]);
-    const itemsCount = orders.length + runners.length * this.#context.state.indices.size;
-    this.#stepGapMs = Math.floor(itemsCount / limits.itemsPerStepGapCount) * limits.stepGapMs;
     if (!isComplete && nowMs < this.#warmAtMs) return;
     const byNode = Map.groupBy(orders, ({ nodeId }) => nodeId);
     const ordersOf = (nodeId: string): NodeOrders => {
