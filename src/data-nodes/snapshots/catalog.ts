@@ -91,6 +91,9 @@ export class Catalog {
     if (!link.spec.isReadOnly && !folders.delete(this.own.clusterUuid)) {
       throw link.error("a node does not see the folder of this cluster; verify the repository");
     }
+    if (link.spec.isReadOnly && folders.size === 0 && knownBefore.length > 0) {
+      throw link.error("the location is now empty; mount it again, or remove the repository");
+    }
     for (const uuid of knownBefore) if (!folders.has(uuid)) this.#others.delete(uuid);
     await inParallel([...folders], async (uuid) => {
       if (!(await link.has(formatKey(uuid)))) {
