@@ -25,6 +25,16 @@ const timeout = isLongRun ? 1_500_000 : 240_000;
 const waitMs = 180_000;
 const { signal } = new AbortController();
 
+const damages = [
+  { fault: "damaged", part: "base" },
+  { fault: "missing", part: "log" },
+  { fault: "missing", part: "base" },
+  { fault: "damaged", part: "log" },
+  { fault: "missing", part: "head" },
+  { fault: "damaged", part: "shards" },
+  { fault: "missing", part: "state" },
+];
+
 let storage: BreakableStorage;
 let cluster: NodeCluster;
 
@@ -34,6 +44,9 @@ async function startCluster(mastersCount: number): Promise<void> {
   for (const nodeId of ["n1", "n2"]) await cluster.launch(nodeId, storage.nodeFlags);
   await cluster.masters.ignoreDiskUsage();
   await Promise.all(cluster.nodes.map(untilReady));
+  // The move of a primary would end the scroll that compares its documents.
+  const transient = { "cluster.routing.rebalance.enable": "none" };
+  await call("PUT /_cluster/settings", { transient });
 }
 
 async function call<Body>(route: string, body?: object, url = cluster.node().url): Promise<Body> {
@@ -113,21 +126,21 @@ async function untilFinding(kind: string): Promise<void> {
   await eventually(`the status has the finding ${kind}`, check, waitMs);
 }
 
-/** A policy uploads the log once a minute. Short runs force that with the check of a restore. */
-async function untilLogIsUploaded(name: string): Promise<void> {
-  if (!isLongRun) {
-    await adminOk(`snapshot restore ${name} --repository ${name} --at latest --as x --dry-run`);
-    return;
-  }
+/** Waits for an upload of the log, and returns the time that the cluster reports as restorable. */
+async function nextRestorableMs(name: string): Promise<number> {
   const startMs = Date.now();
-  const check = async (): Promise<true | undefined> => {
-    await sleep(1_000);
+  const check = async (): Promise<number | undefined> => {
+    await sleep(200);
+    // A policy uploads once a minute. The check of a restore forces an upload.
+    const dryRun = `snapshot restore ${name} --repository ${name} --at latest --as x --dry-run`;
+    await (isLongRun ? sleep(1_000) : adminOk(dryRun));
     const { policies } = JSON.parse(await adminOk("snapshot status --json")) as {
       policies: { name: string; restorable_at_ms: number }[];
     };
-    return policies.some((one) => one.name === name && one.restorable_at_ms > startMs) || undefined;
+    const atMs = policies.find((one) => one.name === name)?.restorable_at_ms ?? 0;
+    return atMs > startMs ? atMs : undefined;
   };
-  await eventually("the log is uploaded", check, waitMs);
+  return await eventually("the log is uploaded", check, waitMs);
 }
 
 describe.each([
@@ -175,40 +188,35 @@ describe.each([
     await call("DELETE /books,beside");
   });
 
-  it.each([
-    { fault: "damaged", part: "base" },
-    { fault: "missing", part: "base" },
-    { fault: "damaged", part: "log" },
-    { fault: "missing", part: "log" },
-    { fault: "missing", part: "head" },
-    { fault: "damaged", part: "shards" },
-    { fault: "missing", part: "state" },
-  ])("a $fault object '$part' fails the test and the restore by name", async ({ fault, part }) => {
-    const name = `${fault}-${part}`;
-    const history = await prepare(name, 500, 1);
-    await takeSnapshot(name, "first");
-    await history.change(cluster.node());
-    const objects = storage.objectsOf(name);
-    const listKeys = async (): Promise<readonly string[]> =>
-      (await objects.list({ prefix: "", isShallow: false }, signal)).keys;
-    const oldManifest = (await listKeys()).filter((one) => one.includes("/snapshots/"));
-    await takeSnapshot(name, "broken");
-    await adminOk(`snapshot test broken --repository ${name}`);
-    const keys = (await listKeys()).filter((one) => !oldManifest.includes(one)).sort();
-    const key = keys.find((one) => one.split("/").includes(part)) ?? "";
-    const bytes = (await objects.get(key, signal)) ?? new Uint8Array();
-    const flipped = bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte));
-    await (fault === "missing" ? objects.delete(key, signal) : objects.put(key, flipped, signal));
+  it.each(runsSlowScenarios ? damages : damages.slice(0, 2))(
+    "a $fault object '$part' fails the test and the restore by name",
+    async ({ fault, part }) => {
+      const name = `${fault}-${part}`;
+      const history = await prepare(name, 500, 1);
+      await takeSnapshot(name, "first");
+      await history.change(cluster.node());
+      const objects = storage.objectsOf(name);
+      const listKeys = async (): Promise<readonly string[]> =>
+        (await objects.list({ prefix: "", isShallow: false }, signal)).keys;
+      const oldManifest = (await listKeys()).filter((one) => one.includes("/snapshots/"));
+      await takeSnapshot(name, "broken");
+      await adminOk(`snapshot test broken --repository ${name}`);
+      const keys = (await listKeys()).filter((one) => !oldManifest.includes(one)).sort();
+      const key = keys.find((one) => one.split("/").includes(part)) ?? "";
+      const bytes = (await objects.get(key, signal)) ?? new Uint8Array();
+      const flipped = bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte));
+      await (fault === "missing" ? objects.delete(key, signal) : objects.put(key, flipped, signal));
 
-    const { code, stderr } = await admin(`snapshot test broken --repository ${name}`);
-    expect(stderr).toContain(`${key} is ${fault}`);
-    expect(code).not.toBe(0);
-    expect(await restoreBeside(name, "broken")).toContain(`${key} is ${fault}`);
-    await takeSnapshot(name, "next");
-    await expectRestorable(name, "next", history);
-    await call(`DELETE /${name}*`);
-    await call(`DELETE /_snapshot/${name}`);
-  });
+      const { code, stderr } = await admin(`snapshot test broken --repository ${name}`);
+      expect(stderr).toContain(`${key} is ${fault}`);
+      expect(code).not.toBe(0);
+      expect(await restoreBeside(name, "broken")).toContain(`${key} is ${fault}`);
+      await takeSnapshot(name, "next");
+      await expectRestorable(name, "next", history);
+      await call(`DELETE /${name}*`);
+      await call(`DELETE /_snapshot/${name}`);
+    },
+  );
 
   // A hang counts only after a timeout. The simulation of snapshots covers it in virtual time.
   it.each(["rejects writes", ...(runsSlowScenarios ? (["hangs"] as const) : [])] as const)(
@@ -225,7 +233,7 @@ describe.each([
       const disturb = async (): Promise<void> => {
         await untilFinding("repository_unreachable");
         await history.change(primary);
-        await adminOk("member transfer");
+        await eventually("another master leads", () => adminOk("member transfer"), waitMs);
         await primary.process.kill();
         await history.change(replica);
         primary.process.start();
@@ -249,8 +257,9 @@ describe.each([
     await history.changeDuring(cluster.node(1), takeSnapshot("orders", "second"));
     const afterSecond = history.position;
     await history.change(cluster.node());
-    const uploaded = history.position;
-    await history.changeDuring(cluster.node(), untilLogIsUploaded("orders"));
+    const restorableMs = await history.changeDuring(cluster.node(), nextRestorableMs("orders"));
+    const uploaded = history.positionAt(restorableMs);
+    expect(uploaded).toBeGreaterThan(afterSecond);
 
     await cluster.close();
     await startCluster(1);

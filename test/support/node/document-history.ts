@@ -25,6 +25,7 @@ function textOf({ _version, _seq_no }: Stored, source: object): string {
 export class DocumentHistory {
   readonly #index: string;
   readonly #batches: Batch[] = [];
+  readonly #acknowledgedAtMs: number[] = [];
   #idsCount = 0;
 
   constructor(index: string) {
@@ -34,6 +35,10 @@ export class DocumentHistory {
   /** Number of acknowledged bulk requests. */
   get position(): number {
     return this.#batches.length;
+  }
+
+  positionAt(timeMs: number): number {
+    return this.#acknowledgedAtMs.filter((atMs) => atMs < timeMs).length;
   }
 
   async load(node: StartedNode, count: number): Promise<void> {
@@ -104,6 +109,7 @@ export class DocumentHistory {
       batch.set(index._id, textOf(index, sources[at] ?? {}));
     }
     this.#batches.push(batch);
+    this.#acknowledgedAtMs.push(Date.now());
   }
 }
 

@@ -267,6 +267,14 @@ describe("a restore", () => {
     expect(indices.map(({ name, snapshot }) => `${name}@${snapshot}`).join(" ")).toBe(expected);
   });
 
+  it("without aliases keeps those of the closed index that it replaces", async () => {
+    fake.add("one", [storedIndex("books", { aliases: { stored: "" } })]);
+    setup.commit(indexCreate("books", {}, { aliases: { current: "" } }));
+    await harness.ok("CloseIndex", { index_name: "books" });
+    await harness.ok("RestoreSnapshot", { ...request, include_aliases: false });
+    expect(state().indices.get("books")?.aliases).toEqual({ current: "" });
+  });
+
   it("does not guess between two other clusters", async () => {
     for (const clusterUuid of ["a", "b"]) fake.add("one", [storedIndex("books")], { clusterUuid });
     expect(await errorOf("RestoreSnapshot", { repository })).toContain("several clusters");

@@ -8,9 +8,9 @@ import { type IndexCatalog, selectNames } from "../../../rest/index-expressions.
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
-import { metadataBytesMax } from "./limits.js";
+import { expressionPartsCountMax, metadataBytesMax } from "./limits.js";
 
-export type Selection = Pick<Content, "indices" | "ignore_unavailable">;
+type Selection = Pick<Content, "indices" | "ignore_unavailable">;
 
 export const defaultContent: Content = {
   indices: [],
@@ -37,9 +37,13 @@ function isSmallObject(json: string): boolean {
   }
 }
 
-/** A list that begins with an exclusion starts from all indices. */
+/** A list that begins with an exclusion starts from all indices. @throws MasterError */
 export function expressionParts(indices: readonly string[]): string[] {
-  const parts = indices.flatMap((part) => part.split(","));
+  const parts = indices.length === 0 ? [] : indices.join().split(",", expressionPartsCountMax + 1);
+  if (parts.length > expressionPartsCountMax) {
+    const text = `[indices] has more than ${String(expressionPartsCountMax)} names; use patterns`;
+    throw invalidField("indices", text);
+  }
   return parts[0]?.startsWith("-") === true ? ["*", ...parts] : parts;
 }
 

@@ -5,6 +5,8 @@ export const settingLengthMax = 1_024;
 export const metadataBytesMax = 1_024;
 /** Patterns in one list of names. */
 export const patternsCountMax = 100;
+/** Names and patterns in an index expression. */
+export const expressionPartsCountMax = 20_000;
 export const pollWaitMsMax = 5_000;
 export const testPollIntervalMs = 50;
 /** A call stops waiting this long before its deadline, so that it can still respond. */
