@@ -41,7 +41,7 @@ import {
   emptyReport,
 } from "./data-node.js";
 import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
-import { wireRestoreSource } from "./repository-wire.js";
+import { wireRestoreSource } from "./restore-wire.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import { recordClientOver, type RecordExchanges, wireStoredIndex } from "./record-wire.js";
