@@ -52,14 +52,16 @@ function expressionOf(parts: readonly string[]): string {
 export function needsExtraSnapshot(
   state: ClusterState,
   { catalog, chains }: RepositoryWorker,
-  { uuid, version, shards }: IndexRecord,
+  { uuid, version, shards, state: indexState }: IndexRecord,
 ): boolean {
   const stored = catalog.tips.get(uuid)?.index;
   const isBroken = stored?.shards.some(({ number, chain }) => {
     const key = orderKey(uuid, number);
     return chains.isDamaged(key, chain) || chains.statusOf(key, chain)?.hasGap === true;
   });
-  if (stored?.version === version && isBroken === false) return false;
+  // A restore often replaces a closed index, and the new index then needs the extra snapshot.
+  const hasRecord = stored?.version === version || indexState === "closed";
+  if (hasRecord && isBroken === false) return false;
   return shards
     .map((shard) => state.nodes.get(primaryNodeOf(shard)))
     .every((node) => node !== undefined && hasCapability(node, "snapshots"));
