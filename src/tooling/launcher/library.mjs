@@ -24,9 +24,9 @@ await build({
   platform: "node",
   format: "esm",
   target: "node24",
-  // net/protocol/load.ts finds the folder proto from its own location.
+  // The folder proto and the threads of repositories are found from two levels below dist/.
   define: { "import.meta.url": "loaderUrl" },
-  banner: { js: 'const loaderUrl = new URL("../net/protocol/load.js", import.meta.url);' },
+  banner: { js: 'const loaderUrl = new URL("../net/protocol/load.js", import.meta.url).href;' },
 });
 writeFileSync(join(target, "package.json"), '{ "type": "module" }\n');
 
