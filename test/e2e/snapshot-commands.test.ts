@@ -111,10 +111,9 @@ it("restores deleted documents beside the index, and instead of it", async () =>
   const curl = replacing({ "localhost:9200": cluster.node().url });
   await runBlock("docs/snapshots.md", "_reindex", curl);
   expect(await idsOf("books")).toBe("1 2 3 4 5");
-  await runBlock("docs/snapshots.md", "00Z --replace", options);
+  const { stdout } = await runBlock("docs/snapshots.md", "00Z --replace", options);
   expect(await idsOf("library")).toBe("1 2 3 4");
-  await admin("index undelete books --as books-replaced --without-aliases");
-  await admin("index open books-replaced");
+  for (const undo of stdout.match(/(?<=quidditch-admin ).*/g) ?? []) await admin(undo);
   await expect.poll(() => idsOf("books-replaced"), { timeout: 30_000 }).toBe("1 2 3 4 5");
 });
 
@@ -123,11 +122,11 @@ it("reports a damaged object as a finding, until a new snapshot passes the test"
   for (const file of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     if (file.includes("/base/")) writeFileSync(join(folder, file), "damaged");
   }
-  expect(await admin("snapshot test", 1)).toMatch(/has failed: .*\/base\//);
+  expect(await admin("snapshot test --policy backups", 1)).toMatch(/has failed: .*\/base\//);
   await untilStatus((text) => text.includes("The last restore test"));
   await admin("index delete books-restored");
   await admin("snapshot create --policy backups");
-  await admin("snapshot test");
+  await admin("snapshot test --policy backups");
   await untilStatus((text) => !text.includes("The last restore test"));
 });
 

@@ -135,6 +135,12 @@ const causeTexts: Readonly<
       commands: found?.commands ?? [explainCommand(group)],
     };
   },
+  restoring: () => ({
+    kind: "copies_recovering",
+    text: "Copies wait for a restore from a snapshot",
+    advice: "",
+    commands: ["snapshot status"],
+  }),
   recovering: (group) => ({
     kind: "copies_recovering",
     text: "Copies are being built",
@@ -149,7 +155,7 @@ export function copyFindings(facts: ClusterFacts): Finding[] {
     if (cause === "node_lost") return [];
     const severity = group.example.isUnusable
       ? "critical"
-      : cause === "recovering"
+      : cause === "recovering" || cause === "restoring"
         ? "info"
         : "warning";
     return [

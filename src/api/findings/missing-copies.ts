@@ -21,13 +21,15 @@ import {
   type ShardRecord,
   type UnassignedCopy,
 } from "../../state/model/model.js";
+import { awaitsRestore } from "../../state/model/restore-origin.js";
 import { dataNodesOf } from "../data-node-records.js";
 
 /**
  * `node_lost`: the copy was on a node that is not healthy or has left the cluster. `recovering`:
  * the copy is being built, or became unassigned less than 10 s ago and no other cause applies.
  * `unassigned`: no other cause applies, and the copy has waited for at least 10 s or is a new
- * primary for which the placement rules allow no node.
+ * primary for which the placement rules allow no node. `restoring`: the shard is being restored
+ * from a snapshot, or waits for its turn.
  */
 export type Cause =
   | "node_lost"
@@ -37,6 +39,7 @@ export type Cause =
   | "copy_failed"
   | "too_few_nodes"
   | "unassigned"
+  | "restoring"
   | "recovering";
 
 export interface MissingOfIndex {
@@ -242,7 +245,7 @@ function causeOf(
   shard: ShardRecord,
   copy: Exclude<ShardCopy, { readonly state: "STARTED" | "RELOCATING" }>,
 ): Cause {
-  if (copy.state === "INITIALIZING") return "recovering";
+  if (copy.state === "INITIALIZING") return waitingCause(index, shard, copy, nowMs);
   const lastNode = copy.nodeId === "" ? undefined : state.nodes.get(copy.nodeId);
   const wasPlaced = copy.nodeId !== "" && copy.reason !== "allocation_failed";
   if (wasPlaced && lastNode?.status !== "healthy") return "node_lost";
@@ -255,11 +258,20 @@ function causeOf(
   if (copy.role === "replica" && index.settings.numberOfReplicas >= dataNodesCount) {
     return "too_few_nodes";
   }
-  return isAboutToBeAssigned(copy, nowMs) ? "recovering" : "unassigned";
+  return waitingCause(index, shard, copy, nowMs);
 }
 
-function isAboutToBeAssigned(copy: UnassignedCopy, nowMs: number): boolean {
-  return copy.noPlace !== true && nowMs - copy.sinceMs < assignmentMs;
+function waitingCause(
+  index: IndexRecord,
+  shard: ShardRecord,
+  copy: ShardCopy,
+  nowMs: number,
+): Cause {
+  const isUnassigned = copy.state === "UNASSIGNED";
+  if (isUnassigned && copy.noPlace === true) return "unassigned";
+  // Replicas wait for the whole restore of their primary, and primaries for other restores.
+  if (awaitsRestore(index, shard)) return "restoring";
+  return isUnassigned && nowMs - copy.sinceMs >= assignmentMs ? "unassigned" : "recovering";
 }
 
 function isEnabledFor(copy: UnassignedCopy, shard: ShardRecord, enable: string): boolean {

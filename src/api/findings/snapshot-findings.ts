@@ -191,11 +191,11 @@ function unprotectedFinding(
 }
 
 function testFinding(
-  { name, repository, tasks }: SnapshotPolicy,
+  { name, tasks }: SnapshotPolicy,
   { testDueAtMs: dueAtMs = Infinity }: PolicyHealth,
   { nowMs }: Facts,
 ): Finding | undefined {
-  const testCommand = commandLine`snapshot test --repository ${repository}`;
+  const testCommand = commandLine`snapshot test --policy ${name}`;
   const failure = currentFailure(tasks.test);
   if (failure !== undefined) {
     return newFinding("restore_test_failed", {

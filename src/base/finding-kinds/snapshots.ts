@@ -75,13 +75,16 @@ export const snapshotKinds: Section<SnapshotKind> = {
     cause: "The last restore test of a policy has failed, for example at a damaged object.",
     remedy:
       "Run `quidditch-admin snapshot create --policy POLICY`, which uploads the damaged shards " +
-      "again. Then run `quidditch-admin snapshot test`. Remove any expiry rule from the bucket.",
+      "again. Then run `quidditch-admin snapshot test --policy POLICY`. Remove any expiry rule " +
+      "from the bucket.",
   },
   restore_test_overdue: {
     severities: ["warning"],
     cause:
       "A scheduled restore test has not succeeded within a day plus twice the duration of the " +
       "last one.",
-    remedy: "Run `quidditch-admin snapshot test`. One data node needs free space for a shard.",
+    remedy:
+      "Run `quidditch-admin snapshot test --policy POLICY`. One data node needs free space for " +
+      "a shard.",
   },
 };

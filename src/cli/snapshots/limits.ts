@@ -8,6 +8,8 @@ export const pollWaitMs = 1_000;
 export const pollPauseMs = 100;
 /** A command stops waiting for its operation if no master has responded for this time. */
 export const pollSilenceMsMax = 60_000;
+/** Time without progress after which a command suggests a check. */
+export const stallHintMs = 30_000;
 export const ageMsMax: number = 3_650 * 86_400_000;
 export const namedIndicesCountMax = 3;
 

@@ -2,12 +2,14 @@
 import { counted } from "../../base/counted.js";
 import { commandFor } from "../../base/text.js";
 import type { RepositoryInfo__Output } from "../../generated/quidditch/master/RepositoryInfo.js";
+import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,
   changeCall,
   type CommandContext,
   confirmed,
+  readAllPages,
   say,
   show,
   warn,
@@ -26,6 +28,22 @@ export const noRepositoryText: string = [
 
 export async function readRepositories(context: CommandContext): Promise<RepositoryInfo__Output[]> {
   return (await context.client.read("ListRepositories", {}, callBudgetMs(context))).repositories;
+}
+
+/** Prints the warnings of the leader, such as those about unreadable snapshots. */
+export async function readSnapshots(
+  selection: { readonly repository: string; readonly names?: string[] },
+  context: CommandContext,
+): Promise<SnapshotInfo__Output[]> {
+  const warnings = new Set<string>();
+  const { snapshots } = await readAllPages("snapshots", 0, async ({ page_token: token }) => {
+    const request = { ...selection, ...(token !== "" && { page_token: token }) };
+    const page = await context.client.read("ListSnapshots", request, repositoryBudgetMs(context));
+    for (const warning of page.warnings) warnings.add(warning);
+    return { ...page, next_page_token: page.next_page_token ?? "" };
+  });
+  warn([...warnings], context);
+  return snapshots;
 }
 
 /** Returns the value of `--repository`, or the name of the only repository. */
@@ -94,10 +112,10 @@ export async function removeCluster(
 ): Promise<void> {
   const { clusterUuid, acceptsDataLoss } = options;
   const repository = await chooseRepository(options.repository, given);
-  const all = await given.client.read("ListSnapshots", { repository }, repositoryBudgetMs(given));
-  const snapshots = all.snapshots.filter((one) => one.cluster_uuid === clusterUuid);
+  const all = await readSnapshots({ repository }, given);
+  const snapshots = all.filter((one) => one.cluster_uuid === clusterUuid);
   if (snapshots.length > 0) say(snapshotTable(snapshots).join("\n"), given);
-  if (!all.snapshots.some((one) => !one.is_foreign && one.state === "SUCCESS")) {
+  if (!all.some((one) => !one.is_foreign && one.state === "SUCCESS")) {
     warn([`this cluster has no successful snapshot in ${repository} yet`], given);
   }
   const what = `${counted(snapshots.length, "snapshot")} of cluster ${clusterUuid}`;

@@ -1,12 +1,13 @@
 /** Implements `snapshot restore`. A dry run comes first, so that a wrong request closes no index. */
 import { counted } from "../../base/counted.js";
 import { errorText, FatalError, refusedExit } from "../../base/errors.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import type { RestoredIndex__Output } from "../../generated/quidditch/master/RestoredIndex.js";
 import type { RestoreSnapshotRequest } from "../../generated/quidditch/master/RestoreSnapshotRequest.js";
 import type { RestoreSnapshotResponse__Output } from "../../generated/quidditch/master/RestoreSnapshotResponse.js";
 import { type ChangeCall, rejection } from "../connection/call-failures.js";
 import { changeCall, type CommandContext, confirmed, say, show, warn } from "../context.js";
+import { summaryOf } from "../indices/indices.js";
 import { renderTable, right, timeText } from "../output/table.js";
 import { pollWaitMs } from "./limits.js";
 import { chooseRepository } from "./repositories.js";
@@ -30,15 +31,11 @@ export async function restore(options: RestoreOptions, given: CommandContext): P
   }
   const question = `Replace ${indicesText(existing)}? Requests fail until the restore has ended.`;
   const context = existing.length === 0 ? given : await confirmed(question, given);
+  const undo = await undoLines(existing, context);
   const response = await closeAndRestore(request, existing, context);
   const newWarnings = response.warnings.filter((text) => !plan.warnings.includes(text));
   warn(newWarnings, context);
-  if (existing.length > 0) {
-    say(
-      "To list the replaced indices that you can undelete: quidditch-admin index deleted",
-      context,
-    );
-  }
+  for (const line of undo) say(line, context);
   await waitForPrimaries(response.indices, context);
   show(response, () => [`restored ${indicesText(response.indices)}`], context);
   if (options.indices.length === 0) {
@@ -82,6 +79,22 @@ function requireTargets(all: Indices, existing: Indices, options: RestoreOptions
     `the cluster already has ${indicesText(existing)}\n${beside}\n` +
       "To replace the current documents, add: --replace",
   );
+}
+
+/** Uses the UUID, because the name means another deleted index after a second restore. */
+async function undoLines([first, second]: Indices, context: CommandContext): Promise<string[]> {
+  if (first === undefined) return [];
+  if (second !== undefined) {
+    return ["To list the replaced indices that you can undelete: quidditch-admin index deleted"];
+  }
+  const { index_uuid: uuid } = await summaryOf(first.name, context);
+  const newName = `${first.name}-replaced`;
+  const flags = commandLine`--as ${newName} --without-aliases`;
+  return [
+    "To get the replaced index back before it is purged:",
+    `  quidditch-admin ${commandFor("index undelete", uuid, flags)}`,
+    commandLine`  quidditch-admin index open ${newName}`,
+  ];
 }
 
 function indicesText(indices: Indices): string {

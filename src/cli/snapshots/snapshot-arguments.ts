@@ -106,6 +106,16 @@ export function scheduleOptions(line: CommandLine, when: string | undefined): Sc
   };
 }
 
+export function sourceOptions(
+  line: CommandLine,
+): Record<"repository" | "policy", string | undefined> {
+  const hasOthers = line.operands.length > 0 || line.has("index") || line.has("repository");
+  if (line.has("policy") && hasOthers) {
+    throw line.error("--policy takes no snapshot, index or repository, because it chooses them");
+  }
+  return { repository: flagText(line, "repository"), policy: flagText(line, "policy") };
+}
+
 export function restoreOptions(line: CommandLine): RestoreOptions {
   const indices = namesIn(line, line.operands);
   if (indices.length === 0 && !line.has("all")) {
@@ -117,12 +127,16 @@ export function restoreOptions(line: CommandLine): RestoreOptions {
   if (!line.has("at") && !line.has("snapshot")) {
     throw line.error("choose the state to restore with --at TIME, --at latest or --snapshot NAME");
   }
+  const newName = flagText(line, "as");
+  if (/[*,]/.test(indices.join()) && newName?.includes("{index}") === false) {
+    throw line.error("several indices need different names, such as --as '{index}-restored'");
+  }
   return {
     indices,
+    newName,
     repository: flagText(line, "repository"),
     snapshot: flagText(line, "snapshot"),
     moment: momentOf(line),
-    newName: flagText(line, "as"),
     clusterUuid: flagText(line, "cluster"),
     settings: settingsIn(line),
     replaces: line.has("replace"),

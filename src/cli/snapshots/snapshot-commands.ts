@@ -7,6 +7,7 @@ import {
   registerOptions,
   restoreOptions,
   scheduleOptions,
+  sourceOptions,
 } from "./snapshot-arguments.js";
 
 const group = "snapshot";
@@ -112,19 +113,11 @@ export const snapshotCommands: readonly Command[] = [
       "The default name is manual- with the time in UTC. Without --policy, the snapshot stays",
       "until you delete it.",
     ],
-    read: (line) => {
-      const [name] = line.operands;
-      const hasContent = name !== undefined || line.has("index") || line.has("repository");
-      if (line.has("policy") && hasContent) {
-        throw line.error("--policy takes no SNAPSHOT, --index or --repository");
-      }
-      return {
-        name,
-        repository: flagText(line, "repository"),
-        policy: flagText(line, "policy"),
-        indices: namesIn(line, line.texts("index")),
-      };
-    },
+    read: (line) => ({
+      ...sourceOptions(line),
+      name: line.operands[0],
+      indices: namesIn(line, line.texts("index")),
+    }),
     run: async (options, context) =>
       (await import("./snapshots.js")).createSnapshot(options, context),
   }),
@@ -132,14 +125,14 @@ export const snapshotCommands: readonly Command[] = [
     group,
     name: "test",
     operands: ["[SNAPSHOT]"],
-    flags: ["repository"],
-    flagTexts: waiting,
+    flags: ["repository", "policy"],
+    flagTexts: { ...waiting, policy: "test the last scheduled snapshot of this policy" },
     summary: "Check that a snapshot can be restored",
     details: [
       "A data node restores each shard into a temporary folder, and counts its documents. No index",
       "changes. The default is the newest successful snapshot.",
     ],
-    read: (line) => ({ repository: flagText(line, "repository"), snapshot: line.operand(0) }),
+    read: (line) => ({ ...sourceOptions(line), snapshot: line.operand(0) }),
     run: async (options, context) =>
       (await import("./snapshots.js")).testSnapshot(options, context),
   }),

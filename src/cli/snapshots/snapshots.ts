@@ -6,10 +6,15 @@ import { commandFor, commandLine } from "../../base/text.js";
 import type { CreateSnapshotRequest } from "../../generated/quidditch/master/CreateSnapshotRequest.js";
 import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
 import { isRefusal, rejection } from "../connection/call-failures.js";
-import { type CommandContext, confirmed, show, warn } from "../context.js";
+import { callBudgetMs, type CommandContext, confirmed, show, warn } from "../context.js";
 import { sizeText, span, timeText } from "../output/table.js";
 import { pollWaitMs } from "./limits.js";
-import { chooseRepository, noRepositoryText, readRepositories } from "./repositories.js";
+import {
+  chooseRepository,
+  noRepositoryText,
+  readRepositories,
+  readSnapshots,
+} from "./repositories.js";
 import { failureLines, namesText, snapshotTable } from "./snapshot-view.js";
 import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
 
@@ -23,14 +28,12 @@ export async function listSnapshots(
   context: CommandContext,
 ): Promise<void> {
   const hasRepository = (await readRepositories(context)).length > 0;
-  const request = { repository, names };
-  const response = await context.client.read("ListSnapshots", request, repositoryBudgetMs(context));
-  const snapshots = response.snapshots.filter((snapshot) =>
+  const all = await readSnapshots({ repository, names }, context);
+  const snapshots = all.filter((snapshot) =>
     indices.every((index) => snapshot.indices.some(globOf(index))),
   );
   const none = hasRepository ? "no snapshots found" : noRepositoryText;
   show({ snapshots }, () => (snapshots.length === 0 ? [none] : snapshotTable(snapshots)), context);
-  warn(response.warnings, context);
 }
 
 export async function createSnapshot(
@@ -88,6 +91,7 @@ export async function waitForSnapshot(
   const { name, state, reason, failures } = snapshot;
   const lines = state === "FAILED" ? [] : [`created snapshot ${contentText(snapshot)}`];
   show(snapshot, () => lines, context);
+  if (snapshot.indices.length === 0) warn(["the snapshot contains no index"], context);
   if (state === "SUCCESS") return;
   const result = state === "FAILED" ? `has failed: ${reason}` : "is incomplete:";
   const advice = "Correct the cause, and take another snapshot";
@@ -101,13 +105,34 @@ function contentText(snapshot: SnapshotInfo__Output): string {
   return `${snapshot.name}: ${shards}, ${documents}, ${sizeText(snapshot.added_bytes)} added`;
 }
 
-export async function testSnapshot(
-  options: { readonly repository: string | undefined; readonly snapshot: string },
+interface TestOptions {
+  readonly repository: string | undefined;
+  readonly policy: string | undefined;
+  readonly snapshot: string;
+}
+
+async function chooseTested(
+  { repository, policy, snapshot }: TestOptions,
   context: CommandContext,
-): Promise<void> {
+): Promise<{ readonly repository: string; readonly snapshot: string }> {
+  if (policy === undefined) {
+    return { repository: await chooseRepository(repository, context), snapshot };
+  }
+  const { policies } = await context.client.read(
+    "ListSnapshotPolicies",
+    { names: [policy] },
+    callBudgetMs(context),
+  );
+  const { spec, last_success: run } = policies.find(({ name }) => name === policy) ?? {};
+  if (spec && run) return { repository: spec.repository, snapshot: run.snapshot };
+  const command = commandLine`quidditch-admin snapshot create --policy ${policy}`;
+  throw rejection(`policy ${policy} has no successful snapshot. To take one: ${command}`);
+}
+
+export async function testSnapshot(options: TestOptions, context: CommandContext): Promise<void> {
   const { client } = context;
-  const repository = await chooseRepository(options.repository, context);
-  const start = { repository, snapshot: options.snapshot };
+  const start = await chooseTested(options, context);
+  const { repository } = start;
   const started = await client.read("TestSnapshot", start, repositoryBudgetMs(context));
   const { snapshot, snapshot_uuid: uuid } = started;
   const poll = { repository, snapshot_uuid: uuid, wait_ms: pollWaitMs };
@@ -132,11 +157,13 @@ export async function testSnapshot(
   const passed = `${snapshot} can be restored: tested ${counted(test.total_shards, "shard")}`;
   show(test, () => (test.state === "SUCCESS" ? [`${passed} in ${duration}`] : []), context);
   if (test.state === "SUCCESS") return;
+  const [flag, value] =
+    options.policy === undefined ? ["--repository", repository] : ["--policy", options.policy];
   throw new FatalError(
     refusedExit,
     `the restore test of ${snapshot} has failed: ${test.reason}\n` +
       "The next snapshot uploads damaged shards again. To take it now:\n" +
-      commandLine`  quidditch-admin snapshot create --repository ${repository}`,
+      commandLine`  quidditch-admin snapshot create ${flag} ${value}`,
   );
 }
 

@@ -9,7 +9,7 @@ import {
   type RunContext,
   withDefaultTimeout,
 } from "../context.js";
-import { pollPauseMs, pollSilenceMsMax, repositoryCallMs } from "./limits.js";
+import { pollPauseMs, pollSilenceMsMax, repositoryCallMs, stallHintMs } from "./limits.js";
 
 interface Operation<State> {
   /** For example, `the restore`. */
@@ -19,6 +19,8 @@ interface Operation<State> {
   /** Returns undefined if the operation has ended. */
   readonly progressOf: (state: State) => string | undefined;
 }
+
+const stallHint = "still waiting. To check for problems: quidditch-admin status";
 
 export function repositoryBudgetMs(context: RunContext): number {
   return callBudgetMs(withDefaultTimeout(context, repositoryCallMs));
@@ -38,13 +40,16 @@ export async function waitFor<State>(
   terminal.interruptNote = note;
   const lines = new ProgressLines(context);
   let respondedMs = clock.monotonicMs();
+  let last = { progress: "", sinceMs: respondedMs };
   while (clock.monotonicMs() < endMs) {
     try {
       const state = await read(Math.min(repositoryBudgetMs(context), repositoryCallMs));
       const progress = progressOf(state);
       if (progress === undefined) return state;
-      lines.report(name, progress);
       respondedMs = clock.monotonicMs();
+      if (progress !== last.progress) last = { progress, sinceMs: respondedMs };
+      const isStalled = respondedMs - last.sinceMs >= stallHintMs;
+      lines.report(name, isStalled ? stallHint : progress);
     } catch (thrown) {
       if (!isTemporary(thrown)) throw thrown;
       if (clock.monotonicMs() - respondedMs >= pollSilenceMsMax) {

@@ -51,7 +51,7 @@ export function restorableText({ restorePoints, nowMs }: Overview): string {
   const points = ofPolicies.length === 0 ? restorePoints : ofPolicies;
   if (points.some(({ isKnown }) => !isKnown)) return "unknown";
   const times = points.map(({ restorableAtMs }) => restorableAtMs).filter((atMs) => atMs > 0);
-  if (times.length === 0) return "no snapshot";
+  if (times.length === 0) return "none";
   const atMs = ofPolicies.length === 0 ? Math.max(...times) : Math.min(...times);
   const isPartial = points.some(({ missingIndicesCount }) => missingIndicesCount > 0);
   return `${durationText(nowMs - atMs)} ago${isPartial ? ", in part" : ""}`;

@@ -43,8 +43,14 @@ function Summary({ overview }: { readonly overview: Overview }): JSX.Element {
         ["Masters", <a href={linkTo("masters")}>{mastersText(overview)}</a>],
         ["Changed settings", toSettings(counted(changedSettingsCount, "setting"))],
         ["Deleted indices", toSettings(`${number(deletedIndicesCount)} restorable`)],
-        ["Last backup", toSettings(backupText)],
-        ["Restorable to", toSettings(restorableText(overview))],
+        [
+          "Last backup",
+          <a href={linkTo("settings")}>
+            state: {backupText}
+            <br />
+            documents: {restorableText(overview)}
+          </a>,
+        ],
       ]}
     />
   );

@@ -133,10 +133,10 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "wal inspect {data}", output: /segment/ },
   { line: "wal verify {data}", output: /intact|a write in progress/ },
   { line: "cluster revive {data}", output: /is running: stop it first/, exit: refused },
-  // These data nodes cannot take snapshots. test/e2e/snapshot-commands.test.ts uses real ones.
+  // These data nodes allow no repository. test/e2e/snapshot-commands.test.ts has the successes.
   ...["protect", "register"].map((name) => ({
     line: `snapshot ${name} {scratch}`,
-    output: /quidditch-node/,
+    output: /path_repo/,
     exit: refused,
   })),
   { line: "snapshot status", output: /^no snapshot repository/ },

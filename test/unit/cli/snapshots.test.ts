@@ -43,6 +43,7 @@ it.each([
   ["restore --at latest", /INDEX is missing/],
   ["restore , --at latest", /a name is empty/],
   ["restore books --all --at latest", /--all takes no INDEX/],
+  ["restore logs-* --at latest --as old", /need different names/],
   ["protect snapshots", /absolute path/],
   ["protect s3://id:hidden@bucket/path", /^(?!.*hidden).*s3\.keys_file/],
   ["protect /mnt --set location=/srv", /already has this setting/],
