@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 
 import { pause } from "../../src/host/pause.js";
 import type { ClusterState } from "../../src/state/model/model.js";
-import { DevNodeCluster } from "../support/devnode/dev-node-cluster.js";
+import { DevNodeCluster, type Neighbour } from "../support/devnode/dev-node-cluster.js";
 import type { Outcome } from "./mode.js";
 import type { Traps } from "./replication/node-events.js";
 import { Run } from "./run.js";
@@ -47,11 +47,11 @@ export abstract class ControllerRun<Config> extends Run {
 }
 
 /** Returns a cluster without data nodes. */
-export async function openCluster(seed: number): Promise<DevNodeCluster> {
-  const cluster = await DevNodeCluster.withNodes(seed, 0);
+export async function openCluster(seed: number, neighbour?: Neighbour): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.withNodes(seed, 0, neighbour);
   const { clock, plane } = cluster;
   // Times in the state are whole numbers.
-  clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());
+  clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs()) + clock.wallOffsetMs;
   plane.useClock(clock);
   plane.fixture.isThorough = false;
   return cluster;

@@ -6,6 +6,7 @@
 import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../../src/base/assert.js";
+import type { Logger } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
 import {
@@ -13,6 +14,8 @@ import {
   type ArrivedNode,
 } from "../../../src/data-nodes/restore/restored-cluster.js";
 import { revivalPatienceMs } from "../../../src/cluster/limits.js";
+import type { ControlPlane } from "../../../src/cluster/control-plane.js";
+import type { ControllerOptions } from "../../../src/data-nodes/session.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import { pause } from "../../../src/host/pause.js";
@@ -73,11 +76,30 @@ interface RestoreNodes {
   readonly lostNodeIds?: readonly string[];
 }
 
+/** For a cluster that runs beside another one. */
+export interface Neighbour {
+  readonly clock: VirtualClock;
+  /** Begins the UUID of the cluster, and the IDs that its leader creates. */
+  readonly name: string;
+}
+
+export interface MasterOptions {
+  readonly seed: number;
+  readonly controlPlane?: ControlPlane;
+  readonly network?: Pick<NodeNetwork, "callNode">;
+  readonly options?: Partial<ControllerOptions>;
+  readonly log?: Logger;
+}
+
+interface Master {
+  readonly controller: Controller;
+  readonly api: DirectCall;
+}
+
 export class DevNodeCluster {
-  readonly clock: VirtualClock = VirtualClock.repeatable();
+  readonly clock: VirtualClock;
   readonly random: Random;
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
-  readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
   /** Data nodes of other implementations, which a test adds to the network. */
   readonly otherNodes: ReachableNode[] = [];
@@ -96,27 +118,49 @@ export class DevNodeCluster {
   readonly restoreWaitReasons: string[] = [];
   networkConditions: NetworkConditions = healthyNetwork;
   pendingWritesCount = 0;
-  readonly #masterApi: DirectCall;
+  readonly #idPrefix: string;
+  #master: Master;
   #idsCount = 0;
 
-  private constructor(seed: number) {
+  private constructor(seed: number, neighbour: Neighbour | undefined) {
+    this.clock = neighbour?.clock ?? VirtualClock.repeatable();
+    this.#idPrefix = neighbour?.name ?? "id";
     this.random = createRandom(seed);
+    this.#master = this.#startMaster({ seed });
+  }
+
+  get controller(): Controller {
+    return this.#master.controller;
+  }
+
+  /** Calls a gRPC handler of the master without the network. */
+  get api(): DirectCall {
+    return this.#master.api;
+  }
+
+  /** Another master takes over the address. The caller must close the previous controller. */
+  replaceMaster(options: MasterOptions): void {
+    this.#master = this.#startMaster(options);
+  }
+
+  #startMaster(given: MasterOptions): Master {
+    const { seed, controlPlane = this.plane, log = silentLogger } = given;
     const newId = (): string => {
       this.#idsCount += 1;
-      return `id${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
+      return `${this.#idPrefix}${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
     };
-    const network = this.networkOf("master");
+    const network = given.network ?? this.networkOf("master");
     const leaderClock = this.clock.pausable; // `pauseLeader` delays only the timers of this clock.
     const defer = (callback: () => void): void => {
       leaderClock.after(0, callback);
     };
-    this.controller = createController(
-      { electionTimeoutMs: 1_000 },
+    const controller = createController(
+      { electionTimeoutMs: 1_000, ...given.options },
       {
-        controlPlane: this.plane,
+        controlPlane,
         clock: leaderClock,
         random: createRandom(seed + 1),
-        log: silentLogger,
+        log,
         onShardRequestFinished: () => undefined,
         newId,
         dialDataNode: (address) =>
@@ -125,12 +169,12 @@ export class DevNodeCluster {
         defer,
       },
     );
-    this.#masterApi = createDirectService({
-      controlPlane: this.plane,
-      nodeReports: this.controller,
-      leaderQueries: this.controller.leader(),
+    const api = createDirectService({
+      controlPlane,
+      nodeReports: controller,
+      leaderQueries: controller.leader(),
       clock: this.clock,
-      log: silentLogger,
+      log,
       metrics: unreadMetrics,
       newId,
       memberStatus: () => {
@@ -140,12 +184,17 @@ export class DevNodeCluster {
       // There is no other master, so a forwarded call gets no response.
       forwardToLeader: () => new Promise<object>(() => undefined),
     });
+    return { controller, api };
   }
 
   /** Starts a leader and `count` registered data nodes: n1, n2, … */
-  static async withNodes(seed: number, count: number): Promise<DevNodeCluster> {
-    const cluster = new DevNodeCluster(seed);
-    const clusterUuid = "cluster-uuid-----------";
+  static async withNodes(
+    seed: number,
+    count: number,
+    neighbour?: Neighbour,
+  ): Promise<DevNodeCluster> {
+    const cluster = new DevNodeCluster(seed, neighbour);
+    const clusterUuid = `${neighbour?.name ?? "cluster"}-uuid-----------`;
     await cluster.propose({ kind: "cluster.init", clusterUuid, clusterName: "test" });
     cluster.plane.setLeading(true);
     const starts: Promise<void>[] = [];
@@ -396,7 +445,7 @@ export class DevNodeCluster {
     return {
       callMaster: (call) =>
         this.#roundTrip({ from, to: "master" }, () =>
-          this.#masterApi(call.method, call.request, {
+          this.api(call.method, call.request, {
             peerAddress: `${from}:1`, // The port is arbitrary.
             signal: call.signal,
             deadlineMs: call.deadlineMs,

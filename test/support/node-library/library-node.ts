@@ -35,6 +35,7 @@ import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import {
   copyOfStore,
   createMemoryEngine,
+  type MemoryEngineDeps,
   type MemoryStore,
   storeFile,
   type Format2Deps,
@@ -97,6 +98,8 @@ export class LibraryNode {
   diskMsMin = 0;
   /** Called once, when the engine has stored its next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
+  /** For the engine of the next start. */
+  onBatch: MemoryEngineDeps["onBatch"];
   /** For the engine of the next start. */
   preparerOf: Engine["preparerOf"];
   /** Gives the engine of the next start disk format 2. */
@@ -181,7 +184,7 @@ export class LibraryNode {
     this.#lifetime = lifetime;
     this.#startsCount += 1;
     const { clock } = lifetime;
-    const { nodeId, address } = this;
+    const { nodeId, address, stores, onBatch } = this;
     const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
     const clusterNetwork = this.#cluster.networkOf(nodeId);
     const network: NodeNetwork = {
@@ -218,7 +221,7 @@ export class LibraryNode {
       logger: logger.child({ node: nodeId }),
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: {
-        ...createMemoryEngine({ files, stores: this.stores, wait, extraBytes, format2, points }),
+        ...createMemoryEngine({ files, stores, wait, extraBytes, format2, points, onBatch }),
         ...(this.preparerOf && { preparerOf: this.preparerOf }),
       },
       view,

@@ -56,6 +56,8 @@ export interface MemoryEngineDeps {
   readonly stores: MemoryStore[];
   /** Simulates disk delays and errors. Steps: around a read, before a write, and after a write. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
+  /** Called at the moment when a store has changed. */
+  readonly onBatch?: ((store: MemoryStore, batch: StoreBatch, folder: string) => void) | undefined;
   /** Simulated size of the store in this folder, in addition to its documents. */
   readonly extraBytes?: (folder: string) => number;
 }
@@ -153,6 +155,7 @@ function asShardStore(
       await wait?.("apply");
       if (store.isDamaged) throw new DamagedStoreError("a checksum is wrong");
       applyBatch(store, batch);
+      deps.onBatch?.(store, batch, folder);
       await wait?.("applied");
       isApplying = false;
     },

@@ -72,6 +72,11 @@ export class StateFixture {
     return cluster;
   }
 
+  /** Keeps the IDs of this cluster apart from those of another one. */
+  skipIds(count: number): void {
+    this.#lastIdNumber += count;
+  }
+
   /** Enables all features, as after a completed rolling upgrade of the masters. */
   upgrade(): void {
     this.state = { ...this.state, featureVersion: featureVersionMax };
