@@ -40,6 +40,7 @@ export type {
   SnapshotHealth,
   UnreadableSnapshot,
 } from "./snapshots/leader-snapshots.js";
+export { selectCandidates, snapshotCandidates } from "./snapshots/index-selection.js";
 export { policyTimes, scheduleProblem } from "./snapshots/schedule.js";
 export type { NodeResponse };
 

@@ -1,11 +1,10 @@
 /** Selects the indices of a policy, and finds out how well the repository protects them. */
 import { errorText } from "../../base/errors.js";
 import { runToEnd } from "../../base/steps.js";
-import { selectNames } from "../../rest/index-expressions.js";
-import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import { type ClusterState, hasCapability, type IndexRecord } from "../../state/model/model.js";
 import { isRestoring } from "../../state/model/restore-origin.js";
 import type { PolicySpec } from "../../state/model/snapshot-policy.js";
+import { selectCandidates, snapshotCandidates } from "./index-selection.js";
 import type { PolicyHealth } from "./leader-snapshots.js";
 import { orderKey, primaryNodeOf } from "./orders.js";
 import type { RepositoryWorker } from "./repository-worker.js";
@@ -23,16 +22,8 @@ export function selectIndices(
   state: ClusterState,
   policy: Pick<PolicySpec, "indices" | "ignoresUnavailable">,
 ): Selection {
-  const catalog = {
-    indices: state.indices,
-    aliasNames: () => aliasNames(state),
-    indexNamesOf: (alias: string) => indexNamesOfAlias(state, alias),
-    isHiddenAlias: () => false,
-  };
-  const query = { expand_wildcards: "all", ignore_unavailable: String(policy.ignoresUnavailable) };
-  const expression = expressionOf(policy.indices);
   try {
-    const names = runToEnd(selectNames(expression, query, { catalog, hasAliases: true }));
+    const names = runToEnd(selectCandidates(policy, snapshotCandidates(state)));
     const indices = names.flatMap((name) => state.indices.get(name) ?? []);
     return { indices: indices.filter((index) => !isRestoring(index)) };
   } catch (thrown) {
@@ -41,11 +32,6 @@ export function selectIndices(
     // The other indices still upload their log.
     return { ...selectIndices(state, { ...policy, ignoresUnavailable: true }), problem };
   }
-}
-
-function expressionOf(parts: readonly string[]): string {
-  const beginsWithAll = parts[0]?.startsWith("-") ?? true;
-  return (beginsWithAll ? ["*", ...parts] : parts).join(",");
 }
 
 /** True if the chains cannot restore the current index, and its primaries can take a snapshot. */

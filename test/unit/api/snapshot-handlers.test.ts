@@ -275,6 +275,15 @@ describe("a restore", () => {
     expect(state().indices.get("books")?.aliases).toEqual({ current: "" });
   });
 
+  it("of several indices of an alias has only the write index of the snapshot", async () => {
+    const aliases = { reads: "", writes: "" };
+    const aliasOptions = { writes: { isWriteIndex: true } };
+    fake.add("one", [storedIndex("a", { aliases }), storedIndex("b", { aliases, aliasOptions })]);
+    await harness.ok("RestoreSnapshot", request);
+    expect(writeIndexOf(state(), "reads")).toBeUndefined();
+    expect(writeIndexOf(state(), "writes")?.name).toBe("b");
+  });
+
   it("does not guess between two other clusters", async () => {
     for (const clusterUuid of ["a", "b"]) fake.add("one", [storedIndex("books")], { clusterUuid });
     expect(await errorOf("RestoreSnapshot", { repository })).toContain("several clusters");

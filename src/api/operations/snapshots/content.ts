@@ -2,10 +2,10 @@
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { invalidField, MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
+import { selectCandidates, snapshotCandidates } from "../../../data-nodes/controller.js";
 import type { SnapshotContent__Output as Content } from "../../../generated/quidditch/master/SnapshotContent.js";
 import { RestError } from "../../../rest/errors.js";
-import { type IndexCatalog, selectNames } from "../../../rest/index-expressions.js";
-import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
+import type { IndexCatalog } from "../../../rest/index-expressions.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
 import { expressionPartsCountMax, metadataBytesMax } from "./limits.js";
@@ -37,27 +37,22 @@ function isSmallObject(json: string): boolean {
   }
 }
 
-/** A list that begins with an exclusion starts from all indices. @throws MasterError */
+/** Splits the entries that contain commas. @throws MasterError */
 export function expressionParts(indices: readonly string[]): string[] {
   const parts = indices.length === 0 ? [] : indices.join().split(",", expressionPartsCountMax + 1);
   if (parts.length > expressionPartsCountMax) {
     const text = `[indices] has more than ${String(expressionPartsCountMax)} names; use patterns`;
     throw invalidField("indices", text);
   }
-  return parts[0]?.startsWith("-") === true ? ["*", ...parts] : parts;
+  return parts;
 }
 
-/** Patterns also match closed and hidden indices. @throws MasterError */
+/** @throws MasterError */
 export function selectInCluster(
   selection: Selection,
   state: ClusterState,
 ): Steps<readonly string[]> {
-  return select(selection, {
-    indices: state.indices,
-    aliasNames: () => aliasNames(state),
-    indexNamesOf: (alias) => indexNamesOfAlias(state, alias),
-    isHiddenAlias: () => false,
-  });
+  return select(selection, snapshotCandidates(state));
 }
 
 /** @throws MasterError */
@@ -75,11 +70,10 @@ export function selectAmong(
 }
 
 function* select(selection: Selection, catalog: IndexCatalog): Steps<readonly string[]> {
-  const { indices, ignore_unavailable: skipsMissing } = selection;
-  const expression = indices.length === 0 ? "*" : expressionParts(indices).join();
-  const query = { expand_wildcards: "all", ignore_unavailable: String(skipsMissing) };
+  const indices = expressionParts(selection.indices);
+  const ignoresUnavailable = selection.ignore_unavailable;
   try {
-    return yield* selectNames(expression, query, { catalog, hasAliases: true });
+    return yield* selectCandidates({ indices, ignoresUnavailable }, catalog);
   } catch (thrown) {
     if (!(thrown instanceof RestError)) throw thrown;
     const { index } = thrown.details;

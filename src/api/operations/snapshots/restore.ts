@@ -22,7 +22,7 @@ import { momentOf } from "./moments.js";
 import { type Renamer, renamerOf } from "./renaming.js";
 import { restoreScope } from "./restore-scope.js";
 import { type IndexSource, RestoreSources } from "./restore-sources.js";
-import { existingAliases, keepWriteIndices, renamedAliases } from "./restored-aliases.js";
+import { existingAliases, renamedAliases, warnOfSharedAliases } from "./restored-aliases.js";
 import { restoredSettings } from "./restored-settings.js";
 import type { SnapshotCall } from "./snapshot-call.js";
 
@@ -115,7 +115,7 @@ function* addIndices(
     });
     yield;
   }
-  yield* keepWriteIndices(draft, commands);
+  yield* warnOfSharedAliases(draft, commands);
   for (const command of commands) {
     const { name } = command;
     if (request.dry_run && draft.before.indices.get(name)?.state === "open") {

@@ -1,4 +1,4 @@
-/** The aliases of restored indices. A restore never redirects the writes to an existing alias. */
+/** The aliases of restored indices. */
 import { MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import { optionsOf } from "../../../state/commands/aliases.js";
@@ -35,8 +35,11 @@ export function* renamedAliases(index: IndexMetadata, rename: Renamer): Steps<Al
   };
 }
 
-/** The only index of an alias gets its writes without a mark. With a second index, it needs one. */
-export function* keepWriteIndices(draft: CommandDraft, restored: readonly NewIndex[]): Steps<void> {
+/** A search through such an alias can return each document twice. */
+export function* warnOfSharedAliases(
+  draft: CommandDraft,
+  restored: readonly NewIndex[],
+): Steps<void> {
   const replaced = new Set(restored.map(({ name }) => name));
   for (const alias of new Set(restored.flatMap(({ aliases }) => Object.keys(aliases)))) {
     yield;
@@ -45,10 +48,5 @@ export function* keepWriteIndices(draft: CommandDraft, restored: readonly NewInd
     draft.warn([
       `alias [${alias}] also searches a restored index; its writes still go to [${writer.name}]`,
     ]);
-    if (optionsOf(writer, alias).isWriteIndex === true) continue;
-    const options = { ...optionsOf(writer, alias), isWriteIndex: true };
-    const filter = writer.aliases[alias] ?? "";
-    const action = { action: "add", indexName: writer.name, alias, filter, options } as const;
-    draft.add({ kind: "index.aliases", actions: [action] });
   }
 }
