@@ -281,6 +281,8 @@ export const completionPollMs = 2_000;
 export const completionPauseMs = 100;
 /** That wait ends if all polls fail for this time. */
 export const completionOutageMsMax = 300_000;
+/** An HTTP response holds all its pages of ListSnapshots in memory. Each has about 1 MiB. */
+export const snapshotPagesCountMax = 32;
 export const snapshotMetadataLengthMax = 1_024;
 /** Maximum number of rows of a sorted HTTP table, because sorting needs all rows in memory. */
 export const sortedRowsMax = 10_000;

@@ -11,6 +11,7 @@ import { all, described, flag, listOf, object, open, text } from "../../rest/sch
 import type { Schema } from "../../rest/schema.js";
 import { BodySection, definedFields } from "./body-section.js";
 import { requireSmallSettings } from "./request-sizes.js";
+import { newSettings } from "./setting-checks.js";
 
 const names: Schema = { anyOf: [text, listOf(text)] };
 const commonFields = {
@@ -109,7 +110,7 @@ export function* restoreOf(given: unknown): Steps<Partial<HandlerRequest<"Restor
     rename_replacement: body.text("rename_replacement"),
     rename_alias_pattern: body.text("rename_alias_pattern"),
     rename_alias_replacement: body.text("rename_alias_replacement"),
-    index_settings: withEmptyForNull(indexSettingsOf(settings, "index_settings")),
+    index_settings: withEmptyForNull(newSettings(indexSettingsOf(settings, "index_settings"))),
     ignore_index_settings: body.names("ignore_index_settings"),
     point_in_time: body.textOrNumber("point_in_time"),
   });

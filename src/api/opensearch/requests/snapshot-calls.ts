@@ -5,7 +5,12 @@ import type { HandlerRequest, ResponseOf } from "../../../net/protocol/methods.j
 import { flagOf } from "../../../rest/parameters.js";
 import { withLimits, type CallContext } from "../../call-context.js";
 import { cancelledError } from "../../call-errors.js";
-import { callBudgetMaxMs, completionOutageMsMax, completionPauseMs } from "../../limits.js";
+import {
+  callBudgetMaxMs,
+  completionOutageMsMax,
+  completionPauseMs,
+  snapshotPagesCountMax,
+} from "../../limits.js";
 import type { ChangeRequest, HttpDeps, ReadRequest } from "../../rest/route.js";
 
 const transientCodes: readonly ErrorCode[] = [
@@ -37,7 +42,7 @@ export function repositoryMissing(name: string): MasterError {
 }
 
 /** Needs no leader if the repository is not registered. @throws MasterError */
-export function findSnapshots(
+export async function findSnapshots(
   { part, view, query, context }: ReadRequest,
   selection: Partial<HandlerRequest<"ListSnapshots">>,
   deps: HttpDeps,
@@ -48,8 +53,22 @@ export function findSnapshots(
   }
   // With `local`, the route has not checked that there is a leader.
   const limited = flagOf(query, "local") ? context : withLongDeadline(context, deps);
-  const request = { repository, ignore_unavailable: flagOf(query, "ignore_unavailable") };
-  return deps.api.call("ListSnapshots", { ...request, ...selection }, limited);
+  const request = {
+    repository,
+    ignore_unavailable: flagOf(query, "ignore_unavailable"),
+    ...selection,
+  };
+  const pages: ResponseOf<"ListSnapshots">[] = [];
+  while (pages.length < snapshotPagesCountMax) {
+    const page = await deps.api.call("ListSnapshots", request, limited);
+    pages.push(page);
+    request.page_token = page.next_page_token ?? "";
+    if (request.page_token !== "") continue;
+    const warnings = new Set(pages.flatMap((one) => one.warnings));
+    return { snapshots: pages.flatMap((one) => one.snapshots), warnings: [...warnings] };
+  }
+  const text = `the list of snapshots is too large; select fewer with GET /_snapshot/${repository}/PATTERN`;
+  throw new MasterError("limit_exceeded", text);
 }
 
 /**

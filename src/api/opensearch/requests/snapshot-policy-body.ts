@@ -2,7 +2,7 @@
 import type { CronSchedule__Output as CronSchedule } from "../../../generated/quidditch/master/CronSchedule.js";
 import type { SnapshotPolicySpec__Output as PolicySpec } from "../../../generated/quidditch/master/SnapshotPolicySpec.js";
 import { illegalArgument } from "../../../rest/errors.js";
-import { all, count, flag, object, open, orNull, text, type Schema } from "../../rest/schema.js";
+import { all, count, flag, object, open, text, type Schema } from "../../rest/schema.js";
 import { BodySection, definedFields } from "./body-section.js";
 import { contentFields, contentOf } from "./snapshot-bodies.js";
 
@@ -25,7 +25,7 @@ export const policySchema: Schema = object({
   // The server sets these fields. Clients send them back when they edit a policy.
   "name?": text,
   "schedule?": open,
-  ...all(orNull(count), "schema_version? last_updated_time? enabled_time?"),
+  ...all(count, "schema_version? last_updated_time? enabled_time?"),
 });
 
 /** @throws RestError */

@@ -22,7 +22,7 @@ export function policyBody(policy: Policy): object {
   const spec = specOf(policy);
   const fields = {
     name: policy.name,
-    description: spec.description || undefined,
+    description: spec.description,
     schema_version: 1,
     creation: {
       schedule: scheduleBody(spec.creation),
@@ -31,11 +31,11 @@ export function policyBody(policy: Policy): object {
     deletion: deletionBody(spec),
     snapshot_config: configBody(spec),
     restore_test: { enabled: !spec.skip_restore_test, schedule: scheduleBody(spec.restore_test) },
-    // Typed clients require the interval of OpenSearch's background job.
+    // In OpenSearch, this is the interval at which a background job checks the policy.
     schedule: { interval: { start_time: policy.updated_at_ms, period: 1, unit: "Minutes" } },
     enabled: spec.enabled !== false,
     last_updated_time: policy.updated_at_ms,
-    enabled_time: policy.enabled_at_ms || null,
+    enabled_time: policy.enabled_at_ms || undefined,
   };
   return { ...documentFields(policy), sm_policy: fields };
 }

@@ -57,14 +57,15 @@ export function shardCounts(
 
 /** For an unfinished snapshot, returns the time since its start. */
 export function elapsedMs(snapshot: Snapshot, nowMs: number): number {
-  return Math.max(0, (snapshot.ended_at_ms || nowMs) - snapshot.started_at_ms);
+  const endMs = snapshot.state === "IN_PROGRESS" ? nowMs : snapshot.ended_at_ms;
+  return Math.max(0, endMs - snapshot.started_at_ms);
 }
 
-/** Shards have the times of their snapshot. A manifest does not count files, so that count is 0. */
+/** Shards have the times of their snapshot. */
 export function* statusBody(snapshot: Snapshot, nowMs: number): Steps<object> {
   const statsOf = (shards: readonly Shard[]): object => ({
-    incremental: sizeOf(shards, "added_bytes"),
-    total: sizeOf(shards, "total_bytes"),
+    incremental: sizeOf(shards, "added"),
+    total: sizeOf(shards, "total"),
     start_time_in_millis: snapshot.started_at_ms,
     time_in_millis: elapsedMs(snapshot, nowMs),
   });
@@ -92,8 +93,11 @@ export function* statusBody(snapshot: Snapshot, nowMs: number): Steps<object> {
   };
 }
 
-function sizeOf(shards: readonly Shard[], field: "added_bytes" | "total_bytes"): object {
-  return { file_count: 0, size_in_bytes: shards.reduce((sum, shard) => sum + shard[field], 0) };
+function sizeOf(shards: readonly Shard[], kind: "added" | "total"): object {
+  return {
+    file_count: shards.reduce((sum, shard) => sum + (shard[`${kind}_objects`] ?? 0), 0),
+    size_in_bytes: shards.reduce((sum, shard) => sum + shard[`${kind}_bytes`], 0),
+  };
 }
 
 function stageCounts(shards: readonly Shard[]): object {

@@ -87,10 +87,7 @@ export const snapshotPolicyRoutes: readonly ApiRoute[] = [
     body: requiredBody(policySchema),
     status: 201,
     response: policyResponse,
-    respond: async ({ part, body, context }, { api }) => {
-      const request = { name: part("name"), spec: policySpecOf(body), create_only: true };
-      return policyBody(await api.call("PutSnapshotPolicy", request, context));
-    },
+    respond: (change, deps) => putPolicy(change, { create_only: true }, deps),
   }),
   changeRoute({
     methods: ["PUT"],
@@ -158,7 +155,7 @@ async function listPolicies(
   return { body: { policies: page.map(policyBody), total_policies: found.length } };
 }
 
-async function replacePolicy(change: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
+function replacePolicy(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const name = change.part("name");
   const seqNo = countOf(change.query, "if_seq_no");
   const term = countOf(change.query, "if_primary_term");
@@ -171,7 +168,20 @@ async function replacePolicy(change: ChangeRequest, { api }: HttpDeps): Promise<
     const reason = `snapshot policy [${name}] does not have the primary term [${term}]; read it again`;
     throw new MasterError("version_conflict", reason);
   }
-  const request = { name, spec: policySpecOf(change.body), if_seq_no: seqNo };
+  return putPolicy(change, { if_seq_no: seqNo }, deps);
+}
+
+async function putPolicy(
+  change: ChangeRequest,
+  condition: { readonly create_only: true } | { readonly if_seq_no: number },
+  { api }: HttpDeps,
+): Promise<object> {
+  const spec = policySpecOf(change.body);
+  const { state } = await change.read();
+  if (!state.repositories.has(spec.repository)) {
+    change.warn([`the policy fails until the repository [${spec.repository}] is registered`]);
+  }
+  const request = { name: change.part("name"), spec, ...condition };
   return policyBody(await api.call("PutSnapshotPolicy", request, change.context));
 }
 
