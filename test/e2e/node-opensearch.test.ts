@@ -18,6 +18,7 @@ afterAll(() => cluster.close());
 const names = {
   listed: "a fixed list of unusual requests",
   details: "requests for fields, highlights and upserts",
+  snapshots: "requests for repositories, snapshots and restores",
 };
 
 const namedParts = allRecordedParts.map((part) => ({

@@ -9,6 +9,7 @@ import {
   startComparedCluster,
   type ComparedCluster,
 } from "../opensearch/compared-cluster.js";
+import { requestLines } from "../opensearch/documents/transcript.js";
 import { recordedResponses } from "../opensearch/recording.js";
 import { requestsOf, titleOf, topics } from "../opensearch/requests.js";
 
@@ -65,7 +66,11 @@ it("no recorded index name depends on the day of the recording", () => {
 it("every REST route that a master shares with OpenSearch has a recorded test request", async () => {
   const response = await fetch(`${cluster.url}/_openapi.json`);
   const { paths } = (await response.json()) as { readonly paths: Record<string, object> };
-  const requests = topics().flatMap(requestsOf);
+  const ofSnapshots = requestLines("requests-snapshots.txt").map((line) => {
+    const [method = "", path = ""] = line.split(" ");
+    return { method, path };
+  });
+  const requests = [...topics().flatMap(requestsOf), ...ofSnapshots];
   const shared = Object.entries(paths).filter(([path]) =>
     openSearchPaths.has(path.replace(/\{\w+\}/g, ":")),
   );

@@ -70,13 +70,16 @@ interface JavaOutput {
 
 /** Each function runs a program, and returns a line per API call: name, then status or error. */
 export const clientPrograms = {
-  python: (urls: readonly string[]): Promise<readonly string[]> =>
-    runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonEnv),
+  python: (urls: readonly string[], script = "calls.py"): Promise<readonly string[]> =>
+    runForLines("python3", ["-W", "ignore", script, ...urls], pythonEnv),
   go: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("go", ["run", ".", ...urls]),
   /** Runs the Java client and the high-level REST client. Compiles into `classFolder`. */
-  java: async (urls: readonly string[], classFolder: string): Promise<readonly JavaOutput[]> => {
-    const mainClasses = ["JavaClient", "HighLevelClient"];
+  java: async (
+    urls: readonly string[],
+    classFolder: string,
+    mainClasses: readonly string[] = ["JavaClient", "HighLevelClient"],
+  ): Promise<readonly JavaOutput[]> => {
     const sources = ["Calls", ...mainClasses].map((name) => `${name}.java`);
     // For short programs, the optimizing JIT compiler costs more than it saves.
     const jvmFlags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];

@@ -32,11 +32,13 @@ function jsonText(body: unknown): string {
 export class SequenceClient {
   readonly exchanges: Exchange[] = [];
   readonly #urls: readonly string[];
+  readonly #comparable: typeof comparableText;
   readonly #agent = new Agent({ keepAlive: true });
 
   /** The requests go to the addresses in turn. */
-  constructor(urls: readonly string[]) {
+  constructor(urls: readonly string[], comparable: typeof comparableText = comparableText) {
     this.#urls = urls;
+    this.#comparable = comparable;
   }
 
   /**
@@ -46,7 +48,7 @@ export class SequenceClient {
   async compare(line: string, body?: unknown): Promise<Body> {
     const sent = typeof body === "string" ? body : jsonText(body);
     const { status, received } = await this.#send(line, sent);
-    const response = `${status} ${comparableText(received)}`.trim();
+    const response = `${status} ${this.#comparable(received)}`.trim();
     this.exchanges.push({ request: `${line} ${sent}`.trim(), response });
     return received === "" ? {} : (parseJson(received) as Body);
   }

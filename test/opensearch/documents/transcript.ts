@@ -1,16 +1,17 @@
 /** Runs one part of the comparison, from the creation of its indices to their deletion. */
 import { readFileSync } from "node:fs";
 
+import { comparableSnapshotText } from "./comparable-snapshots.js";
 import { SequenceClient, type Exchange } from "./sequence-client.js";
 import { createIndices, deleteIndices, refresh } from "./indices.js";
 import { runSequence } from "./sequence.js";
 
-/** The requests in requests.txt or requests-details.txt, or the seed of a random sequence. */
-export type Part = "listed" | "details" | number;
+/** The requests in requests.txt or requests-PART.txt, or the seed of a random sequence. */
+export type Part = "listed" | "details" | "snapshots" | number;
 
 /** These parts also run on indices in format 1. */
 export const recordedParts: readonly Part[] = ["listed", 1, 2];
-export const allRecordedParts: readonly Part[] = [...recordedParts, "details"];
+export const allRecordedParts: readonly Part[] = [...recordedParts, "details", "snapshots"];
 const stepsCount = 350;
 
 export function recordingUrl(part: Part): URL {
@@ -22,10 +23,13 @@ export async function transcriptOf(
   part: Part,
   afterCreation?: () => Promise<void>,
 ): Promise<Exchange[]> {
-  const client = new SequenceClient(urls);
+  const client = new SequenceClient(
+    urls,
+    part === "snapshots" ? comparableSnapshotText : undefined,
+  );
   try {
-    if (part === "details") {
-      await runListed(client, "requests-details.txt");
+    if (part === "details" || part === "snapshots") {
+      await runListed(client, `requests-${part}.txt`);
       return client.exchanges;
     }
     await createIndices(client);
@@ -40,9 +44,13 @@ export async function transcriptOf(
   }
 }
 
-async function runListed(client: SequenceClient, name: string): Promise<void> {
+export function requestLines(name: string): string[] {
   const text = readFileSync(new URL(name, import.meta.url), "utf8");
-  for (const line of text.split("\n").filter((one) => /^[A-Z]/.test(one))) {
+  return text.split("\n").filter((line) => /^[A-Z]/.test(line));
+}
+
+async function runListed(client: SequenceClient, name: string): Promise<void> {
+  for (const line of requestLines(name)) {
     const [method, path, ...words] = line.replaceAll("LONG", "x".repeat(513)).split(" ");
     if (method === "REFRESH") await refresh(client);
     else await client.compare(`${method} ${path}`, words.join(" ").replaceAll("¶", "\n"));

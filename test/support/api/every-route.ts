@@ -3,7 +3,9 @@
  * first. The cluster state has an index, a recovering replica and templates. Tests validate the
  * responses against schemas.
  */
+import { policySet, repositorySet, snapshotNode } from "../state/snapshot-commands.js";
 import { AllocationSetup } from "./allocation-setup.js";
+import { FakeSnapshots, storedIndex } from "./fake-snapshots.js";
 import { HttpHarness } from "./http-harness.js";
 
 export interface RouteResponse {
@@ -43,7 +45,7 @@ const parameterValues: Readonly<Record<string, string>> = {
   nodes: "_all",
   nodeId: "_all",
   metrics: "_all",
-  repository: "_all",
+  repository: "backups",
   snapshot: "s",
   task_id: "n1:1",
   metric: "_all",
@@ -62,6 +64,8 @@ const pathOverrides: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
   "/_template/{name}": "/_template/old",
+  "/_plugins/_sm/policies/{name}": "/_plugins/_sm/policies/daily",
+  "/_plugins/_sm/policies/{name}/_explain": "/_plugins/_sm/policies/daily/_explain",
   "/_data_stream/{name}": "/_data_stream/*",
   "/_data_stream/{name}/_stats": "/_data_stream/*/_stats",
   "/_nodes/stats/{metric}/{index_metric}": "/_nodes/stats/indices/docs",
@@ -72,8 +76,10 @@ const pathOverrides: Readonly<Record<string, string>> = {
 const mapping = { properties: { at: { type: "date" } } };
 const actions = [{ add: { index: "logs", alias: "more" } }, { remove_index: { index: "gone" } }];
 
+type Write = readonly [route: string, path: string, body?: object];
+
 /** Requests for all methods but GET. Later ones use or delete what earlier ones have created. */
-const writes: readonly (readonly [route: string, path: string, body?: object])[] = [
+const writes: readonly Write[] = [
   ["PUT /{index}", "/gone?wait_for_active_shards=0", { mappings: mapping }],
   ["POST /_aliases", "/_aliases", { actions }],
   ...["_alias", "_aliases"].flatMap((endpoint) =>
@@ -171,6 +177,47 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
   ["POST /{index}/_undelete", "/logs/_undelete?without_aliases=true"],
 ];
 
+function snapshotWrites(policySeqNo: number): readonly Write[] {
+  const repository = { type: "fs", settings: { location: "other" } };
+  const policies = "/_plugins/_sm/policies";
+  const policy = {
+    creation: { schedule: { cron: { expression: "0 8 * * *" } } },
+    snapshot_config: { repository: "backups" },
+  };
+  const condition = `if_seq_no=${policySeqNo}&if_primary_term=1`;
+  return [
+    ["PUT /_snapshot/{repository}", "/_snapshot/other", repository],
+    ["POST /_snapshot/{repository}", "/_snapshot/other", repository],
+    ["POST /_snapshot/{repository}/_verify", "/_snapshot/other/_verify"],
+    ["POST /_snapshot/{repository}/_cleanup", "/_snapshot/other/_cleanup"],
+    ["DELETE /_snapshot/{repository}", "/_snapshot/other"],
+    ["DELETE /_snapshot/{repository}/{snapshot}", "/_snapshot/backups/none*"],
+    ["PUT /_snapshot/{repository}/{snapshot}", "/_snapshot/backups/a", { indices: "none*" }],
+    ["POST /_snapshot/{repository}/{snapshot}", "/_snapshot/backups/b", { indices: "none*" }],
+    [
+      "POST /_snapshot/{repository}/{snapshot}/_restore",
+      "/_snapshot/backups/s/_restore",
+      { rename_pattern: "logs", rename_replacement: "restored" },
+    ],
+    [`POST ${policies}/{name}`, `${policies}/other`, policy],
+    [`PUT ${policies}/{name}`, `${policies}/daily?${condition}`, policy],
+    [`POST ${policies}/{name}/_stop`, `${policies}/daily/_stop`],
+    [`POST ${policies}/{name}/_start`, `${policies}/daily/_start`],
+    [`DELETE ${policies}/{name}`, `${policies}/daily`],
+  ];
+}
+
+/** Adds a repository, a snapshot and a policy. Returns the sequence number of the policy. */
+function addSnapshots({ controlPlane, deps }: HttpHarness): number {
+  const fake = new FakeSnapshots(controlPlane.state.clusterUuid);
+  fake.add("s", [storedIndex("logs")]);
+  deps.leaderQueries.leaderSnapshots = fake.leader;
+  controlPlane.accept(snapshotNode("n3"));
+  controlPlane.accept(repositorySet({ name: "backups" }));
+  controlPlane.accept(policySet({ name: "daily", repository: "backups" }));
+  return controlPlane.state.version;
+}
+
 export async function requestEveryRoute(): Promise<{
   readonly document: OpenApiDocument;
   readonly responses: readonly RouteResponse[];
@@ -205,6 +252,7 @@ export async function requestEveryRoute(): Promise<{
     const setup = new AllocationSetup(server.controlPlane);
     setup.startPrimary("logs");
     setup.assign("logs", 1, "n2"); // The replica of shard 0, which stays in recovery.
+    const allWrites = [...writes, ...snapshotWrites(addSnapshots(server))];
     const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
     const responses: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {
@@ -218,7 +266,7 @@ export async function requestEveryRoute(): Promise<{
     // missing from the types of the OpenSearch client.
     server.reportDanglingIndex("lost", "n1");
     server.reportDanglingIndex("stray", "n2");
-    for (const write of writes) responses.push(await send(...write));
+    for (const write of allWrites) responses.push(await send(...write));
     return { document, responses };
   } finally {
     await server.stop();

@@ -25,10 +25,10 @@ const ignoredNames = `
   analyzer batched_reduce_size cancel_after_time_interval cause ccs_minimize_roundtrips
   default_operator df docvalue_fields force full_id groups ignore_throttled include_all
   include_named_queries_score include_segment_file_sizes include_unloaded_segments lenient
-  max_concurrent_shard_requests no_delay phase_took pre_filter_shard_size preference repository
+  max_concurrent_shard_requests no_delay phase_took pre_filter_shard_size preference
   request_cache search_type seq_no_primary_term shards snapshots stats stored_fields
   suggest_field suggest_mode suggest_size suggest_text task_execution_timeout top track_scores
-  track_total_hits typed_keys types verbose verbose_pipeline version wait_for_removal
+  track_total_hits typed_keys types verbose_pipeline version wait_for_removal
   wait_if_ongoing`
   .trim()
   .split(/\s+/);
@@ -39,17 +39,15 @@ const statuses: ReadonlyMap<string, number> = new Map([
   ["PUT /_cluster/decommission/awareness/{attribute}/{value}", 501],
   ["PUT /_cluster/routing/awareness/{attribute}/weights", 501],
   ["DELETE /_dangling/{index_uuid}", 202],
-  // There are never tasks, snapshots, pipelines and scripts.
+  ["POST /_plugins/_sm/policies/{name}", 201],
+  // There are never tasks, pipelines and scripts.
   ["GET /_tasks/{task_id}", 404],
-  ["GET /_snapshot/{repository}/{snapshot}", 404],
-  ["GET /_snapshot/{repository}/{snapshot}/_status", 404],
   ["GET /_ingest/pipeline", 404],
   ["GET /_ingest/pipeline/{id}", 404],
   ["GET /_search/pipeline", 404],
   ["GET /_search/pipeline/{id}", 404],
   ["GET /_scripts/{id}", 404],
   ["GET /_cat/snapshots", 400],
-  ["GET /_cat/snapshots/{repository}", 404],
   ["GET /_cat/pit_segments", 400],
 ]);
 
@@ -105,7 +103,8 @@ describe("the OpenAPI document", () => {
   it("describes the purpose, parameters and responses of each operation", () => {
     for (const [route, { summary, parameters = [], responses }] of operations()) {
       expect(summary, route).toMatch(/^[A-Z`].{3,}/);
-      const { content } = responses["200"] ?? responses["202"] ?? responses["404"] ?? {};
+      const { content } =
+        responses["200"] ?? responses["201"] ?? responses["202"] ?? responses["404"] ?? {};
       const isEmpty = route.includes("voting_config_exclusions");
       expect(Object.keys(content ?? {}).length === 0, route).toBe(isEmpty);
       expect(
