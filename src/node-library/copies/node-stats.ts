@@ -40,6 +40,8 @@ export interface Totals extends HostLoad {
 }
 
 export class StatsCollector<Copy extends ControlledCopy> {
+  /** The last batch that any copy has stored, in monotonic time. */
+  lastWrite: { readonly endMs: number; readonly durationMs: number } | undefined;
   readonly #deps: StatsDeps<Copy>;
   readonly #startedMs: number;
   readonly #rates = { searches: new RateMeter(), writes: new RateMeter() };
@@ -186,7 +188,9 @@ export class StatsCollector<Copy extends ControlledCopy> {
     this.#rates[kind].note(startMs);
     const result = work();
     const end = (): void => {
-      this.#timesOf(copy)[kind].note(startMs, clock.monotonicMs());
+      const endMs = clock.monotonicMs();
+      this.#timesOf(copy)[kind].note(startMs, endMs);
+      if (kind === "writes") this.lastWrite = { endMs, durationMs: endMs - startMs };
     };
     if (result instanceof Promise) result.then(end, end);
     else end();

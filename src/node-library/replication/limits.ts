@@ -102,6 +102,13 @@ export const catchUpMsMax = 3000;
 /** A node counts its cluster state as old if a leader's version has not arrived after this time. */
 export const leaderLagMsMax = 2000;
 
+/** Size of one read for a snapshot, if the node has had no write for this time. */
+export const idlePageBytes: number = mebibyte / 4;
+export const writesIdleMs = 1000;
+/** Otherwise: its size for each millisecond that the last write took, and the pause before it. */
+export const pageBytesPerWriteMs = 16_384;
+export const pagePauseMs = 1;
+
 /** Pause before a copy is opened again after an error such as a full disk. */
 export const reopenPauseMs = 10_000;
 /** Deadline of a restarted replica's call to its primary, and the pause after it. */

@@ -23,7 +23,7 @@ export interface ReplicationDeps {
   readonly links: ReplicationLinks;
   readonly reports: Reports;
   readonly fields: Pick<GuessedFields, "add">;
-  readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch">;
+  readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch" | "lastWrite">;
   readonly budgets: Readonly<Record<"writes" | "replicas" | "reads", ByteBudget>>;
   readonly slices: WorkSlices;
   readonly isDiskFull: () => Promise<boolean>;

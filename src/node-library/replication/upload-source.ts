@@ -1,7 +1,14 @@
 /** The documents and the log of a primary, as snapshots read them. */
+import { pause } from "../../host/pause.js";
 import type { StoredPage } from "../engine.js";
 import { endMark, type History, type Mark } from "./history.js";
-import { commitWaitMsMax } from "./limits.js";
+import {
+  commitWaitMsMax,
+  idlePageBytes,
+  pageBytesPerWriteMs,
+  pagePauseMs,
+  writesIdleMs,
+} from "./limits.js";
 import { notPrimary, type ReplicaGroup } from "./replica-group.js";
 
 /** The state of a shard at one moment. */
@@ -67,13 +74,14 @@ export class UploadSource {
   }
 
   /** The first cursor is empty. A page can have writes that are not committed yet. */
-  async readPage(cursor: string, bytesTarget: number): Promise<StoredPage> {
-    this.#requireActive();
-    return this.#group.log.use(async (store) => {
-      if (store.scanStored !== undefined) return store.scanStored(cursor, bytesTarget);
-      const documents = await store.scan(cursor, bytesTarget);
-      return { documents, cursor: documents.at(-1)?.id };
-    });
+  readPage(cursor: string, bytesMax: number): Promise<StoredPage> {
+    return this.#betweenWrites(bytesMax, (bytesTarget) =>
+      this.#group.log.use(async (store) => {
+        if (store.scanStored !== undefined) return store.scanStored(cursor, bytesTarget);
+        const documents = await store.scan(cursor, bytesTarget);
+        return { documents, cursor: documents.at(-1)?.id };
+      }),
+    );
   }
 
   /** The position must be before the end of the log. Returns nothing if it is before its floor. */
@@ -83,6 +91,27 @@ export class UploadSource {
       this.#requireActive();
       if (afterPosition < log.progress.floor.position) return [];
       return log.entriesAfter(afterPosition, bytesTarget);
+    });
+  }
+
+  /**
+   * A write can have to wait for one read. So while the node has writes, the size of a read follows
+   * their duration: small writes stay fast, and large ones cannot starve a snapshot.
+   */
+  async #betweenWrites<Result>(
+    bytesMax: number,
+    read: (bytesTarget: number) => Promise<Result>,
+  ): Promise<Result> {
+    const { log, deps } = this.#group;
+    const { lastWrite } = deps.stats;
+    let bytesTarget = idlePageBytes;
+    if (lastWrite !== undefined && deps.clock.monotonicMs() - lastWrite.endMs < writesIdleMs) {
+      bytesTarget = Math.ceil(lastWrite.durationMs || 1) * pageBytesPerWriteMs;
+      await pause(deps.clock, pagePauseMs);
+    }
+    return log.exclusively(() => {
+      this.#requireActive();
+      return read(Math.min(bytesTarget, bytesMax, deps.tuning.batchBytesTarget));
     });
   }
 

@@ -32,12 +32,12 @@ export const defaultSnapshotTuning: SnapshotTuning = {
   retryMsMax: 10_000,
 };
 
-/** Per repository: the shards that copy a base, upload their log, or restore an object at once. */
+/** Per repository: the shards that copy a base, upload their log, or restore at once. */
 export const basesCountMax = 2;
 export const logUploadsCountMax = 4;
 export const restoresCountMax = 3;
-/** Size of one read for a base. A write can have to wait for it. */
-export const pageBytesTarget: number = 128 * 1024;
+/** Objects of a base that a shard restores before it yields to the next one. */
+export const partsPerTurnMax = 8;
 /** A snapshot replaces a chain that has more operations for each document of the shard. */
 export const operationsPerDocumentMax = 2;
 /** Interval at which a node with orders checks for new primaries and due uploads. */

@@ -79,7 +79,7 @@ export class RepositoryCall {
   async #deleteCluster(folder: string): Promise<boolean> {
     const { clusterUuid } = this.#repository;
     const other = clusterOfKey(folder);
-    if (!/^[\w-]+\/$/.test(folder) || other === clusterUuid) {
+    if (folder !== clusterFolder(other) || other === clusterUuid) {
       throw invalid(`${folder} is not the folder of another cluster`);
     }
     await this.#repository.requireWritable(clusterFolder(clusterUuid), this.#signal);

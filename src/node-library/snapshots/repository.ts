@@ -21,6 +21,8 @@ export interface RepositoryDeps {
   readonly clock: Clock;
 }
 
+export type ReadObject = Awaited<ReturnType<SealedStore["read"]>>;
+
 export class Repository {
   /** Each repository has its own, so that a hanging one does not block the others. */
   readonly slots: Readonly<Record<"bases" | "logs" | "restores", Slots>> = {
@@ -84,7 +86,7 @@ export class Repository {
   }
 
   /** Reads within the speed limit. @throws BadObjectError */
-  async download(key: string, signal: AbortSignal): ReturnType<SealedStore["read"]> {
+  async download(key: string, signal: AbortSignal): Promise<ReadObject> {
     await this.#downloadLimit.take(0, signal);
     const object = await this.read(key, signal);
     await this.#downloadLimit.take(object.storedBytes, signal);
@@ -92,7 +94,7 @@ export class Repository {
   }
 
   /** @throws BadObjectError, but never because of a missing mount. */
-  async read(key: string, signal: AbortSignal): ReturnType<SealedStore["read"]> {
+  async read(key: string, signal: AbortSignal): Promise<ReadObject> {
     try {
       return await this.store.read(key, signal);
     } catch (error) {

@@ -30,8 +30,8 @@ import {
   pointOf,
 } from "./chain-format.js";
 import { ChainListing, type PathStep } from "./chain-listing.js";
-import { restoreBatchBytesTarget } from "./limits.js";
-import type { Repository } from "./repository.js";
+import { partsPerTurnMax, restoreBatchBytesTarget } from "./limits.js";
+import type { ReadObject, Repository } from "./repository.js";
 
 interface RestoreJob {
   readonly source: SnapshotSource__Output;
@@ -100,7 +100,8 @@ class ShardRestore {
   async run(): Promise<void> {
     const { repository, source, log, run, signal } = this.#job;
     const partsCount = await this.#inSlot(() => this.#begin());
-    while (this.#cursor.partsCount < partsCount) await this.#inSlot(() => this.#applyPart());
+    while (this.#cursor.partsCount < partsCount)
+      await this.#inSlot(() => this.#applyParts(partsCount));
     const names = await this.#inSlot(() => repository.namesIn(this.#folder, signal));
     const listing = new ChainListing(names);
     if (this.#cursor.mark.position <= this.#stored.mark.position) {
@@ -131,10 +132,22 @@ class ShardRestore {
     return partsCount;
   }
 
+  /** Downloads each part while the one before it is stored. */
+  async #applyParts(partsCount: number): Promise<void> {
+    const first = this.#cursor.partsCount;
+    const end = Math.min(partsCount, first + partsPerTurnMax);
+    let next = this.#download(partName(first));
+    for (let number = first + 1; number <= end; number++) {
+      const part = await next;
+      if (number < end) next = this.#download(partName(number));
+      next.catch(() => undefined);
+      await this.#applyPart(part);
+    }
+  }
+
   /** After a restart, the first batches of a part are applied again, which changes nothing. */
-  async #applyPart(): Promise<void> {
+  async #applyPart({ content, storedBytes }: ReadObject): Promise<void> {
     const before = this.#cursor;
-    const { content, storedBytes } = await this.#download(partName(before.partsCount));
     const after = {
       ...before,
       partsCount: before.partsCount + 1,
@@ -192,11 +205,11 @@ class ShardRestore {
     });
   }
 
-  #download(name: string): ReturnType<Repository["download"]> {
+  #download(name: string): Promise<ReadObject> {
     return this.#job.repository.download(this.#folder + name, this.#job.signal);
   }
 
-  /** Shards take turns for each object, so that all of them make progress. */
+  /** Shards take turns, so that all of them make progress. */
   #inSlot<Result>(step: () => Promise<Result>): Promise<Result> {
     return this.#job.repository.slots.restores.run(this.#job.signal, step);
   }

@@ -13,14 +13,14 @@ import type { TimedMark } from "../replication/upload-source.js";
 import {
   type ChainHead,
   encodeChainHead,
-  encodeItems,
   encodePage,
   headName,
   partName,
   runTag,
 } from "./chain-format.js";
 import { ChainWriter } from "./chain-writer.js";
-import { operationsPerDocumentMax, pageBytesTarget } from "./limits.js";
+import { operationsPerDocumentMax } from "./limits.js";
+import { PartBuffer } from "./part-buffer.js";
 import { Retries, type UploadContext, type Uploaded } from "./upload-context.js";
 
 interface Part {
@@ -119,8 +119,9 @@ export class ShardSnapshot {
     this.newChain = chain;
     const timeMs = Math.floor(clock.wallMs());
     const sums = { partsCount: 0, documentsCount: 0, storedBytes: 0, documentBytes: 0 };
+    const buffer = new PartBuffer();
     for (let cursor: string | undefined = ""; cursor !== undefined;) {
-      const part = await this.#readPart(cursor);
+      const part = await this.#readPart(cursor, buffer);
       cursor = part.cursor;
       if (part.documentsCount === 0) continue;
       sums.storedBytes += await this.#upload(chain, partName(sums.partsCount), part.content);
@@ -133,21 +134,19 @@ export class ShardSnapshot {
     return { chain, head: { start, timeMs, ...sums } };
   }
 
-  async #readPart(from: string): Promise<Part> {
+  async #readPart(from: string, buffer: PartBuffer): Promise<Part> {
     const { source, tuning } = this.#context;
-    const bytesTarget = Math.min(pageBytesTarget, tuning.objectBytesTarget);
-    const pages: Uint8Array[] = [];
     const sums = { documentsCount: 0, documentBytes: 0 };
     let cursor: string | undefined = from;
     while (cursor !== undefined && sums.documentBytes < tuning.objectBytesTarget) {
       this.#stopping.signal.throwIfAborted();
-      const page = await source.readPage(cursor, bytesTarget);
-      pages.push(encodePage(page.documents));
+      const page = await source.readPage(cursor, tuning.objectBytesTarget);
+      buffer.add(encodePage(page.documents));
       sums.documentsCount += page.documents.length;
       sums.documentBytes += bytesOf(page.documents);
       cursor = page.cursor;
     }
-    return { content: encodeItems(pages), cursor, ...sums };
+    return { content: buffer.take(), cursor, ...sums };
   }
 
   #upload(chain: ChainWriter, name: string, content: Uint8Array): Promise<number> {

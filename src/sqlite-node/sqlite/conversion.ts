@@ -7,6 +7,7 @@ import type { Mutex } from "../../node-library/async.js";
 import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";
 import { conversionReserveBytesMax, conversionReserveBytesMin } from "../limits.js";
 import type { CopyDatabase } from "./copy-database.js";
+import { unpacked } from "./packed-documents.js";
 
 const nothing: StoreBatch = { log: [], removedIds: [], documents: [], progress: "" };
 /** A step of the log is larger than any batch, so that it catches up. */
@@ -77,7 +78,7 @@ export class Conversion {
       const from: string = cursor;
       cursor = await this.#step(async () => {
         const page = await this.#old.inWriter("scanStored", from, bytesTarget);
-        await use(page.documents);
+        await use(unpacked(page.documents));
         return page.cursor;
       });
     }

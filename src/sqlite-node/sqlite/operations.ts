@@ -8,7 +8,7 @@ import type {
   Proposal,
   StoreBatch,
 } from "../../node-library/engine.js";
-import type { StoredDocument, StoredPage, StoreSizes } from "../../node-library/engine.js";
+import type { StoredDocument, StoreSizes } from "../../node-library/engine.js";
 import type { Root } from "../../search/blocks/layout.js";
 import { bytesOf } from "../../search/blocks/page.js";
 import type { Rebuilt } from "../../search/blocks/rebuilds.js";
@@ -36,7 +36,7 @@ import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
 import { rebuildReserveBytes } from "../limits.js";
 import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
-import { type PackedDocuments, unpacked } from "./packed-documents.js";
+import { packed, type PackedDocuments, type PackedPage, unpacked } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
 
@@ -59,7 +59,7 @@ export interface Operations {
   progress(path: string): string;
   read(path: string, ids: readonly string[], bytesTarget: number): (StoredDocument | undefined)[];
   scan(path: string, afterId: string, bytesTarget: number): StoredDocument[];
-  scanStored(path: string, cursor: string, bytesTarget: number): StoredPage;
+  scanStored(path: string, cursor: string, bytesTarget: number): PackedPage;
   readLog(path: string, afterPosition: number, bytesTarget: number): LogRecord[];
   findRequests(path: string, requestIds: readonly string[]): LogRecord[];
   search(path: string, query: Uint8Array, rulesText: string, options: SearchOptions): Uint8Array;
@@ -121,7 +121,7 @@ function noted(
 }
 
 /** A cursor has the format, the next number, and the first number that the first call did not see. */
-function scanStored(path: string, cursor: string, bytesTarget: number): StoredPage {
+function scanStored(path: string, cursor: string, bytesTarget: number): PackedPage {
   const [format, connection] = [formatAt(path), connectionTo(path)];
   const [given, ...numbers] = /^\d \d+ \d+$/.test(cursor) ? cursor.split(" ").map(Number) : [];
   // A conversion changes all numbers, so the scan then restarts.
@@ -134,12 +134,12 @@ function scanStored(path: string, cursor: string, bytesTarget: number): StoredPa
   )) {
     if (number >= end) break;
     if (bytesCount >= bytesTarget)
-      return { documents, cursor: `${formatOf(path)} ${number} ${end}` };
+      return { documents: packed(documents), cursor: `${formatOf(path)} ${number} ${end}` };
     const document = { id, sequence, term, version, body };
     documents.push(document);
     bytesCount += bytesOf(document);
   }
-  return { documents, cursor: undefined };
+  return { documents: packed(documents), cursor: undefined };
 }
 
 /** A rebuild that filled the disk would fail the writes of all copies. */

@@ -8,6 +8,11 @@ export interface PackedDocuments {
   readonly bodies: Uint8Array;
 }
 
+export interface PackedPage {
+  readonly documents: PackedDocuments;
+  readonly cursor: string | undefined;
+}
+
 export function packed(documents: readonly StoredDocument[]): PackedDocuments {
   const numbers = new Float64Array(4 * documents.length);
   const bodies = Buffer.allocUnsafeSlow(

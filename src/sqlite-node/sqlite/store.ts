@@ -21,6 +21,7 @@ import { type Command, decodeCommand, encodeReply } from "../points/commands.js"
 import { HeldPoints } from "../points/held-points.js";
 import { Conversion, requireSpace } from "./conversion.js";
 import { CopyDatabase, type DatabaseDeps } from "./copy-database.js";
+import { unpacked } from "./packed-documents.js";
 
 /** The new files usually have a quarter of the size of the old ones. */
 const convertedShare = 1 / 2;
@@ -95,7 +96,10 @@ export class SqliteStore implements ShardStore {
   }
 
   async scanStored(cursor: string, bytesTarget: number): Promise<StoredPage> {
-    if (this.format > 1) return this.#database.inWriter("scanStored", cursor, bytesTarget);
+    if (this.format > 1) {
+      const page = await this.#database.inWriter("scanStored", cursor, bytesTarget);
+      return { ...page, documents: unpacked(page.documents) };
+    }
     // In format 1, only a scan by ID detects the rows that a damaged page hides.
     const documents = await this.scan(cursor.slice(idCursorStart.length), bytesTarget);
     const last = documents.at(-1);
