@@ -8,6 +8,7 @@ import { groupMissingCopies } from "../../../../src/api/findings/missing-copies.
 import { AllocationSetup } from "../../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { indexCreate } from "../../../support/state/commands.js";
+import { clusterWithRepository, indexRestore } from "../../../support/state/snapshot-commands.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 /** One hour after the start of the clock that stamps commands. */
@@ -47,7 +48,7 @@ function mastersWith(changes: Partial<MasterFacts>): MasterFacts[] {
 
 /** Returns the kind and the subjects of each finding. */
 function found(changes: Partial<ClusterFacts> = {}): string[] {
-  const { state } = controlPlane;
+  const { state = controlPlane.state } = changes;
   const findings = clusterFindings({
     state,
     nowMs,
@@ -135,6 +136,12 @@ it.each([
 it("the health check reports a shard copy that has been unassigned for an hour", () => {
   scene.commit(indexCreate("logs"));
   expect(found()).toEqual(["copies_unassigned logs"]);
+});
+
+it("the health check does not report the copies of a long restore as unassigned", () => {
+  const cluster = clusterWithRepository();
+  cluster.ok(indexRestore(cluster.state));
+  expect(found({ state: cluster.state })).toEqual(["copies_recovering logs"]);
 });
 
 it("the health check reports a shard copy that has used up its allocation retries", () => {
