@@ -13,6 +13,7 @@ import { customPath } from "../../src/kubernetes/client/paths.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
+import { NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
@@ -66,6 +67,31 @@ function describeDaemons(): void {
     const logs = ["m1", "m2", "m3"].map((id) => readFileSync(join(directory, `${id}.log`), "utf8"));
     expect(logs.join("")).toContain("control plane: kubernetes");
     expect(existsSync(join(directory, "m1"))).toBe(false);
+  }, 180_000);
+
+  it("take a snapshot of documents, and restore it over the closed index", async () => {
+    const server = await RealServer.start();
+    onTestFinished(() => server.close());
+    const root = scratchDirectory();
+    const cluster = new NodeCluster(await startedOn(server));
+    const node = await cluster.launch("n1", ["--path-repo", root]);
+    await untilReady(node);
+    const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
+    const steps: readonly (readonly [string, object?])[] = [
+      ["PUT /_cluster/settings", { persistent }],
+      ["PUT /books/_doc/1", { title: "saved" }],
+      ["PUT /_snapshot/backups", { type: "fs", settings: { location: "backups" } }],
+      ["PUT /_snapshot/backups/first?wait_for_completion=true"],
+      ["DELETE /books/_doc/1"],
+      ["POST /books/_close"],
+      ["POST /_snapshot/backups/first/_restore?wait_for_completion=true"],
+      ["DELETE /_snapshot/backups/first"],
+    ];
+    for (const [route, body] of steps) {
+      const response = await send(node, route, body);
+      expect(response.status, JSON.stringify(response.body)).toBeLessThan(300);
+    }
+    expect((await send(node, "GET /books/_source/1")).body).toEqual({ title: "saved" });
   }, 180_000);
 
   it("keep all indices through a leader crash and the deletion of that log", async () => {
