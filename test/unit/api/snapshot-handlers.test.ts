@@ -284,6 +284,14 @@ describe("a restore", () => {
     expect(writeIndexOf(state(), "writes")?.name).toBe("b");
   });
 
+  it("is rejected if no data node supports the disk format", async () => {
+    fake.add("one", [storedIndex("books", { formats: { current: 2, created: 2 } })]);
+    const node = snapshotNode("n1");
+    const capabilities = node.capabilities.filter((name) => name !== "disk_format_2");
+    setup.commit({ ...node, capabilities, processUuid: "restarted" });
+    expect(await errorOf("RestoreSnapshot", request)).toContain("disk_format_2");
+  });
+
   it("does not guess between two other clusters", async () => {
     for (const clusterUuid of ["a", "b"]) fake.add("one", [storedIndex("books")], { clusterUuid });
     expect(await errorOf("RestoreSnapshot", { repository })).toContain("several clusters");

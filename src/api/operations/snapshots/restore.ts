@@ -6,6 +6,7 @@ import type { RestoredIndex__Output as RestoredIndex } from "../../../generated/
 import type { HandlerRequest, ResponseOf } from "../../../net/protocol/methods.js";
 import type { IndexRestore } from "../../../state/commands/index-restore.js";
 import {
+  type Capability,
   type ClusterState,
   hasCapability,
   type IndexMetadata,
@@ -138,13 +139,16 @@ function originOf({ snapshot, index, until }: IndexSource, repository: string): 
   };
 }
 
-function engineKindFor({ name, engineKind = "" }: IndexMetadata, { nodes }: ClusterState): string {
+function engineKindFor(index: IndexMetadata, { nodes }: ClusterState): string {
+  const { name, engineKind = "", formats } = index;
+  const needed: Capability[] = formats ? ["snapshots", "disk_format_2"] : ["snapshots"];
   for (const node of nodes.values()) {
-    if (node.engineKind === engineKind && hasCapability(node, "snapshots")) return engineKind;
+    const isCapable = needed.every((capability) => hasCapability(node, capability));
+    if (isCapable && node.engineKind === engineKind) return engineKind;
   }
   const text =
     `no data node can restore index [${name}]; ` +
-    `start one that has the engine [${engineKind}] and supports snapshots`;
+    `start one that has the engine [${engineKind}] and the capabilities [${needed.join(", ")}]`;
   throw new MasterError("restore_rejected", text, { index: name });
 }
 
