@@ -267,6 +267,22 @@ describe("a restore", () => {
     expect(indices.map(({ name, snapshot }) => `${name}@${snapshot}`).join(" ")).toBe(expected);
   });
 
+  it("of all indices includes a new one that only a manual snapshot has", async () => {
+    fake.add("daily", [storedIndex("books")], { policy: "daily" });
+    fake.add("one", [storedIndex("films")]);
+    fake.add("two", [storedIndex("books")]);
+    const { indices } = await harness.ok("RestoreSnapshot", { repository });
+    expect(indices.map(({ name }) => name)).toEqual(["books", "films"]);
+  });
+
+  it("warns if the name may have meant another index at the moment", async () => {
+    fake.add("one", [storedIndex("books")]);
+    fake.coverage = { untilMs: 15_000, mayContinue: true };
+    setup.commit(indexCreate("books"));
+    const { warnings } = await harness.ok("RestoreSnapshot", { ...beside, point_in_time: "20000" });
+    expect(warnings.join()).toContain("an earlier index [books]");
+  });
+
   it("without aliases keeps those of the closed index that it replaces", async () => {
     fake.add("one", [storedIndex("books", { aliases: { stored: "" } })]);
     setup.commit(indexCreate("books", {}, { aliases: { current: "" } }));

@@ -83,8 +83,9 @@ function* namesIn(snapshots: readonly ListedSnapshot[]): Steps<ReadonlySet<strin
 
 /**
  * A pattern must not revive each index that was deleted long ago. So it searches the snapshots of
- * each policy only back to the first scheduled one with a match, and manual snapshots only back to
- * the first match. A name searches all snapshots.
+ * each policy only back to the first scheduled one with a match. Manual snapshots can take the
+ * place of extra ones, so they are searched as far, or without a policy back to the first match.
+ * A name searches all snapshots.
  */
 function* selectIndices(
   { indices }: Request,
@@ -93,6 +94,9 @@ function* selectIndices(
   const selection = { indices, ignore_unavailable: true };
   const selected = new Set(yield* selectAmong(selection, yield* namesIn(snapshots)));
   const named = new Set(expressionParts(indices));
+  const hasPolicy = snapshots.some(
+    (one) => one.policy !== "" && one.indices.some(({ name }) => selected.has(name)),
+  );
   const searchedPolicies = new Set<string>();
   const uuids = new Map<string, string>();
   for (const { indices: stored, policy, isExtra } of snapshots) {
@@ -100,7 +104,8 @@ function* selectIndices(
       ({ name }) => selected.has(name) && (named.has(name) || !searchedPolicies.has(policy)),
     );
     for (const { name, uuid } of matches) if (!uuids.has(name)) uuids.set(name, uuid);
-    if (!isExtra && matches.some(({ name }) => !named.has(name))) {
+    const isSupplement = isExtra || (hasPolicy && policy === "");
+    if (!isSupplement && matches.some(({ name }) => !named.has(name))) {
       searchedPolicies.add(policy).add("");
     }
     yield;

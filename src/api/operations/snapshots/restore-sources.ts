@@ -76,7 +76,11 @@ export class RestoreSources {
       if (moment !== "latest" && moment < coverage.fromMs) {
         this.#tooNew.set(name, coverage.fromMs);
       } else {
-        this.warnings.push(...coverageWarnings(name, coverage, moment, requestedAtMs));
+        const warnings = coverageWarnings(name, coverage, moment, requestedAtMs);
+        if (warnings.length > 0 && (call.state.indices.get(name)?.uuid ?? uuid) !== uuid) {
+          warnings.push(`the snapshot has an earlier index [${name}], not the current one`);
+        }
+        this.warnings.push(...warnings);
         covered.add(uuid);
       }
     }
