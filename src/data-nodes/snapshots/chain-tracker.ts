@@ -55,10 +55,12 @@ export class ChainTracker {
     const known = this.statusOf(key, report.chain);
     const message = `node [${nodeId}]: ${report.problem.slice(0, limits.reasonLengthMax)}`;
     const sinceMs = known?.problem?.sinceMs ?? this.#context.wallMs();
+    // A time from a clock that was ahead must not hide the later reports.
+    const knownMs = Math.min(known?.completeMs ?? 0, this.#context.wallMs());
     this.#statuses.set(key, {
       nodeId,
       chain: report.chain,
-      completeMs: Math.max(report.complete_ms, known?.completeMs ?? 0),
+      completeMs: Math.max(report.complete_ms, knownMs),
       hasGap: report.has_gap,
       flushedId: report.flushed_id,
       problem: report.problem === "" ? undefined : { message, sinceMs },

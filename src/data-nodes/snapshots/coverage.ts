@@ -4,6 +4,7 @@
  * would silently lack writes.
  */
 import { readShards, type StoredShard } from "../../repository/manifest.js";
+import type { ChainTracker } from "./chain-tracker.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
 import { orderKey } from "./orders.js";
 import type { RepositoryWorker } from "./repository-worker.js";
@@ -16,7 +17,11 @@ interface LiveChain {
   readonly completeMs: number;
   /** True if the primary knows where the chain ends. */
   readonly isKnown: boolean;
+  /** True if the primary has just uploaded its whole log. */
+  readonly isFlushed: boolean;
 }
+
+type ShardCoverage = Coverage & Pick<LiveChain, "isFlushed">;
 
 /** `hasPolicy` is true if an enabled policy uses the repository now. */
 export async function flushAndCover(
@@ -43,7 +48,7 @@ export async function flushAndCover(
   const read = shardReader(worker, uuids);
   const coverages = new Map<string, Coverage>();
   for (const { uuid, shards } of indices) {
-    const parts: Coverage[] = [];
+    const parts: ShardCoverage[] = [];
     for (const shard of shards) {
       const report = live.get(orderKey(uuid, shard.number));
       parts.push(await coverShard(shard, histories.get(uuid) ?? [], read, report));
@@ -58,8 +63,8 @@ async function coverShard(
   { number, chain }: ListedIndex["shards"][number],
   history: readonly IndexTip[],
   read: ShardReader,
-  live: LiveChain = { completeMs: 0, isKnown: false },
-): Promise<Coverage> {
+  live: LiveChain = { completeMs: 0, isKnown: false, isFlushed: false },
+): Promise<ShardCoverage> {
   const lastAt = history.findLastIndex(({ index }) => index.shards[number]?.chain === chain);
   const [first, last, next] = await Promise.all(
     [history[0], history[lastAt], history[lastAt + 1]].map(
@@ -71,14 +76,17 @@ async function coverShard(
     fromMs: first?.timeMs ?? 0,
     untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
     mayContinue: next === undefined && !live.isKnown,
+    isFlushed: live.isFlushed,
   };
 }
 
-function intersection(shards: readonly Coverage[], mayBeFollowed: boolean): Coverage {
+function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {
+  const behind = shards.filter(({ isFlushed }) => !isFlushed);
   return {
     fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
     untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
-    mayContinue: mayBeFollowed && shards.every(({ mayContinue }) => mayContinue),
+    mayContinue:
+      mayBeFollowed && behind.length > 0 && behind.every(({ mayContinue }) => mayContinue),
   };
 }
 
@@ -90,12 +98,18 @@ function liveChains(
   for (const { uuid, shards } of indices) {
     for (const { number, chain } of shards) {
       const key = orderKey(uuid, number);
-      const { completeMs = 0, hasGap = false } = chains.statusOf(key, chain) ?? {};
-      const hasPrimary = (chains.orders.get(key)?.nodeId ?? "") !== "";
-      live.set(key, { completeMs, isKnown: hasPrimary || hasGap });
+      live.set(key, liveChain(chains, key, chain));
     }
   }
   return live;
+}
+
+function liveChain(chains: ChainTracker, key: string, chain: string): LiveChain {
+  const { completeMs = 0, hasGap = false, flushedId } = chains.statusOf(key, chain) ?? {};
+  const placed = chains.orders.get(key);
+  const hasPrimary = placed !== undefined && placed.nodeId !== "";
+  const isFlushed = hasPrimary && !hasGap && flushedId === placed.order.flush_id;
+  return { completeMs, isKnown: hasPrimary || hasGap, isFlushed };
 }
 
 /** Reads each manifest once, and keeps only the requested indices. */

@@ -13,6 +13,7 @@ import {
   primaryOf,
   type ShardRecord,
 } from "../../state/model/model.js";
+import type { SnapshotCreation } from "../../state/model/snapshot-job.js";
 import type { IndexTip } from "./stored-snapshots.js";
 
 export interface IndexRef {
@@ -30,7 +31,7 @@ export interface OrderInput {
   readonly flushes: readonly { readonly id: string; readonly indices: readonly IndexRef[] }[];
   readonly running:
     | {
-        readonly job: { readonly id: string; readonly indices: readonly IndexRef[] };
+        readonly job: Pick<SnapshotCreation, "id" | "indices" | "policy">;
         /** Returns the chain for a mark, "" for a new one, or undefined if no mark is needed. */
         offer(key: string, nodeId: string): string | undefined;
       }
@@ -87,9 +88,11 @@ function shardOrder(
   const common = { repository, index_uuid: indexUuid, shard_id: shard.number, ...uploads };
   const offered = running?.offer(orderKey(indexUuid, shard.number), nodeId);
   if (running !== undefined && offered !== undefined) {
-    return { nodeId, order: { ...common, chain: offered, snapshot_id: running.job.id } };
+    const { id, policy } = running.job;
+    const mark = { snapshot_id: id, keeps_chain: uploads.follows && policy === undefined };
+    return { nodeId, order: { ...common, ...mark, chain: offered } };
   }
   const chain = tips.get(indexUuid)?.index.shards[shard.number]?.chain;
   if (chain === undefined || (!uploads.follows && uploads.flush_id === "")) return undefined;
-  return { nodeId, order: { ...common, chain, snapshot_id: "" } };
+  return { nodeId, order: { ...common, chain, snapshot_id: "", keeps_chain: false } };
 }

@@ -158,6 +158,7 @@ export class PolicyRunner {
         ...policies.flatMap(({ tasks }) => tasks.test.lastSuccess?.snapshotId ?? []),
         ...this.#tests.unfinished.map(({ snapshot }) => snapshot.id),
         ...context.restoringIds(),
+        ...this.#fallbackIds(worker),
       ]),
       nowMs: context.wallMs(),
     });
@@ -165,6 +166,14 @@ export class PolicyRunner {
       .slice(0, limits.deletionsCountMax)
       .map(({ id, name }) => ({ id, name }));
     await context.propose({ kind: "snapshot.delete", repository, snapshots, checkedVersion, run });
+  }
+
+  /** Returns the last complete snapshot of each index that has failed in the newest one. */
+  #fallbackIds(worker: RepositoryWorker): string[] {
+    const { indices = [] } = this.#newestScheduled(worker) ?? {};
+    return indices
+      .filter(({ isComplete }) => !isComplete)
+      .flatMap(({ uuid }) => worker.catalog.tips.get(uuid)?.snapshot.id ?? []);
   }
 
   #testIfDue(worker: RepositoryWorker): void {

@@ -74,7 +74,9 @@ export class RestoreTests {
       testedShardsCount: 0,
     };
     const isOwn = snapshot.clusterUuid === worker.catalog.own.clusterUuid;
-    const test = { worker, snapshot, status, policy: isOwn ? snapshot.policy : "" };
+    // An extra snapshot has only some of the policy's indices.
+    const policy = isOwn && !snapshot.isExtra ? snapshot.policy : "";
+    const test = { worker, snapshot, status, policy };
     this.#tests.push(test);
     this.#queue = this.#queue.then(() => this.#run(test));
     return { ...status };

@@ -19,7 +19,7 @@ export interface RetentionRules extends Omit<DeletionSchedule, "cron" | "timeZon
   readonly policy: string;
   /** All policies of the repository. A pattern can match their snapshots. */
   readonly policyNames: readonly string[];
-  /** The newest tested snapshots, and those that a restore or a test reads. */
+  /** The newest tested snapshots, those in use, and the last ones of indices that fail. */
   readonly keptIds: ReadonlySet<string>;
   readonly nowMs: number;
 }

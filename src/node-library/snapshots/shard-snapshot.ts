@@ -5,6 +5,7 @@
  * Replaying an entry overwrites its documents, so the chain is exact at each mark after the last
  * page.
  */
+import type { ChainOrder__Output } from "../../generated/quidditch/data/ChainOrder.js";
 import type { ShardSnapshot__Output } from "../../generated/quidditch/data/ShardSnapshot.js";
 import { chainName } from "../../repository/keys.js";
 import { endMark } from "../replication/history.js";
@@ -40,14 +41,16 @@ export class ShardSnapshot {
   result: ShardSnapshot__Output | undefined;
   readonly #context: UploadContext;
   readonly #ordered: ChainWriter | undefined;
+  readonly #keepsChain: boolean;
   readonly #stopping = new AbortController();
   readonly #retries: Retries;
   #isBaseQueued = false;
 
   /** Starts the work in the background. */
-  constructor(context: UploadContext, id: string, ordered: ChainWriter | undefined) {
+  constructor(context: UploadContext, order: ChainOrder__Output, ordered: ChainWriter | undefined) {
     this.#context = context;
-    this.id = id;
+    this.id = order.snapshot_id;
+    this.#keepsChain = order.keeps_chain;
     this.#ordered = ordered;
     this.#retries = new Retries(context, this.#stopping.signal);
     const attempt = async (): Promise<void> => {
@@ -89,7 +92,7 @@ export class ShardSnapshot {
   #isTooLong({ logObjectsCount }: ChainWriter, head: ChainHead): boolean {
     const { source, tuning, clock } = this.#context;
     const { end } = source.history;
-    if (end.position === head.start.position) return false;
+    if (this.#keepsChain || end.position === head.start.position) return false;
     const operationsCount = head.documentsCount + end.sequence - head.start.sequence;
     return (
       operationsCount > operationsPerDocumentMax * source.documentsCount ||

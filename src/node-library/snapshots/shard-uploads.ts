@@ -26,7 +26,8 @@ export class ShardUploads {
   }
 
   /** Must be called regularly, even if the order is the same. */
-  obey({ chain, follows, snapshot_id: snapshotId, flush_id: flushId }: ChainOrder__Output): void {
+  obey(order: ChainOrder__Output): void {
+    const { chain, follows, snapshot_id: snapshotId, flush_id: flushId } = order;
     if (chain !== (this.#chain?.name ?? "")) {
       // A sweep can delete a chain that is no longer ordered, so no mark may refer to it.
       if (this.#snapshot?.newChain === undefined) this.#stopSnapshot();
@@ -34,8 +35,7 @@ export class ShardUploads {
       this.#chain = chain === "" ? undefined : new ChainWriter(this.context, chain);
     }
     if (snapshotId !== this.#snapshot?.id) this.#stopSnapshot();
-    if (snapshotId !== "")
-      this.#snapshot ??= new ShardSnapshot(this.context, snapshotId, this.#chain);
+    if (snapshotId !== "") this.#snapshot ??= new ShardSnapshot(this.context, order, this.#chain);
     this.#flushId = flushId;
     this.#chain?.follow(follows, flushId);
     this.#snapshot?.follow(follows);

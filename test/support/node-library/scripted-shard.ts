@@ -46,15 +46,7 @@ export class ScriptedShard {
     };
     const options = { tuning, diskMsMax: 1, onResponse };
     this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));
-    const { clock, plane } = cluster;
-    const routerDeps = {
-      routing: routingIn(() => plane.fixture.state),
-      links: linksOver(cluster.networkOf("client"), clock),
-      clock,
-      stopping: new AbortController().signal,
-      engine: { kind: "memory-1" },
-    };
-    this.client = new Router(routerDeps, "client", tuning.batchBytesTarget);
+    this.client = clientOf(cluster, tuning);
   }
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
@@ -129,4 +121,16 @@ export class ScriptedShard {
     const allDocuments = log.use((store) => store.scan("", Infinity)); // No start ID or limit.
     return documentLinesOf(await this.resultOf(allDocuments));
   }
+}
+
+export function clientOf(cluster: DevNodeCluster, tuning: Tuning): Documents {
+  const { clock, plane } = cluster;
+  const routerDeps = {
+    routing: routingIn(() => plane.fixture.state),
+    links: linksOver(cluster.networkOf("client"), clock),
+    clock,
+    stopping: new AbortController().signal,
+    engine: { kind: "memory-1" },
+  };
+  return new Router(routerDeps, "client", tuning.batchBytesTarget);
 }

@@ -4,6 +4,7 @@ import type {
   LeaderSnapshots,
   ListedSnapshot,
 } from "../../../src/data-nodes/snapshots/leader-snapshots.js";
+import type { Documents } from "../../../src/node-library/documents.js";
 import { defaultTuning } from "../../../src/node-library/replication/limits.js";
 import type { SealedStore } from "../../../src/repository/object-store.js";
 import { sealedStore } from "../../../src/repository/sealing.js";
@@ -12,6 +13,7 @@ import type { RepositorySpec } from "../../../src/state/model/repository.js";
 import type { PolicySpec } from "../../../src/state/model/snapshot-policy.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { LibraryNode } from "../node-library/library-node.js";
+import { clientOf } from "../node-library/scripted-shard.js";
 import { MemoryStore } from "./memory-store.js";
 
 export const backups: RepositorySpec = {
@@ -49,6 +51,8 @@ interface StoreRequest {
 export class SnapshotCluster {
   readonly cluster: DevNodeCluster;
   readonly store: MemoryStore = new MemoryStore(5);
+  readonly nodes: LibraryNode[] = [];
+  readonly #client: Documents;
   requestsCount = 0;
   fails: (request: StoreRequest) => boolean = () => false;
   hangs = false;
@@ -57,6 +61,7 @@ export class SnapshotCluster {
 
   private constructor(cluster: DevNodeCluster) {
     this.cluster = cluster;
+    this.#client = clientOf(cluster, defaultTuning);
   }
 
   /** The cluster has the repository, and the index `books` with a shard on each node. */
@@ -72,6 +77,7 @@ export class SnapshotCluster {
     for (const nodeId of ["n1", "n2"]) {
       const node = new LibraryNode(cluster, { nodeId, tuning: defaultTuning, diskMsMax: 1 });
       node.snapshots = { findStore: () => site.#storeOf(nodeId) };
+      site.nodes.push(node);
       node.start().catch((error: unknown) => errors.push(error));
     }
     await cluster.clock.advance(2_000);
@@ -114,6 +120,11 @@ export class SnapshotCluster {
   async createIndex(name: string): Promise<void> {
     await this.cluster.createIndex(name, 2, 0);
     await this.until(() => this.cluster.isComplete(name));
+  }
+
+  async write(id: string): Promise<void> {
+    const source = Buffer.from("{}");
+    await this.run(this.#client.write("books", [{ action: "index", id, source }]));
   }
 
   verify(spec: RepositorySpec): Promise<readonly string[]> {

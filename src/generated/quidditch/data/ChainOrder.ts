@@ -9,6 +9,7 @@ export interface ChainOrder {
   'follows'?: (boolean);
   'snapshot_id'?: (string);
   'flush_id'?: (string);
+  'keeps_chain'?: (boolean);
 }
 
 export interface ChainOrder__Output {
@@ -19,4 +20,5 @@ export interface ChainOrder__Output {
   'follows': (boolean);
   'snapshot_id': (string);
   'flush_id': (string);
+  'keeps_chain': (boolean);
 }
