@@ -1,7 +1,7 @@
 /**
  * The modes of the simulator: masters over Raft, the same with lost masters that are replaced,
  * masters on the Kubernetes API, both kinds of masters with moves or with disasters, the Jobs of
- * the chart, the operations on data nodes, and the replication of documents.
+ * the chart, the operations on data nodes, the replication of documents, and their snapshots.
  */
 import type { Plan } from "./plan.js";
 import type { Violation } from "./violation.js";
@@ -16,6 +16,7 @@ export const modeNames = [
   "chart",
   "system",
   "documents",
+  "snapshots",
 ] as const;
 
 export type ModeName = (typeof modeNames)[number];

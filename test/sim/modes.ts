@@ -12,6 +12,7 @@ import { moveParts } from "./move/parts.js";
 import { modeOf } from "./site/simulation.js";
 import { systemMode } from "./system/simulation.js";
 import { documentsMode } from "./replication/simulation.js";
+import { snapshotsMode } from "./snapshots/simulation.js";
 import { drawPlan, drawRaftPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
@@ -51,4 +52,5 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
   chart: chartMode,
   system: systemMode,
   documents: documentsMode,
+  snapshots: snapshotsMode,
 };

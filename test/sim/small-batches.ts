@@ -120,6 +120,10 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
       "search: partial response",
     ],
   },
+  snapshots: {
+    seedsCount: 64,
+    rare: ["snapshot: partial", "snapshot: failed", "second manifest", "primary forced"],
+  },
 };
 
 /** Returns the events that a batch with this many seeds must contain. */

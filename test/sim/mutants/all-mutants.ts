@@ -12,6 +12,7 @@ import { raftMutants } from "./raft-mutants.js";
 import { recoveryMutants } from "./recovery-mutants.js";
 import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
+import { snapshotMutants } from "./snapshot-mutants.js";
 import { systemMutants } from "./system-mutants.js";
 import { timelineMutants } from "./timeline-mutants.js";
 import { formatMutants } from "./format-mutants.js";
@@ -30,6 +31,7 @@ export const allMutants: readonly Mutant[] = [
   ...formatMutants,
   ...queryMutants,
   ...countMutants,
+  ...snapshotMutants,
   ...recoveryMutants,
   ...timelineMutants,
 ];

@@ -1,5 +1,6 @@
 /** The cluster of a run in the mode `documents`, and what the run has seen. */
 import { assertDefined } from "../../../src/base/assert.js";
+import type { Request, Response } from "../../../src/node-library/replication/messages.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { IndexRecord } from "../../../src/state/model/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
@@ -19,18 +20,26 @@ export class Scene extends ControllerRun<DocumentsConfig> {
   lastFaultEndMs = 0;
   /** Receives the version in each call of the leader to a node. */
   onLeaderVersion: ((version: number) => void) | undefined;
+  /** Receives each write that a primary has committed. */
+  onAcknowledged: ((node: LibraryNode, request: Request<"Write">) => void) | undefined;
 
-  constructor(cluster: DevNodeCluster, config: DocumentsConfig) {
+  constructor(cluster: DevNodeCluster, config: DocumentsConfig, nodePrefix = "n") {
     super(cluster, config);
     const watching = watchNodes(this);
     const onResponse: typeof watching.onResponse = (node, method, request, response) => {
       if (method === "GetNodeStats" && "cluster_version" in request) {
         this.onLeaderVersion?.(Number(request.cluster_version));
       }
+      if (method === "Write" && (response as Response<"Write">).refusal === "REFUSAL_NONE") {
+        this.onAcknowledged?.(node, request as Request<"Write">);
+      }
       watching.onResponse?.(node, method, request, response);
     };
     const options = { ...config, ...watching, onResponse };
-    this.nodes = Array.from({ length: config.nodesCount }, () => new LibraryNode(cluster, options));
+    this.nodes = Array.from(
+      { length: config.nodesCount },
+      (_, at) => new LibraryNode(cluster, { ...options, nodeId: `${nodePrefix}${at + 1}` }),
+    );
   }
 
   get index(): IndexRecord {

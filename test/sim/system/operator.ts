@@ -165,6 +165,8 @@ const template = { template: "component", name: "t" } as const;
 
 /** These commands need lost masters and stored records. That mode requires them instead. */
 const ofDisasters = "the mode documents";
+/** These commands need a repository. */
+const ofSnapshots = "the mode snapshots";
 
 /** An action that proposes the command, or a text that says what causes it. */
 const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
@@ -198,18 +200,18 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "index.adopt": "AdoptIndex",
   "index.guess": ofDisasters,
   "index.switchFormat": ofDisasters,
-  "index.restore": ofDisasters,
-  "repository.set": ofDisasters,
-  "repository.delete": ofDisasters,
-  "snapshot.create": ofDisasters,
-  "snapshot.start": ofDisasters,
-  "snapshot.finish": ofDisasters,
-  "snapshot.delete": ofDisasters,
-  "snapshot.deleted": ofDisasters,
-  "snapshotPolicy.set": ofDisasters,
-  "snapshotPolicy.enable": ofDisasters,
-  "snapshotPolicy.delete": ofDisasters,
-  "snapshotPolicy.ran": ofDisasters,
+  "index.restore": ofSnapshots,
+  "repository.set": ofSnapshots,
+  "repository.delete": ofSnapshots,
+  "snapshot.create": ofSnapshots,
+  "snapshot.start": ofSnapshots,
+  "snapshot.finish": ofSnapshots,
+  "snapshot.delete": ofSnapshots,
+  "snapshot.deleted": ofSnapshots,
+  "snapshotPolicy.set": ofSnapshots,
+  "snapshotPolicy.enable": ofSnapshots,
+  "snapshotPolicy.delete": ofSnapshots,
+  "snapshotPolicy.ran": ofSnapshots,
   "index.reconcile": ofDisasters,
   "index.discard": "DiscardIndex",
   "index.delete": "DeleteIndex",
@@ -323,6 +325,6 @@ export const requiredOfOperator: readonly string[] = [
     .filter((method) => method !== "WatchDrain")
     .map((method) => `method: ${method}`),
   ...Object.entries(commandActions)
-    .filter(([, cause]) => cause !== ofDisasters)
+    .filter(([, cause]) => cause !== ofDisasters && cause !== ofSnapshots)
     .map(([kind]) => `command: ${kind}`),
 ];

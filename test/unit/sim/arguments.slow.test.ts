@@ -63,7 +63,8 @@ describe("the simulator's command line", () => {
       label: "an unknown mode",
       args: ["--mode", "paxos"],
       problem:
-        "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, documents",
+        "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, " +
+        "documents, snapshots",
     },
     ...["0/6", "7/6", "half"].map((share) => ({
       label: `the share ${share}`,
