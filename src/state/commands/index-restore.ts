@@ -143,9 +143,9 @@ function otherWriteIndices(state: ClusterState, command: IndexRestore): Map<stri
   const writers = new Map<string, string>();
   for (const alias of Object.keys(command.aliases)) {
     const owners = indexNamesOfAlias(state, alias).flatMap((name) => state.indices.get(name) ?? []);
-    // The first index of a restore is the only one with the alias just until the next one follows.
-    const isOnlyOwner = ({ restoredFrom }: IndexRecord): boolean =>
-      owners.length === 1 && restoredFrom?.snapshotId !== command.origin.snapshotId;
+    // An index that the same request has restored a moment ago has never received the writes.
+    const isOnlyOwner = ({ restoredFrom, version }: IndexRecord): boolean =>
+      owners.length === 1 && (restoredFrom === undefined || version <= command.checkedVersion);
     const writer = owners.find((one) => optionsOf(one, alias).isWriteIndex ?? isOnlyOwner(one));
     if (writer !== undefined && writer.name !== command.name) writers.set(alias, writer.name);
   }

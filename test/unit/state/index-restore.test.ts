@@ -207,13 +207,16 @@ it("keeps the write index of each alias", () => {
   const writes = { isWriteIndex: true };
   const aliases = { marked: "", only: "" };
   cluster.ok(indexCreate("live", {}, { aliases, aliasOptions: { marked: writes } }));
+  const { state } = cluster;
   cluster.ok(
     indexRestore(cluster.state, {
       aliases: { ...aliases, free: "", read: "" },
       aliasOptions: { marked: writes, free: writes },
     }),
   );
-  cluster.ok(indexRestore(cluster.state, { name: "next", aliases: { read: "" } }));
+  cluster.ok(indexRestore(state, { name: "next", aliases: { read: "", own: "" } }));
+  cluster.ok(indexRestore(cluster.state, { name: "later", aliases: { own: "" } }));
+  expect(cluster.index("next").aliasOptions).toEqual({ own: writes });
   expect(cluster.index("live").aliasOptions).toEqual({ marked: writes, only: writes });
   expect(cluster.index("logs").aliasOptions).toEqual({
     marked: { isWriteIndex: false },
