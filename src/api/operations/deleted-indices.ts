@@ -132,6 +132,9 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
     kept_until_ms: deletedAtMs + keepMs,
     unavailable_shards_count: countUnavailableShards(state, restorable),
     ...(isEnabled(state, "absences") && { lost_shards_count: countLostShards(state, restorable) }),
+    ...(restorable.restoredFrom && {
+      unrestored_shards_count: restorable.shards.filter(({ everStarted }) => !everStarted).length,
+    }),
   }));
 }
 

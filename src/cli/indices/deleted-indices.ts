@@ -56,6 +56,9 @@ function restoreText(index: DeletedIndex__Output): string {
   if (unavailableCount === undefined) return "-";
   if (lostCount !== undefined && lostCount > 0)
     return `incomplete: ${counted(lostCount, "shard")} lost`;
+  const { unrestored_shards_count: unrestoredCount = 0 } = index;
+  if (unrestoredCount > 0)
+    return `incomplete: ${counted(unrestoredCount, "shard")} not restored from the snapshot`;
   if (unavailableCount > 0)
     return `incomplete: nodes down for ${counted(unavailableCount, "shard")}`;
   return lostCount === undefined ? "nodes up" : "complete";

@@ -11,8 +11,10 @@ export interface DeletedIndex {
   'kept_until_ms'?: (number | string | Long);
   'unavailable_shards_count'?: (number);
   'lost_shards_count'?: (number);
+  'unrestored_shards_count'?: (number);
   '_unavailable_shards_count'?: "unavailable_shards_count";
   '_lost_shards_count'?: "lost_shards_count";
+  '_unrestored_shards_count'?: "unrestored_shards_count";
 }
 
 export interface DeletedIndex__Output {
@@ -24,6 +26,8 @@ export interface DeletedIndex__Output {
   'kept_until_ms': (number);
   'unavailable_shards_count'?: (number);
   'lost_shards_count'?: (number);
+  'unrestored_shards_count'?: (number);
   '_unavailable_shards_count'?: "unavailable_shards_count";
   '_lost_shards_count'?: "lost_shards_count";
+  '_unrestored_shards_count'?: "unrestored_shards_count";
 }
