@@ -295,7 +295,11 @@ async function responseOf(
 
 /** Returns true while the node opens primaries, and so does not know which copies are usable. */
 function isOpening({ shards }: NodeResponse): boolean {
-  return shards.some((one) => one.isPrimary && one.phase === "initializing");
+  // A node with records of indices opens its copies before it reports. Its primary is initializing
+  // during a restore from a snapshot, which can take hours.
+  return shards.some(
+    (one) => one.isPrimary && one.phase === "initializing" && one.indexVersion === undefined,
+  );
 }
 
 /** `foreign` names those of the `silent` nodes that responded with the UUID of another cluster. */
