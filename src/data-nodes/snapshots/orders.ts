@@ -24,7 +24,8 @@ export interface IndexRef {
 export interface OrderInput {
   readonly repository: string;
   readonly state: ClusterState;
-  readonly tips: ReadonlyMap<string, IndexTip>;
+  /** Undefined until the repository is listed. */
+  readonly tips: ReadonlyMap<string, IndexTip> | undefined;
   /** The indices of the enabled policies. */
   readonly followed: readonly IndexRef[];
   /** The oldest first. */
@@ -92,7 +93,7 @@ function shardOrder(
     const mark = { snapshot_id: id, keeps_chain: uploads.follows && policy === undefined };
     return { nodeId, order: { ...common, ...mark, chain: offered } };
   }
-  const chain = tips.get(indexUuid)?.index.shards[shard.number]?.chain;
+  const chain = tips === undefined ? "" : tips.get(indexUuid)?.index.shards[shard.number]?.chain;
   if (chain === undefined || (!uploads.follows && uploads.flush_id === "")) return undefined;
   return { nodeId, order: { ...common, chain, snapshot_id: "", keeps_chain: false } };
 }

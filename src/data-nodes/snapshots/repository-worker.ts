@@ -57,7 +57,8 @@ export class RepositoryWorker {
     if (!this.jobs.isStarting) this.#sweeper.step();
     this.jobs.step(creations, !this.#sweeper.isListing);
     const running = this.jobs.run;
-    this.chains.update({ repository, state, tips: catalog.tips, followed, running });
+    const tips = catalog.isLoaded ? catalog.tips : undefined;
+    this.chains.update({ repository, state, tips, followed, running });
     // A listing reveals a hanging repository long before the deadline of a large upload.
     const idleMs = this.#context.monotonicMs() - (running?.progressAtMs ?? Infinity);
     catalog.keepFresh(idleMs > limits.slowCallMs ? limits.slowCallMs : tuning.refreshIntervalMs);

@@ -33,7 +33,12 @@ export class UploadSource {
   constructor(group: ReplicaGroup, isActive: () => boolean) {
     this.#group = group;
     this.#isActive = isActive;
-    const { clock, unsentLog } = group.deps;
+    this.awaitOrder();
+  }
+
+  /** Keeps the whole log for `orderWaitMs`, or until a reader arrives. */
+  awaitOrder(): void {
+    const { clock, unsentLog } = this.#group.deps;
     if (unsentLog !== undefined && this.history.end.position > 0)
       this.#orderDueMs = clock.monotonicMs() + unsentLog.orderWaitMs;
   }

@@ -28,12 +28,8 @@ export class ShardUploads {
   /** Must be called regularly, even if the order is the same. */
   obey(order: ChainOrder__Output): void {
     const { chain, follows, snapshot_id: snapshotId, flush_id: flushId } = order;
-    if (chain !== (this.#chain?.name ?? "")) {
-      // A sweep can delete a chain that is no longer ordered, so no mark may refer to it.
-      if (this.#snapshot?.newChain === undefined) this.#stopSnapshot();
-      this.#chain?.stop();
-      this.#chain = chain === "" ? undefined : new ChainWriter(this.context, chain);
-    }
+    if (chain !== "" || snapshotId !== "") this.#useChain(chain);
+    else if (this.#chain === undefined) this.context.source.awaitOrder();
     if (snapshotId !== this.#snapshot?.id) this.#stopSnapshot();
     if (snapshotId !== "") this.#snapshot ??= new ShardSnapshot(this.context, order, this.#chain);
     this.#flushId = flushId;
@@ -56,6 +52,14 @@ export class ShardUploads {
   stop(): void {
     this.#stopSnapshot();
     this.#chain?.stop();
+  }
+
+  #useChain(chain: string): void {
+    if (chain === (this.#chain?.name ?? "")) return;
+    // A sweep can delete a chain that is no longer ordered, so no mark may refer to it.
+    if (this.#snapshot?.newChain === undefined) this.#stopSnapshot();
+    this.#chain?.stop();
+    this.#chain = chain === "" ? undefined : new ChainWriter(this.context, chain);
   }
 
   #stopSnapshot(): void {

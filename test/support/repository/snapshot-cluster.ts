@@ -74,8 +74,9 @@ export class SnapshotCluster {
     cluster.plane.fixture.upgrade();
     site.changeLeader();
     const errors: unknown[] = [];
+    const tuning = { ...defaultTuning, logBytesMax: 1 };
     for (const nodeId of ["n1", "n2"]) {
-      const node = new LibraryNode(cluster, { nodeId, tuning: defaultTuning, diskMsMax: 1 });
+      const node = new LibraryNode(cluster, { nodeId, tuning, diskMsMax: 1 });
       node.snapshots = { findStore: () => site.#storeOf(nodeId) };
       site.nodes.push(node);
       node.start().catch((error: unknown) => errors.push(error));

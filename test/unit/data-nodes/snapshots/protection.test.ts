@@ -80,3 +80,23 @@ it("a clock that was ahead does not hide later failures of uploads", async () =>
   const writtenAtMs = wallMs();
   expect((await coverageOf(snapshot))?.untilMs).toBeLessThanOrEqual(writtenAtMs);
 });
+
+it.each([false, true])(
+  "unsent writes stay while a new leader cannot list the repository (new primaries: %s)",
+  async (areRestarted) => {
+    const snapshot = await runPolicy();
+    await site.wait(1_000);
+    site.fails = () => true;
+    await site.write("unsent");
+    site.changeLeader();
+    for (const node of areRestarted ? site.nodes : []) {
+      node.crash("process");
+      node.start().catch((error: unknown) => expect.unreachable(String(error)));
+    }
+    await site.wait(400_000);
+    site.fails = () => false;
+    await site.wait(15_000);
+    const nowMs = site.cluster.clock.wallMs();
+    expect((await coverageOf(snapshot))?.untilMs).toBeGreaterThanOrEqual(nowMs);
+  },
+);
