@@ -6,7 +6,7 @@ import { pause } from "../../../src/host/pause.js";
 
 const quorumWaitMs = 1000;
 
-export interface DeposablePlane extends ControlPlane {
+interface DeposablePlane extends ControlPlane {
   /** Freezes the state and the role of this member. All its calls to the quorum then fail. */
   depose(): void;
 }

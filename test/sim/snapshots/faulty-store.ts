@@ -15,14 +15,14 @@ export interface StoreRequest {
 }
 
 /** The fate of one request. */
-export type Mishap =
+type Mishap =
   | { readonly kind: "lost request" | "lost response" }
   /** `late` fails, and takes effect after `until`. `repeated` also succeeds at once. */
   | { readonly kind: "slow" | "late" | "repeated"; readonly until: Promise<unknown> };
 
 export type Rule = (request: StoreRequest) => Mishap | undefined;
 
-export interface StoreDeps {
+interface StoreDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly coverage: Coverage;

@@ -9,7 +9,7 @@ import { type LogEntry, storedDocument } from "../../../src/node-library/replica
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import type { Findings } from "../violation.js";
 
-export interface Place {
+interface Place {
   readonly position: number;
   readonly runId: string;
 }
