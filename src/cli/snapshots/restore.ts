@@ -6,7 +6,15 @@ import type { RestoredIndex__Output } from "../../generated/quidditch/master/Res
 import type { RestoreSnapshotRequest } from "../../generated/quidditch/master/RestoreSnapshotRequest.js";
 import type { RestoreSnapshotResponse__Output } from "../../generated/quidditch/master/RestoreSnapshotResponse.js";
 import { type ChangeCall, rejection } from "../connection/call-failures.js";
-import { changeCall, type CommandContext, confirmed, say, show, warn } from "../context.js";
+import {
+  callBudgetMs,
+  changeCall,
+  type CommandContext,
+  confirmed,
+  say,
+  show,
+  warn,
+} from "../context.js";
 import { summaryOf } from "../indices/indices.js";
 import { renderTable, right, timeText } from "../output/table.js";
 import { pollWaitMs } from "./limits.js";
@@ -84,10 +92,13 @@ function requireTargets(all: Indices, existing: Indices, options: RestoreOptions
 /** Uses the UUID, because the name means another deleted index after a second restore. */
 async function undoLines([first, second]: Indices, context: CommandContext): Promise<string[]> {
   if (first === undefined) return [];
-  if (second !== undefined) {
-    return ["To list the replaced indices that you can undelete: quidditch-admin index deleted"];
-  }
+  const list = "To list the replaced indices that you can undelete: quidditch-admin index deleted";
+  if (second !== undefined) return [list];
   const { index_uuid: uuid } = await summaryOf(first.name, context);
+  const request = { index_uuids: [uuid] };
+  const progress = await context.client.read("GetRestore", request, callBudgetMs(context));
+  // After a failed restore, the documents are in the index that the first attempt has replaced.
+  if (progress.successful_shards < progress.total_shards) return [list];
   const newName = `${first.name}-replaced`;
   const flags = commandLine`--as ${newName} --without-aliases`;
   return [

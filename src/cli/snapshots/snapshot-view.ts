@@ -85,3 +85,9 @@ function retentionText(retention: SnapshotRetention__Output | null): string {
   const what = maxCount === undefined ? "snapshots" : counted(maxCount, "snapshot");
   return maxAge === "" ? what : `${what} for ${maxAge}`;
 }
+
+export function contentText(snapshot: SnapshotInfo__Output): string {
+  const shards = `${snapshot.successful_shards} of ${counted(snapshot.total_shards, "shard")}`;
+  const documents = counted(snapshot.documents, "document");
+  return `${snapshot.name}: ${shards}, ${documents}, ${sizeText(snapshot.added_bytes)} added`;
+}

@@ -4,10 +4,9 @@ import { FatalError, refusedExit } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { commandFor, commandLine } from "../../base/text.js";
 import type { CreateSnapshotRequest } from "../../generated/quidditch/master/CreateSnapshotRequest.js";
-import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
 import { isRefusal, rejection } from "../connection/call-failures.js";
 import { callBudgetMs, type CommandContext, confirmed, show, warn } from "../context.js";
-import { sizeText, span, timeText } from "../output/table.js";
+import { span, timeText } from "../output/table.js";
 import { pollWaitMs } from "./limits.js";
 import {
   chooseRepository,
@@ -15,7 +14,7 @@ import {
   readRepositories,
   readSnapshots,
 } from "./repositories.js";
-import { failureLines, namesText, snapshotTable } from "./snapshot-view.js";
+import { contentText, failureLines, namesText, snapshotTable } from "./snapshot-view.js";
 import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
 
 interface Selection {
@@ -97,12 +96,6 @@ export async function waitForSnapshot(
   const advice = "Correct the cause, and take another snapshot";
   const text = [`snapshot ${name} ${result}`, ...failureLines(failures), advice].join("\n");
   throw new FatalError(refusedExit, text);
-}
-
-function contentText(snapshot: SnapshotInfo__Output): string {
-  const shards = `${snapshot.successful_shards} of ${counted(snapshot.total_shards, "shard")}`;
-  const documents = counted(snapshot.documents, "document");
-  return `${snapshot.name}: ${shards}, ${documents}, ${sizeText(snapshot.added_bytes)} added`;
 }
 
 interface TestOptions {

@@ -1,11 +1,18 @@
 /** Implements `snapshot status`, which also works while a repository does not respond. */
+import { snapshotKinds } from "../../base/finding-kinds/snapshots.js";
 import type { RepositoryInfo__Output } from "../../generated/quidditch/master/RepositoryInfo.js";
 import type { SnapshotPolicyInfo__Output } from "../../generated/quidditch/master/SnapshotPolicyInfo.js";
 import type { SnapshotPolicyRun__Output } from "../../generated/quidditch/master/SnapshotPolicyRun.js";
 import { callBudgetMs, type CommandContext, show } from "../context.js";
 import { span, timeText } from "../output/table.js";
-import { noRepositoryText, readRepositories } from "./repositories.js";
-import { failureLines, locationText, policyText, restoreText } from "./snapshot-view.js";
+import { noRepositoryText, readRepositories, readSnapshots } from "./repositories.js";
+import {
+  contentText,
+  failureLines,
+  locationText,
+  policyText,
+  restoreText,
+} from "./snapshot-view.js";
 
 const noPolicyText =
   "no policy takes snapshots. To add one: quidditch-admin snapshot schedule daily";
@@ -15,13 +22,20 @@ export async function showStatus(context: CommandContext): Promise<void> {
   const repositories = await readRepositories(context);
   const { policies } = await client.read("ListSnapshotPolicies", {}, callBudgetMs(context));
   const restore = await client.read("GetRestore", {}, callBudgetMs(context));
+  const running = await readSnapshots({ repository: "", names: ["_current"] }, context);
+  const report = await client.read("ListFindings", {}, callBudgetMs(context));
+  const problems = report.findings
+    .filter(({ kind }) => Object.hasOwn(snapshotKinds, kind))
+    .map(({ text }) => text);
   const lines = [...repositories.map(repositoryLine), ...policies.flatMap(policyLines)];
   if (repositories.length === 0) lines.push(noRepositoryText);
   else if (policies.length === 0) lines.push(noPolicyText);
+  for (const snapshot of running) lines.push("", `taking snapshot ${contentText(snapshot)}`);
   if (restore.total_shards > 0) {
     lines.push("", restoreText(restore), ...failureLines(restore.failures));
   }
-  show({ repositories, policies, restore }, () => lines, context);
+  if (problems.length > 0) lines.push("", ...problems, "For advice: quidditch-admin status");
+  show({ repositories, policies, running, restore, problems }, () => lines, context);
 }
 
 function repositoryLine(repository: RepositoryInfo__Output): string {

@@ -5,6 +5,7 @@ import { exitCode, FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { rejection } from "../../../src/cli/connection/call-failures.js";
 import type { CommandContext } from "../../../src/cli/context.js";
+import { showStatus } from "../../../src/cli/snapshots/status.js";
 import { waitFor } from "../../../src/cli/snapshots/waiting.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
@@ -99,4 +100,43 @@ it("opens the indices that it has closed if the restore is rejected", async () =
   };
   await expect(invocation.run(context as unknown as CommandContext)).rejects.toThrow("was deleted");
   expect(calls).toEqual(["CloseIndex open-index", "OpenIndex open-index"]);
+});
+
+it("shows a manual snapshot that waits for a full repository, and the cause", async () => {
+  const counts = { successful_shards: 1, total_shards: 2, documents: 5, added_bytes: 0 };
+  const findings = [
+    { kind: "repository_unreachable", text: "no space left" },
+    { kind: "shards_unusable", text: "unrelated" },
+  ];
+  const responses: Record<string, object> = {
+    ListRepositories: { repositories: [{ name: "r", type: "fs", settings: { location: "/r" } }] },
+    ListSnapshotPolicies: { policies: [] },
+    GetRestore: { total_shards: 0 },
+    ListSnapshots: { snapshots: [{ name: "manual", ...counts }], warnings: [] },
+    ListFindings: { findings },
+  };
+  const terminal = new RecordedTerminal();
+  const client = { read: (method: string): unknown => responses[method] };
+  await showStatus({ clock: new VirtualClock(), terminal, client } as unknown as CommandContext);
+  expect(terminal.stdout.join("\n")).toMatch(/manual: 1 of 2 shards.*no space left\nFor advice/s);
+});
+
+it.each([
+  [2, "index undelete old-uuid"],
+  [0, "index deleted"],
+])("replaces an index with %i of 2 restored shards, and suggests '%s'", async (count, advice) => {
+  const index = { name: "books", existing_state: "open", snapshot_ended_at_ms: 0 };
+  const progress = { is_finished: true, failed_shards: 0, total_shards: 2 };
+  const summaries = { indices: [{ index_name: "books", index_uuid: "old-uuid" }] };
+  const client = {
+    change: (): unknown => ({ indices: [index], warnings: [] }),
+    read: (method: string): unknown =>
+      method === "GetRestore" ? { ...progress, successful_shards: count } : summaries,
+  };
+  const invocation = parse("restore books --at latest --replace --repository backups");
+  if (invocation.kind !== "command" || !invocation.isOnline) throw new Error("not a command");
+  const terminal = new RecordedTerminal();
+  const context = { clock: new VirtualClock(), terminal, client };
+  await invocation.run(context as unknown as CommandContext);
+  expect([...terminal.stdout, ...terminal.stderr].join()).toContain(advice);
 });
