@@ -13,7 +13,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeSnapshots, storedIndex } from "../../support/api/fake-snapshots.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { indexCreate, indexSettings } from "../../support/state/commands.js";
+import { indexCreate, indexSettings, keywordFields } from "../../support/state/commands.js";
 import { policySet, repositorySet, snapshotNode } from "../../support/state/snapshot-commands.js";
 
 const repository = "backups";
@@ -213,6 +213,7 @@ describe("a restore", () => {
     [{}, "restore_rejected: cannot restore index [films]"],
     [{ snapshot: "none" }, "snapshot does not exist"],
     [{ indices: ["none"] }, "index_not_found"],
+    [{ indices: ["none"], snapshot: "" }, "no such index [none] in the snapshots"],
     [{ indices: ["torn"] }, "lacks a shard"],
     [{ ...beside, rename_replacement: "same" }, "renamed into the same"],
     [{ ...beside, rename_replacement: "$1-X" }, "invalid_index_name"],
@@ -234,6 +235,34 @@ describe("a restore", () => {
     setup.commit(indexCreate("films"));
     const whole = { ...request, indices: ["-torn"], ...given };
     expect(await errorOf("RestoreSnapshot", whole)).toContain(expected);
+  });
+
+  it("to a moment warns of a changed mapping", async () => {
+    const mappings = keywordFields(1);
+    setup.commit(indexCreate("books", {}, { mappings }));
+    const { uuid = "" } = state().indices.get("books") ?? {};
+    const given = { repository, point_in_time: "latest", dry_run: true };
+    fake.add("one", [storedIndex("books", { uuid, mappings, version: 0 })]);
+    expect((await harness.ok("RestoreSnapshot", given)).warnings).toEqual([]);
+    fake.add("two", [storedIndex("books", { uuid, version: 0 })]);
+    expect((await harness.ok("RestoreSnapshot", given)).warnings.join()).toContain("mapping");
+  });
+
+  it("to a moment after a replacement does not return the replaced index", async () => {
+    setup.createStartedIndex("books", ["n1"]);
+    const { uuid = "" } = state().indices.get("books") ?? {};
+    fake.add("one", [storedIndex("books", { uuid })], { startedAtMs: 0, endedAtMs: 0 });
+    await harness.ok("DeleteIndex", { index_name: "books" });
+    setup.commit(indexCreate("books"));
+    const { deletedAtMs = 0 } = state().tombstones.get(uuid) ?? {};
+    harness.clock.advanceSync(1);
+    const at = (ms: number): RequestOf<"RestoreSnapshot"> => ({
+      ...beside,
+      snapshot: "",
+      point_in_time: new Date(ms).toISOString(),
+    });
+    expect(await errorOf("RestoreSnapshot", at(deletedAtMs + 1))).toContain("deleted or replaced");
+    await harness.ok("RestoreSnapshot", at(deletedAtMs));
   });
 
   it("leaves the writes to an alias with their index", async () => {
@@ -310,7 +339,7 @@ describe("a restore", () => {
 
   it("does not guess between two other clusters", async () => {
     for (const clusterUuid of ["a", "b"]) fake.add("one", [storedIndex("books")], { clusterUuid });
-    expect(await errorOf("RestoreSnapshot", { repository })).toContain("several clusters");
+    expect(await errorOf("RestoreSnapshot", { repository })).toMatch(/several clusters.*--cluster/);
     expect(await errorOf("RestoreSnapshot", request)).toContain("id1 or id2");
   });
 

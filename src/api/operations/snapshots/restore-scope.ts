@@ -1,5 +1,5 @@
 /** Finds the indices of a restore, and the snapshots that can provide them. It reads no objects. */
-import { MasterError } from "../../../base/errors.js";
+import { errorText, hasErrorCode, MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import type { ListedSnapshot } from "../../../data-nodes/controller.js";
 import type { HandlerRequest } from "../../../net/protocol/methods.js";
@@ -37,8 +37,21 @@ export function* restoreScope(
   }
   const scope = chooseCluster(scopes, ownUuid);
   // Only this step rejects a missing name, because another cluster could have had the index.
-  if (!request.ignore_unavailable) yield* selectAmong(request, yield* namesIn(scope.snapshots));
+  if (!request.ignore_unavailable) yield* requireNames(request, scope);
   return scope;
+}
+
+function* requireNames(request: Request, { snapshots }: RestoreScope): Steps<void> {
+  try {
+    yield* selectAmong(request, yield* namesIn(snapshots));
+  } catch (thrown) {
+    // Clients of OpenSearch name a snapshot, and expect the usual error.
+    if (request.snapshot !== "" || !hasErrorCode(thrown, "index_not_found")) throw thrown;
+    const text =
+      `${errorText(thrown)} in the snapshots up to that time; ` +
+      "'quidditch-admin snapshot list --index NAME' shows the snapshots of an index";
+    throw new MasterError("restore_rejected", text);
+  }
 }
 
 function namedSnapshot(
@@ -122,6 +135,6 @@ function chooseCluster(scopes: ReadonlyMap<string, RestoreScope>, ownUuid: strin
   const clusters = [...choices].map(
     ([uuid, { snapshots }]) => `${uuid} (until ${timeText(snapshots[0]?.endedAtMs ?? 0)})`,
   );
-  const text = `several clusters have snapshots; name a snapshot, or one of these clusters: `;
+  const text = "several clusters have snapshots; choose one with --cluster or [cluster_uuid]: ";
   throw new MasterError("restore_rejected", text + clusters.join(", "));
 }

@@ -1,4 +1,6 @@
 /** Picks the snapshot of each index of a restore, and reads the records from its manifest. */
+import { isDeepStrictEqual } from "node:util";
+
 import { invalidField, MasterError } from "../../../base/errors.js";
 import type { ListedIndex, ListedSnapshot } from "../../../data-nodes/controller.js";
 import type { HandlerRequest } from "../../../net/protocol/methods.js";
@@ -43,6 +45,7 @@ export class RestoreSources {
       );
       if (complete.length === 0) continue;
       for (const source of await this.#read(snapshot, await this.#covered(snapshot, complete))) {
+        this.#compareWithCurrent(source.index);
         pending.delete(source.index.name);
         sources.push(source);
       }
@@ -116,6 +119,28 @@ export class RestoreSources {
       throw new MasterError("restore_rejected", text, { repository });
     }
     return call.readLines(call.leader.readState(repository, snapshot), isKept);
+  }
+
+  /** The log of a chain shows neither a new mapping, nor that its index was replaced. */
+  #compareWithCurrent({ name, uuid, version, mappings }: IndexMetadata): void {
+    const { indices, tombstones } = this.#call.state;
+    const current = indices.get(name);
+    const moment = this.#moment;
+    if (current === undefined || moment === undefined) return;
+    if (current.uuid === uuid) {
+      if (current.version === version || isDeepStrictEqual(current.mappings, mappings)) return;
+      this.warnings.push(
+        `the mapping of [${name}] has changed after the snapshot; ` +
+          "check the restored mapping, and declare the missing fields again",
+      );
+      return;
+    }
+    const { deletedAtMs = Infinity } = tombstones.get(uuid) ?? {};
+    if (this.#request.snapshot !== "" || moment === "latest" || moment <= deletedAtMs) return;
+    const text =
+      `[${name}] was deleted or replaced at ${timeText(deletedAtMs)}, and the new index has ` +
+      "no snapshot before [point_in_time]; use an earlier time, or one after its first snapshot";
+    throw invalidField("point_in_time", text);
   }
 
   #skipOrReject(index: string): void {
