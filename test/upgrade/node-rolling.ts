@@ -15,7 +15,7 @@ import { markedFormat } from "../../src/node-library/data-directory.js";
 import { diskFiles } from "../../src/node-library/files.js";
 import { MasterClient } from "../support/master-client.js";
 import { finishUpgrade, untilFormat2 } from "../support/node/cluster-requests.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
+import { NodeCluster, send } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, masterProgram } from "../support/processes.js";
 import type { ManagedProcess } from "../support/processes.js";
@@ -110,6 +110,7 @@ async function rollThrough(
     await untilGreen(cluster, at);
   }
   say("the masters run this build");
+  await requireUpgradeHint(cluster);
   for (const [at, node] of nodes.entries()) {
     const isKilled = at === 1;
     if (isKilled) await node.kill();
@@ -137,6 +138,23 @@ async function rollThrough(
       .map((line) => `${node.name} logged ${line}`),
   );
   return [...(await clients.judge()), ...found];
+}
+
+/** Until the upgrade is finished, a new call must name that step. */
+async function requireUpgradeHint(cluster: ProcessCluster): Promise<void> {
+  const master = { url: `http://127.0.0.1:${String(cluster.config(0).httpPort)}` };
+  const repository = { type: "fs", settings: { location: "backups" } };
+  const { status, body } = await eventually(
+    "the leader responds",
+    async () => {
+      const response = await send(master, "PUT /_snapshot/backups", repository);
+      return response.status === 503 ? undefined : response;
+    },
+    patienceMs,
+  );
+  const text = JSON.stringify(body);
+  if (status === 400 && text.includes("upgrade finish")) return;
+  throw new Error(`a repository got ${String(status)} before the upgrade was finished: ${text}`);
 }
 
 function hasUnfinishedCopy(cluster: ProcessCluster, node: ManagedProcess): boolean {
