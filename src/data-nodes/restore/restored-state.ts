@@ -152,7 +152,7 @@ function isUnfinishedRestore({ isPrimary, phase }: NodeCopy): boolean {
   return isPrimary && phase === "initializing";
 }
 
-/** No copy has accepted a write, so the restore from the snapshot can begin again. */
+/** No copy has accepted a write, so the restore from the snapshot can restart. */
 function restartedRestore(
   shard: ShardRecord,
   held: readonly NodeCopy[],
