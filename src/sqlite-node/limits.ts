@@ -187,3 +187,6 @@ export const rebuildReserveBytes: number = 2 ** 20;
 /** Bounds of the disk space that a conversion leaves free. */
 export const conversionReserveBytesMin: number = 4 * 2 ** 20;
 export const conversionReserveBytesMax: number = 256 * 2 ** 20;
+
+/** Fields in a gRPC request other than BulkIndex. Each item of a list counts as one. */
+export const messageFieldsCountMax = 10_000;

@@ -181,6 +181,13 @@ describe("the gRPC port of a data node", { timeout: patienceMs }, () => {
       "OK",
       () => [dataMessages.SearchRequest.serialize({ ...place, size: 3 })],
     ],
+    [
+      "Search",
+      "millions of empty sort keys",
+      "INVALID_ARGUMENT",
+      () => [ofShard, repeated("3200")],
+    ],
+    ["Count", "millions of names", "INVALID_ARGUMENT", () => [repeated("0a0161"), ofShard]],
     ["Search", "millions of sort keys", "INVALID_ARGUMENT", () => [ofShard, repeated("320161")]],
     [
       "BulkIndex",

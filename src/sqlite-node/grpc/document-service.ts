@@ -5,13 +5,19 @@ import { illegalArgument, RestError } from "../../rest/errors.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
 import { wire } from "../../net/protocol/load.js";
+import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 import {
   coordinationMethods,
   type Credentials,
   type NodePermission,
 } from "../../node-library/network/call-access.js";
 import type { ClientAccess } from "../cluster/client-access.js";
-import { decodedBytesPerByte, largeTextLength, requestBytes } from "../limits.js";
+import {
+  decodedBytesPerByte,
+  largeTextLength,
+  messageFieldsCountMax,
+  requestBytes,
+} from "../limits.js";
 import type { NodeMetrics } from "../metrics.js";
 import { restErrorOf } from "../requests/errors.js";
 import type { Hold, MemoryBudget } from "../requests/memory-budget.js";
@@ -103,10 +109,22 @@ export function addDocumentService(server: Server, deps: ServiceDeps): void {
 
 function decoded(name: string, bytes: Buffer): never {
   try {
+    if (name !== "BulkIndex") requireFewFields(name, bytes);
     return (decoders[name] ?? service[name]?.requestDeserialize)?.(bytes) as never;
   } catch (error) {
     if (error instanceof RestError) throw error;
     throw illegalArgument(`the request is not a valid message for ${name}`);
+  }
+}
+
+/** A decoder cannot pause, and needs seconds for millions of repeated fields. */
+function requireFewFields(name: string, bytes: Buffer): void {
+  const reader = new ProtoBytes(bytes);
+  for (let count = 0; reader.hasFieldBefore(bytes.length); count += 1) {
+    if (count === messageFieldsCountMax) {
+      throw illegalArgument(`${name} has more than ${count} fields or sort keys; send fewer`);
+    }
+    reader.skip(reader.uint());
   }
 }
 
