@@ -339,6 +339,7 @@ export class ApiLog {
 /** True if users have stored nothing in the cluster. */
 export function isEmpty(cluster: ClusterState): boolean {
   const { indices, nodes, tombstones, intents, tokens, templates, settings } = cluster;
-  const records = [indices, nodes, tombstones, intents, tokens, templates];
+  const ofSnapshots = [cluster.repositories, cluster.snapshotJobs, cluster.snapshotPolicies];
+  const records = [indices, nodes, tombstones, intents, tokens, templates, ...ofSnapshots];
   return records.every(({ size }) => size === 0) && Object.keys(settings).length === 0;
 }
