@@ -2,8 +2,13 @@
 import { illegalArgument } from "../../rest/errors.js";
 import { objectOf } from "../../base/large-json.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
-import { sourceLevelsMax } from "../limits.js";
+import { sourceBytesMax, sourceLevelsMax } from "../limits.js";
 import { structTags } from "./struct-format.js";
+
+/** Shared, because a document can have millions of empty objects. */
+const noMembers = {};
+/** In JSON, each item of a list needs at least two bytes. */
+const itemsCountMax = sourceBytesMax / 2;
 
 /** @throws RestError if the document is missing or malformed, or if JSON cannot represent it. */
 export function sourceOfStruct(struct: Buffer | undefined): Buffer {
@@ -17,6 +22,7 @@ export function sourceOfStruct(struct: Buffer | undefined): Buffer {
 }
 
 function readObject(reader: ProtoBytes, end: number, level: number): object {
+  if (reader.at === end) return noMembers;
   const members = new Map<string, unknown>();
   while (reader.hasFieldBefore(end)) {
     const tag = reader.uint();
@@ -45,6 +51,9 @@ function readList(reader: ProtoBytes, level: number): unknown[] {
     const tag = reader.uint();
     if (tag === structTags.member) values.push(readValue(reader, level));
     else reader.skip(tag);
+    if (values.length > itemsCountMax) {
+      throw illegalArgument(`the document has more than the maximum of ${sourceBytesMax} bytes`);
+    }
   }
   // Drops the spare capacity, which is most of the memory of a short array.
   return values.slice();
