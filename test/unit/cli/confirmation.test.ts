@@ -14,7 +14,9 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
+import { FakeSnapshots, storedIndex } from "../../support/api/fake-snapshots.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
+import { repositorySet, snapshotNode } from "../../support/state/snapshot-commands.js";
 
 let harness: GrpcHarness;
 let members: FakeMemberAdmin;
@@ -83,9 +85,20 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ["shard allocate-empty-primary logs 0 n2 --accept-data-loss", /lose all its documents/],
   ["shard allocate-stale-primary logs 0 n2 --accept-data-loss", /lose all later documents/],
   ["shard promote-remaining n1 --accept-data-loss", /lose the documents that the promoted copies/],
+  ["snapshot delete old", /^Permanently delete old from backups/],
+  ["snapshot remove-cluster dead --accept-data-loss", /^Permanently delete .* of cluster dead/],
+  ["snapshot restore logs --snapshot first --replace --timeout 1s", /^Replace index logs/],
+  ["snapshot unschedule daily", /^Delete policy daily, and stop its backups/],
   ["token revoke ci", /^Revoke token ci and all its secrets/],
   ["tls revoke n1 --dir {directory}/tls", /^Revoke all certificates of n1 permanently/],
 ];
+
+function addSnapshot(): void {
+  scene.commit(snapshotNode("n3"), repositorySet({ name: "backups" }));
+  const snapshots = new FakeSnapshots(harness.controlPlane.state.clusterUuid);
+  snapshots.add("first", [storedIndex("logs")]);
+  harness.deps.leaderQueries.leaderSnapshots = snapshots.leader;
+}
 
 describe("irreversible commands", () => {
   beforeEach(async () => {
@@ -105,6 +118,7 @@ describe("irreversible commands", () => {
     "the CLI asks for confirmation in a terminal before it runs the command line '%s'",
     async (line, question) => {
       if (line.startsWith("shard ")) scene.loseNode("n1");
+      if (line.startsWith("snapshot ")) addSnapshot();
       const { version } = harness.controlPlane.state;
       expect(await run(line, false)).toMatchObject(declined);
       expect(questions).toEqual([expect.stringMatching(question)]);
@@ -116,6 +130,7 @@ describe("irreversible commands", () => {
   it.each(finalCommands)(
     "the CLI runs the command line '%s' without a prompt if --yes is given or there is no terminal",
     async (line) => {
+      if (line.startsWith("snapshot ")) addSnapshot();
       const withoutTerminal = await run(line);
       expect(withoutTerminal).not.toMatchObject(declined);
       expect(await run(`${line} --yes`, false)).not.toMatchObject(declined);

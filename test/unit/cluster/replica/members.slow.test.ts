@@ -332,6 +332,9 @@ describe("a cluster", () => {
     await members.restart(0);
     await members.leader();
     await members.startJoining(1);
+    // A new leader rejects changes of the members until it has applied its first entries.
+    await members.pass(1000);
+    await write(members, 1);
     const add = { kind: "add", peerAddress: members.addressOf(1), suffrage: "voter" } as const;
     const { code, message } = await failureOf(administer(members, 0, add));
     expect(code).toBe("wrong_state");
