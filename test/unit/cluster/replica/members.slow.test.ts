@@ -328,17 +328,17 @@ describe("a cluster", () => {
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
     await members.leader();
-    await members.stop(0);
-    await members.restart(0);
-    await members.leader();
     await members.startJoining(1);
-    // A new leader rejects changes of the members until it has applied its first entries.
-    await members.pass(1000);
-    await write(members, 1);
     const add = { kind: "add", peerAddress: members.addressOf(1), suffrage: "voter" } as const;
     const { code, message } = await failureOf(administer(members, 0, add));
     expect(code).toBe("wrong_state");
     expect(message).toContain("m1 is recorded at 127.0.0.1:9300");
+    await members.stop(0);
+    await members.restart(0);
+    await members.leader();
+    // The leader corrects its own address, and rejects other changes meanwhile.
+    await members.pass(1000);
+    await write(members, 1);
     const memberId = members.idOf(0);
     const moved = { kind: "update", memberId, peerAddress: members.addressOf(0) } as const;
     expect((await administer(members, 0, moved)).memberId).toBe(memberId);
