@@ -1,4 +1,6 @@
 /** The handlers of SnapshotAdmin, over a real connection and with a fake repository. */
+import { Script } from "node:vm";
+
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { Admission } from "../../../src/api/admission.js";
@@ -391,6 +393,19 @@ describe("renaming", () => {
     ["", "", "books-1"],
   ])("replaces '%s' by '%s' like Java", (pattern, replacement, expected) => {
     expect(runToEnd(renamerOf("rename", pattern, replacement)("books-1"))).toBe(expected);
+  });
+
+  it("accepts a fast pattern whose attempts time out on a busy machine", () => {
+    const run = vi.spyOn(Script.prototype, "runInContext");
+    onTestFinished(() => {
+      run.mockRestore();
+    });
+    for (let count = 0; count < 20; count += 1) {
+      run.mockImplementationOnce(() => {
+        throw new Error("timed out");
+      });
+    }
+    expect(runToEnd(renamerOf("rename", "a+c?", "b")("aa"))).toBe("b");
   });
 
   it("interrupts a pattern that backtracks without end", () => {

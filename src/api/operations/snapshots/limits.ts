@@ -27,7 +27,7 @@ export const durationMsMax: number = 36_500 * 86_400_000;
 export const renameLengthMax = 1_000;
 /** Time for which a regular expression may block the main thread. */
 export const renameMsMax = 10;
-/** On a busy machine, even a fast expression can exceed its time. */
-export const renameAttemptsCountMax = 10;
+/** Processor time of all attempts. On a busy machine, even a fast expression can time out. */
+export const renameCpuMsMax = 100;
 /** Indices whose entries a restore proposes together. */
 export const restoreBatchCount = 32;

@@ -3,7 +3,7 @@ import { createContext, Script } from "node:vm";
 
 import { errorText, invalidField } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
-import { renameAttemptsCountMax, renameLengthMax, renameMsMax } from "./limits.js";
+import { renameCpuMsMax, renameLengthMax, renameMsMax } from "./limits.js";
 
 export type Renamer = (name: string) => Steps<string>;
 
@@ -47,20 +47,35 @@ function* keepName(name: string): Steps<string> {
 
 /** Only the timeout of a script can interrupt a regular expression. */
 function finderOf(field: string, pattern: string): (name: string) => Steps<RegExpExecArray[]> {
-  const scope = createContext({ expression: compile(field, pattern) });
+  const expression = compile(field, pattern);
+  if (isAlwaysFast(pattern)) {
+    return function* (name) {
+      yield;
+      return [...name.matchAll(expression)];
+    };
+  }
+  const scope = createContext({ expression });
   const script = new Script("[...name.matchAll(expression)]");
   return function* (name) {
     scope["name"] = name;
-    for (let attempt = 0; attempt < renameAttemptsCountMax; attempt++) {
+    for (let spentMs = 0; spentMs < renameCpuMsMax;) {
       yield;
+      const before = process.threadCpuUsage();
       try {
         return script.runInContext(scope, { timeout: renameMsMax }) as RegExpExecArray[];
       } catch {
         // The expression has run out of time or stack.
+        const { user, system } = process.threadCpuUsage(before);
+        spentMs += (user + system) / 1000;
       }
     }
     throw invalidField(field, `[${field}] is too slow for [${name}]; avoid nested repetitions`);
   };
+}
+
+/** Most patterns have only one choice or repetition, so they cannot backtrack for long. */
+function isAlwaysFast(pattern: string): boolean {
+  return !/\{|\\[1-9]|[*+?|].*[*+?|]/s.test(pattern);
 }
 
 /**
