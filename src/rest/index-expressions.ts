@@ -1,6 +1,6 @@
 /**
- * Resolves an index expression: a list of names, aliases, patterns with `*`, `_all`, and exclusions
- * that begin with `-`. Masters and data nodes use it.
+ * Resolves an index expression: a list of indices, aliases, data streams, patterns with `*`,
+ * `_all`, and exclusions that begin with `-`. Masters and data nodes use it.
  */
 import { MasterError } from "../base/errors.js";
 import { globOf } from "../base/glob.js";
@@ -11,6 +11,8 @@ import { flagOf, type Query } from "./parameters.js";
 export interface CatalogIndex {
   readonly state: "open" | "closed";
   readonly settings: { readonly custom: Readonly<Record<string, string>> };
+  /** Only for a backing index. The catalog lists its data stream as an alias. */
+  readonly stream?: { readonly name: string } | undefined;
 }
 
 export interface IndexCatalog {
@@ -46,6 +48,13 @@ interface SelectionRules {
   readonly allowsNone: boolean;
   /** If false, naming an alias is an error, and patterns do not match aliases. */
   readonly hasAliases: boolean;
+  /** If false, data streams count as missing. Their backing indices are only hidden indices. */
+  readonly hasStreams: boolean;
+}
+
+interface SelectionScope extends Pick<SelectionRules, "catalog" | "hasAliases"> {
+  /** Defaults to `hasAliases`. */
+  readonly hasStreams?: boolean;
 }
 
 /**
@@ -57,12 +66,12 @@ interface SelectionRules {
 export function* selectNames(
   expression: string,
   query: Query,
-  { catalog, hasAliases }: Pick<SelectionRules, "catalog" | "hasAliases">,
+  { catalog, hasAliases, hasStreams = hasAliases }: SelectionScope,
 ): Generator<undefined, readonly string[]> {
   const kinds = expandWildcardsOf(query);
   const skipsMissing = flagOf(query, "ignore_unavailable");
   const allowsNone = query["allow_no_indices"] !== "false";
-  const rules = { catalog, kinds, skipsMissing, allowsNone, hasAliases };
+  const rules = { catalog, kinds, skipsMissing, allowsNone, hasAliases, hasStreams };
   const parts = partsOf(expression);
   yield;
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
@@ -137,28 +146,37 @@ function* namesOf(name: string, rules: SelectionRules): Generator<undefined, rea
   return [name];
 }
 
-function exists(name: string, { catalog, hasAliases }: SelectionRules): boolean {
-  return catalog.indices.has(name) || (hasAliases && catalog.indexNamesOf(name).length > 0);
+function exists(name: string, { catalog, hasAliases, hasStreams }: SelectionRules): boolean {
+  if (catalog.indices.has(name)) return true;
+  if (catalog.indexNamesOf(name).length === 0) return false;
+  return isStream(name, catalog) ? hasStreams : hasAliases;
+}
+
+function isStream(name: string, catalog: IndexCatalog): boolean {
+  const [member = ""] = catalog.indexNamesOf(name);
+  return catalog.indices.get(member)?.stream?.name === name;
 }
 
 /** Returns undefined if no name matches, and an empty list if `kinds` excludes all matches. */
 function* matchesOf(
   pattern: string,
-  { catalog, kinds, hasAliases }: SelectionRules,
+  { catalog, kinds, hasAliases, hasStreams }: SelectionRules,
 ): Generator<undefined, readonly string[] | undefined> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);
   const selected: string[] = [];
   let hasMatch = false;
   for (const [name, index] of catalog.indices.entries()) {
-    if (matches(name)) {
+    const matchesStream = hasStreams && index.stream !== undefined && matches(index.stream.name);
+    if (matchesStream || matches(name)) {
       hasMatch = true;
-      if (kinds.has(index.state) && isVisible(name, isHidden(index))) selected.push(name);
+      const isShown = matchesStream || isVisible(name, isHidden(index));
+      if (kinds.has(index.state) && isShown) selected.push(name);
     }
     yield;
   }
   for (const alias of hasAliases ? catalog.aliasNames() : []) {
-    if (matches(alias)) {
+    if (matches(alias) && !isStream(alias, catalog)) {
       hasMatch = true;
       const names = isVisible(alias, catalog.isHiddenAlias(alias))
         ? catalog.indexNamesOf(alias)
@@ -202,6 +220,11 @@ function missingOrAliasError(
   resourceType: "index_or_alias" | "index_expression",
 ): Error {
   if (catalog.indexNamesOf(name).length === 0) return noSuchIndex(name, resourceType);
+  if (isStream(name, catalog)) {
+    const { statusCode, type, message, details } = noSuchIndex(name, resourceType);
+    const advice = `name its backing indices, or use /_data_stream/${name}`;
+    return new RestError(statusCode, type, `${message}: it is a data stream; ${advice}`, details);
+  }
   const text =
     `The provided expression [${name}] matches an alias, ` +
     "specify the corresponding concrete indices instead.";
