@@ -26,7 +26,13 @@ import type { PendingMoves } from "./allocation/pending-moves.js";
 import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
 import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
 import type { LeaderSnapshots } from "./snapshots/leader-snapshots.js";
+import type { LeaderLifecycle } from "./lifecycle/leader-lifecycle.js";
 
+export type {
+  LeaderLifecycle,
+  LifecycleHealth,
+  WaitingIndex,
+} from "./lifecycle/leader-lifecycle.js";
 export type { CopyComparison } from "./requests/data-node-calls.js";
 export { withLaterPrimaries } from "./restore/later-primaries.js";
 export type {
@@ -78,6 +84,7 @@ export interface LeaderQueries {
   clientOf(nodeId: string): DataNodeClient | undefined;
   versionCounts(): ReadonlyMap<string, number>;
   snapshots(): LeaderSnapshots | undefined;
+  lifecycle(): LeaderLifecycle | undefined;
 }
 
 /** Runs one {@link LeaderSession} while this member leads. */
@@ -140,6 +147,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
       clientOf: (nodeId) => trackerOf(nodeId)?.client,
       versionCounts: () => countVersions(current()?.shared.trackers.values() ?? []),
       snapshots: () => current()?.snapshots,
+      lifecycle: () => current()?.lifecycle,
     }),
     stats: () => {
       const { epoch = 0, view } = current()?.shared ?? {};
