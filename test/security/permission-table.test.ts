@@ -299,6 +299,7 @@ describe("authorization of API calls", () => {
       wire.AdminService,
       wire.AllocationAdmin,
       wire.SnapshotAdmin,
+      wire.LifecycleAdmin,
     ];
     const methods = services.flatMap(({ service }) => Object.values(service));
     const paths = methods.map(({ path }) => path);

@@ -12,7 +12,7 @@ import {
   type ProtoMethod,
 } from "./proto-declarations.js";
 
-const declarations = ["master.proto", "allocation.proto", "snapshots.proto", "admin.proto"].flatMap(
+const declarations = ["master.proto", "allocation.proto", "snapshots.proto", "lifecycle.proto", "admin.proto"].flatMap(
   (file) => {
     const source = readFileSync(new URL(`../../proto/${file}`, import.meta.url), "utf8");
     return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));

@@ -28,6 +28,7 @@ export const serviceNames: readonly string[] = [
   "quidditch.master.AdminService",
   "quidditch.master.AllocationAdmin",
   "quidditch.master.SnapshotAdmin",
+  "quidditch.master.LifecycleAdmin",
 ];
 
 interface ServiceDeps extends HandlerDeps {

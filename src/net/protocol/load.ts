@@ -12,6 +12,7 @@ import type { ProtoGrpcType as AdminTypes } from "../../generated/admin.js";
 import type { ProtoGrpcType as AllocationTypes } from "../../generated/allocation.js";
 import type { ProtoGrpcType as DataTypes } from "../../generated/data.js";
 import type { ProtoGrpcType as DevnodeTypes } from "../../generated/devnode.js";
+import type { ProtoGrpcType as LifecycleTypes } from "../../generated/lifecycle.js";
 import type { ProtoGrpcType as MasterTypes } from "../../generated/master.js";
 import type { ProtoGrpcType as RaftTypes } from "../../generated/raft.js";
 import type { ProtoGrpcType as SnapshotTypes } from "../../generated/snapshots.js";
@@ -29,6 +30,7 @@ const protoFiles = [
   "admin.proto",
   "allocation.proto",
   "snapshots.proto",
+  "lifecycle.proto",
   "data.proto",
   "devnode.proto",
   "raft.proto",
@@ -50,6 +52,7 @@ const types = loadProtos(protoFiles) as MasterTypes &
   AdminTypes &
   AllocationTypes &
   SnapshotTypes &
+  LifecycleTypes &
   DataTypes &
   DevnodeTypes &
   RaftTypes;
@@ -66,6 +69,7 @@ export const wire: {
   readonly AdminService: AdminTypes["quidditch"]["master"]["AdminService"];
   readonly AllocationAdmin: AllocationTypes["quidditch"]["master"]["AllocationAdmin"];
   readonly SnapshotAdmin: SnapshotTypes["quidditch"]["master"]["SnapshotAdmin"];
+  readonly LifecycleAdmin: LifecycleTypes["quidditch"]["master"]["LifecycleAdmin"];
   readonly DataService: DataTypes["quidditch"]["data"]["DataService"];
   readonly DocumentService: DevnodeTypes["quidditch"]["devnode"]["DocumentService"];
   readonly FaultService: DevnodeTypes["quidditch"]["devnode"]["FaultService"];
@@ -75,6 +79,7 @@ export const wire: {
   AdminService: types.quidditch.master.AdminService,
   AllocationAdmin: types.quidditch.master.AllocationAdmin,
   SnapshotAdmin: types.quidditch.master.SnapshotAdmin,
+  LifecycleAdmin: types.quidditch.master.LifecycleAdmin,
   DataService: types.quidditch.data.DataService,
   DocumentService: types.quidditch.devnode.DocumentService,
   FaultService: types.quidditch.devnode.FaultService,

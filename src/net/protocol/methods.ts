@@ -1,6 +1,7 @@
 /** The facts and types of each method of the masters' gRPC services. */
 import type { AdminServiceHandlers } from "../../generated/quidditch/master/AdminService.js";
 import type { AllocationAdminHandlers } from "../../generated/quidditch/master/AllocationAdmin.js";
+import type { LifecycleAdminHandlers } from "../../generated/quidditch/master/LifecycleAdmin.js";
 import type { MasterServiceHandlers } from "../../generated/quidditch/master/MasterService.js";
 import type { SnapshotAdminHandlers } from "../../generated/quidditch/master/SnapshotAdmin.js";
 import { wire } from "./load.js";
@@ -8,6 +9,7 @@ import { wire } from "./load.js";
 type Definitions = typeof wire.MasterService.service &
   typeof wire.AllocationAdmin.service &
   typeof wire.SnapshotAdmin.service &
+  typeof wire.LifecycleAdmin.service &
   typeof wire.AdminService.service;
 
 /** Paths, encoders and decoders. A master serves all services on one port. */
@@ -15,6 +17,7 @@ export const methodDefinitions: Definitions = {
   ...wire.MasterService.service,
   ...wire.AllocationAdmin.service,
   ...wire.SnapshotAdmin.service,
+  ...wire.LifecycleAdmin.service,
   ...wire.AdminService.service,
 };
 
@@ -27,6 +30,7 @@ export type MethodName = keyof {
 type GrpcHandlers = MasterServiceHandlers &
   AllocationAdminHandlers &
   SnapshotAdminHandlers &
+  LifecycleAdminHandlers &
   AdminServiceHandlers;
 
 /** The methods that respond with a stream. Their handlers in grpc-js take no callback. */
@@ -193,6 +197,16 @@ const table = {
     isLocal: true,
   },
   DeleteSnapshotPolicy: { permission: "administer", runsOn: "leader", isLocal: true },
+  // LifecycleAdmin
+  CreateDataStream: { permission: "index", runsOn: "member", isLocal: true },
+  ListDataStreams: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
+  RollOverDataStream: { permission: "index", runsOn: "member" },
+  DeleteDataStreams: { permission: "index", runsOn: "member", isLocal: true },
+  PutLifecyclePolicy: { permission: "operate", runsOn: "leader", isLocal: true },
+  ListLifecyclePolicies: { permission: "read", runsOn: "member", retry: "always", isLocal: true },
+  DeleteLifecyclePolicy: { permission: "operate", runsOn: "member", isLocal: true },
+  UpdateIndexLifecycle: { permission: "operate", runsOn: "leader", isLocal: true },
+  ExplainLifecycle: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
   // AdminService
   ListMembers: { permission: "read", runsOn: "receiver", retry: "by-client" },
   AddMember: { permission: "administer", runsOn: "receiver" },

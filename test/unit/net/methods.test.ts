@@ -63,6 +63,7 @@ describe("gRPC method definitions", () => {
       wire.AllocationAdmin,
       wire.AdminService,
       wire.SnapshotAdmin,
+      wire.LifecycleAdmin,
     ];
     const names = services.flatMap(({ service }) => Object.keys(service));
     expect(Object.keys(methodFacts).sort()).toEqual(names.sort());

@@ -19,6 +19,7 @@ it("the gRPC permission table lists exactly the methods of the Quidditch service
     wire.AdminService,
     wire.AllocationAdmin,
     wire.SnapshotAdmin,
+      wire.LifecycleAdmin,
   ];
   const served = services.flatMap(({ service }) => Object.values(service).map(({ path }) => path));
   const known = [...grpcPermissions.keys()].filter((path) => path.startsWith("/quidditch."));
