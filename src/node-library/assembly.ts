@@ -41,6 +41,7 @@ import { Stores } from "./stores/stores.js";
 /** The additions of a program that serves clients. */
 export interface Extension extends Pick<NodeDeps, "linger"> {
   readonly plainRoles?: readonly PlainTextRole[];
+  readonly servesStreams?: boolean;
   /** Can replace the handlers of DataService. */
   readonly dataCalls?: (calls: DataCalls) => DataCalls;
 }
@@ -75,7 +76,7 @@ const noGate = { pass: (): Promise<void> => Promise.resolve() };
 /** @throws FatalError if the port, the directory or a certificate cannot be used. */
 export async function assembleNode(
   given: DataNodeOptions,
-  { plainRoles = ["node"], dataCalls = (calls) => calls, linger }: Extension = {},
+  { plainRoles = ["node"], dataCalls = (calls) => calls, linger, servesStreams }: Extension = {},
 ): Promise<AssembledNode> {
   const options = { ...defaults, ...given };
   const { nodeId, dataDir, engine, logger, tls } = options;
@@ -97,7 +98,7 @@ export async function assembleNode(
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
       const findStore = stores?.find.bind(stores);
       const nodeDeps = { ...parts, ...around, isDiskFull, findStore, view: watch.view };
-      return ReplicatingNode.open(nodeDeps).catch((error: unknown) => {
+      return ReplicatingNode.open({ ...nodeDeps, servesStreams }).catch((error: unknown) => {
         if (!(error instanceof HangingDiskError)) throw error;
         throw new FatalError(exitCode.temporary, `cannot read ${dataDir}: ${error.message}`);
       });

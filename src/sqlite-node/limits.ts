@@ -12,6 +12,8 @@ export const searchMsMax = 25_000;
 export const searchWaitMs = 8000;
 /** Number of shards that one search uses at the same time. */
 export const searchedShardsCountMax = 32;
+/** Data streams that one request for statistics searches at the same time. */
+export const searchedStreamsCountMax = 4;
 /** Each of these shards gets a copy of the query, so a large query uses fewer of them. */
 export const sentQueryBytesMax: number = 8 * 2 ** 20;
 export const boostedIndicesCountMax = 1000;
@@ -80,6 +82,8 @@ export const multiGetItemsMax = 10_000;
 export const responseBytesMax: number = 100 * 2 ** 20;
 /** Maximum number of missing indices that one request creates at the same time. */
 export const createdIndicesCountMax = 8;
+/** Number of times that a refused write moves to the next write index of its name. */
+export const followedRolloversCountMax = 3;
 export const httpConnectionsMax = 4096;
 export const httpRequestMs = 120_000;
 /** When the node stops: time for which idle HTTP connections stay open. */

@@ -68,6 +68,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     { ...config.node, engine, logger: log, onFatal },
     {
       plainRoles: config.plainRoles,
+      servesStreams: true,
       dataCalls: (calls) => withCoordinationAge(calls, phase),
       linger: () => sleep(phase.coordinationCallMs === undefined ? 0 : coordinationLingerMs),
     },

@@ -25,7 +25,7 @@ const stateReaders: readonly Role[] = [...readers, "node"];
 
 function rolesOfRoute(line: string): readonly Role[] {
   if (line.endsWith("/metrics")) return [...readers, "metrics"];
-  if (/_refresh|_flush/.test(line)) return stateReaders;
+  if (/_refresh|_flush|_data_stream/.test(line)) return stateReaders;
   return /^(GET|HEAD)|_m?search|_count|_mget|_validate|_field_caps|_analyze/.test(line)
     ? readers
     : writers;

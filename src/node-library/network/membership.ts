@@ -113,7 +113,11 @@ function isFromOlderMaster(error: unknown, request: RegisterNodeRequest): boolea
   return statusOf(error) === status.INVALID_ARGUMENT && textOf(error).includes("grpc_port");
 }
 
-const gatedCapabilities: ReadonlySet<string> = new Set(["disk_format_2", "snapshots"]);
+const gatedCapabilities: ReadonlySet<string> = new Set([
+  "disk_format_2",
+  "snapshots",
+  "data_streams",
+]);
 
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const { clock, masters } = deps;

@@ -85,6 +85,8 @@ export interface ReplicatingNodeDeps {
   /** If omitted, the node lacks the capability `snapshots`. */
   readonly findStore?: StoreFinder | undefined;
   readonly snapshotTuning?: Partial<SnapshotTuning> | undefined;
+  /** True if the program enforces the rules of data streams: the capability `data_streams`. */
+  readonly servesStreams?: boolean | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -369,12 +371,13 @@ export class ReplicatingNode implements NodeBehaviour {
   }
 }
 
-function capabilitiesOf({ findStore }: ReplicatingNodeDeps, directory: DirectoryFormat): string[] {
+function capabilitiesOf(parts: ReplicatingNodeDeps, directory: DirectoryFormat): string[] {
   return [
     ...capabilities,
     "index_records",
     ...(directory.isSupported ? ["disk_format_2"] : []),
-    ...(findStore === undefined ? [] : ["snapshots"]),
+    ...(parts.findStore === undefined ? [] : ["snapshots"]),
+    ...(parts.servesStreams === true ? ["data_streams"] : []),
   ];
 }
 

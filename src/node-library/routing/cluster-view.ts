@@ -24,6 +24,8 @@ export interface IndexView {
   readonly replicasCount: number;
   readonly settings: { readonly custom: Settings };
   readonly aliases: ReadonlyMap<string, AliasView>;
+  /** Set for a backing index, which also has an alias with the name of its data stream. */
+  readonly stream?: { readonly name: string; readonly timestampField: string };
 }
 
 export interface AliasView extends Partial<AliasOptions> {
@@ -201,7 +203,7 @@ function isActive({ state }: { readonly state: string }): boolean {
 }
 
 function indexViewOf(metadata: IndexMetadata): IndexView {
-  const { settings, aliases } = metadata;
+  const { settings, aliases, stream } = metadata;
   const options = new Map(Object.entries(metadata.alias_options));
   return {
     name: metadata.index_name,
@@ -217,5 +219,6 @@ function indexViewOf(metadata: IndexMetadata): IndexView {
     aliases: new Map(
       Object.entries(aliases).map(([name, filter]) => [name, { ...options.get(name), filter }]),
     ),
+    ...(stream && { stream: { name: stream.name, timestampField: stream.timestamp_field } }),
   };
 }

@@ -72,14 +72,15 @@ export class ShardCalls {
 
   /** Waits for the next attempt. Returns undefined if there is none. */
   async nextPrimary(onNoPrimary?: () => void): Promise<PrimaryPlace | undefined> {
-    const { clock, stopping, routing } = this.#deps;
+    const { clock, stopping } = this.#deps;
     for (;;) {
       const isFirst = this.#pauseMs === 0;
       if (!isFirst) await pause(clock, this.#pauseMs, stopping);
       this.#pauseMs = Math.min(Math.max(attemptPauseMsMin, 2 * this.#pauseMs), attemptPauseMsMax);
       if (stopping.aborted || (!isFirst && this.elapsedMs >= this.#waitMs)) return undefined;
-      if (routing.find(this.#name.indexName)?.uuid !== this.#name.indexUuid) {
-        this.why = "the index was deleted";
+      const removal = this.#removal();
+      if (removal !== undefined) {
+        this.why = `the index was ${removal}`;
         return undefined;
       }
       const primary = this.#primary();
@@ -133,6 +134,12 @@ export class ShardCalls {
     } finally {
       timer.cancel();
     }
+  }
+
+  #removal(): "deleted" | "closed" | undefined {
+    const route = this.#deps.routing.find(this.#name.indexName);
+    if (route?.uuid !== this.#name.indexUuid) return "deleted";
+    return route.isClosed ? "closed" : undefined;
   }
 
   #primary(): PrimaryPlace | undefined {

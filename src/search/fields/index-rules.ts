@@ -10,6 +10,8 @@ export interface IndexRules {
   readonly format: number;
   /** An index that began in format 1 keeps the words of that format, and gets no new rejections. */
   readonly createdFormat: number;
+  /** Set for a backing index of a data stream. */
+  readonly timestampField?: string;
 }
 
 export const emptyRules: IndexRules = { mapping: {}, settings: {}, format: 2, createdFormat: 2 };

@@ -9,14 +9,14 @@ export type Effect =
   | { readonly kind: "update" }
   | {
       readonly kind: "copy";
-      /** An index or an alias. */
+      /** An index, an alias or a data stream. */
       readonly destination: string;
       readonly action: "index" | "create";
       /** Takes and returns JSON. */
       readonly filter?: ((source: string) => Steps<string>) | undefined;
     };
 
-/** @param target The index of the copies. */
+/** @param target The index or data stream of the copies. */
 export function* writesOf(
   hits: readonly FoundHit[],
   effect: Effect,

@@ -11,7 +11,7 @@ import type { ShardRequest } from "../../search/queries/messages.js";
 import { itemBytes, largeTextLength } from "../limits.js";
 import type { FoundHit } from "../requests/best-hits.js";
 import { itemError } from "../requests/errors.js";
-import type { CreateIndex, SearchedIndex } from "../requests/index-names.js";
+import { type CreateIndex, isStreamName, type SearchedIndex } from "../requests/index-names.js";
 import type { Hold, Lease, MemoryBudget } from "../requests/memory-budget.js";
 import type { Found } from "../requests/searches.js";
 import { runSliced } from "../requests/sliced.js";
@@ -70,6 +70,8 @@ export class QueryChange {
   readonly #change: Change;
   readonly #progress: ChangeProgress;
   #target: IndexView | undefined;
+  /** The name of `#target`, or of its data stream, which can roll over during the change. */
+  #targetName: string | undefined;
   #isStarted = false;
   #nextBatchMs = 0;
 
@@ -153,7 +155,7 @@ export class QueryChange {
     try {
       if (!this.#isStarted) await this.#start(total);
       this.#nextBatchMs = clock.monotonicMs() + (1000 * hits.length) / documentsPerSec;
-      const steps = writesOf(hits, effect, this.#target?.name);
+      const steps = writesOf(hits, effect, this.#targetName);
       const writes = await runSliced(steps, clock, hits.some(isLarge));
       lease.force(writes.reduce((sum, { source }) => sum + itemBytes + (source?.length ?? 0), 0));
       // A conflict does not count for `max_docs`, so a page can need several batches.
@@ -197,6 +199,8 @@ export class QueryChange {
         );
       }
       this.#target = target;
+      const isStream = isStreamName(effect.destination, target);
+      this.#targetName = isStream ? target.stream?.name : target.name;
     }
     this.#progress.counts.total = Math.min(total, documentsCountMax);
     this.#isStarted = true;

@@ -165,13 +165,15 @@ export class Mappings {
       });
   }
 
-  #share(text: string, { settings: { custom }, format, createdFormat }: IndexView): IndexRules {
+  #share(text: string, index: IndexView): IndexRules {
+    const { format, createdFormat, stream } = index;
     const settings = Object.fromEntries(
-      Object.entries(custom).filter(
+      Object.entries(index.settings.custom).filter(
         ([name]) => isRuleSetting(name) || Object.hasOwn(indexLimits, name),
       ),
     );
-    const others = { settings, format, createdFormat };
+    const timestamp = stream && { timestampField: stream.timestampField };
+    const others = { settings, format, createdFormat, ...timestamp };
     const key = JSON.stringify(others) + text;
     const known = this.#shared.get(key)?.deref();
     if (known !== undefined) return known;

@@ -104,7 +104,7 @@ function tooManyFailures({ statusCode, type, message }: RestError): RestError {
 }
 
 function* nextWrites(
-  { shard_id: shard, items }: BulkRequest,
+  { index_name: name, shard_id: shard, items }: BulkRequest,
   index: IndexView,
   hold: Hold | undefined,
 ): Steps<Write[]> {
@@ -114,7 +114,7 @@ function* nextWrites(
     if (item === undefined) break;
     hold?.(itemBytes);
     const { doc_id: id, document } = item;
-    const write = { action: "index", index: index.name, id } as const;
+    const write = { action: "index", index: name, id } as const;
     try {
       requireShard(index, shard, id);
       writes.push({ ...write, source: sourceOfStruct(document) });
@@ -133,7 +133,7 @@ async function writeOne(
 ): Promise<Written> {
   const index = await deps.names.forWrite(name);
   requireShard(index, shard, id);
-  const [first] = await applyWrites(deps, [{ ...operation, index: index.name, id }], {});
+  const [first] = await applyWrites(deps, [{ ...operation, index: name, id }], {});
   const result = assertDefined(first, "the write has a result");
   if ("error" in result) throw result.error;
   return result;

@@ -29,6 +29,14 @@ const requestHeaders = [
 ];
 /** These describe the connection to the master. */
 const connectionHeaders = ["connection", "keep-alive", "transfer-encoding", "date"];
+/** Part of the error for an index whose template has `data_stream`. Nodes know no templates. */
+const streamTemplateText = "creates data streams only";
+
+interface MasterFailure {
+  readonly statusCode: number;
+  readonly type: string;
+  readonly reason: string;
+}
 
 export async function forward(
   { raw: client, method, url: path }: FastifyRequest,
@@ -76,22 +84,34 @@ export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): Cr
       const reason = `Invalid index name [${name}], must be valid Unicode, not '.' or '..', and not start with '_'`;
       throw new RestError(400, "invalid_index_name_exception", reason, { index: name });
     }
-    const path = `/${encodeURIComponent(name)}`;
     // The master waits up to 30 s for the new primaries.
     const signal = AbortSignal.timeout(
       Math.ceil(Math.min(Math.max(0, waitMs), requestMsMax)) + callGraceMs,
     );
-    const response = await forwarder.send({ client, method: "PUT", path, signal });
-    const error = errorIn(await text(response).catch(() => ""));
-    const { statusCode = 502 } = response;
-    if (statusCode === 200 || error["type"] === "resource_already_exists_exception") return;
-    const { type = "illegal_argument_exception", reason = `status ${statusCode}` } = error;
-    const why = `cannot create the missing index [${name}]: ${String(reason)}`;
-    throw new RestError(statusCode, String(type), why, { index: name, index_uuid: "_na_" });
+    const put = async (path: string): Promise<MasterFailure | undefined> => {
+      const response = await forwarder.send({ client, method: "PUT", path, signal });
+      const { statusCode = 502 } = response;
+      const error = errorIn(await text(response).catch(() => ""), statusCode);
+      const exists = statusCode === 200 || error.type === "resource_already_exists_exception";
+      return exists ? undefined : error;
+    };
+    const indexError = await put(`/${encodeURIComponent(name)}`);
+    const isStream = indexError?.reason.includes(streamTemplateText) === true;
+    const error = isStream ? await put(`/_data_stream/${encodeURIComponent(name)}`) : indexError;
+    if (error === undefined) return;
+    const kind = isStream ? "data stream" : "index";
+    const why = `cannot create the missing ${kind} [${name}]: ${error.reason}`;
+    throw new RestError(error.statusCode, error.type, why, { index: name, index_uuid: "_na_" });
   };
 }
 
-function errorIn(body: string): JsonObject {
+/** Reads the error in the response of a master. */
+export function errorIn(body: string, statusCode: number): MasterFailure {
+  const { type = "illegal_argument_exception", reason = `status ${statusCode}` } = causeIn(body);
+  return { statusCode, type: String(type), reason: String(reason) };
+}
+
+function causeIn(body: string): JsonObject {
   try {
     const { error } = JSON.parse(body) as JsonObject;
     return isJsonObject(error) ? error : { reason: error };

@@ -11,6 +11,7 @@ import { refreshRoutes } from "./refresh-routes.js";
 import type { Route } from "./route.js";
 import { scrollRoutes } from "./scroll-routes.js";
 import { searchRoute } from "./search-route.js";
+import { streamStatsRoute } from "./stream-stats-route.js";
 import { writeRoutes } from "./write-routes.js";
 
 export const routes: readonly Route[] = [
@@ -26,6 +27,7 @@ export const routes: readonly Route[] = [
   ...countRoutes,
   ...scrollRoutes,
   ...refreshRoutes,
+  streamStatsRoute,
 ];
 
 /** Each path is also rejected below the name of an index, and with further segments. */

@@ -24,7 +24,7 @@ export interface SearchedIndex {
   readonly filters: readonly unknown[];
 }
 
-/** Creates an index with the permissions of a client. @throws RestError or MasterError */
+/** Creates an index or a data stream, as the client. @throws RestError or MasterError */
 export type CreateIndex = (name: string, waitMs?: number) => Promise<void>;
 
 const blocks = {
@@ -52,6 +52,7 @@ export class IndexNames {
     const name = withoutDateMath(given);
     const [index, ...others] = await this.#indicesOf(name);
     if (index === undefined) throw noSuchIndex(name, "index_expression");
+    if (index.stream?.name === name) throw notAnIndex(name);
     if (others.length > 0) {
       const names = [index, ...others].map((one) => one.name).join(", ");
       throw illegalArgument(
@@ -73,9 +74,7 @@ export class IndexNames {
       indices = await this.#indicesOf(name);
     }
     if (indices.length === 0) throw noSuchIndex(name, "index_expression");
-    const index = indices.find(
-      ({ aliases }) => aliases.get(name)?.is_write_index ?? indices.length === 1,
-    );
+    const index = writeIndexOf(name, indices);
     if (index === undefined) {
       throw illegalArgument(
         `no write index is defined for alias [${name}]; set is_write_index on one of its indices`,
@@ -90,7 +89,8 @@ export class IndexNames {
   async forAliasWrite(given: string): Promise<IndexView> {
     const name = withoutDateMath(given);
     const indices = await this.#indicesOf(name);
-    if (indices.some(({ aliases }) => aliases.has(name))) return this.forWrite(name);
+    const isAlias = indices.some((one) => one.aliases.has(name) && one.stream?.name !== name);
+    if (isAlias) return this.forWrite(name);
     const text =
       `no such index [${name}] and [require_alias] request flag is [true] ` +
       `and [${name}] is not an alias`;
@@ -98,6 +98,22 @@ export class IndexNames {
       index: name,
       index_uuid: "_na_",
     });
+  }
+
+  /**
+   * True if the name is an alias or a data stream whose write index is no longer `index`.
+   *
+   * @param isBlocked True if a primary of the index has reported a block. It can learn of the block
+   * before this node learns of the preceding rollover.
+   */
+  async hasRolledOver(given: string, index: IndexView, isBlocked: boolean): Promise<boolean> {
+    const { view, barrier } = this.#node;
+    const name = withoutDateMath(given);
+    if (!index.aliases.has(name)) return false;
+    const isReplaced = (): boolean =>
+      (writeIndexOf(name, indicesIn(view, name)) ?? index).uuid !== index.uuid;
+    if (isBlocked && !isReplaced()) await barrier.onThisNode();
+    return isReplaced();
   }
 
   /** `query` has `ignore_unavailable`, `allow_no_indices` and `expand_wildcards`. */
@@ -138,8 +154,7 @@ export class IndexNames {
     const { view } = this.#node;
     await this.#requireCurrent();
     if (!exists(name, view)) await this.#catchUp();
-    const names = view.indices.has(name) ? [name] : view.indexNamesOf(name);
-    return names.flatMap((one) => view.indices.get(one) ?? []);
+    return indicesIn(view, name);
   }
 
   async #requireCurrent(): Promise<void> {
@@ -154,6 +169,29 @@ export class IndexNames {
     if (this.#node.view.isKnown) return;
     throw new MasterError("no_leader", "no master has sent the cluster state to this node yet");
   }
+}
+
+/** True if a name that was resolved to this index is the name of its data stream. */
+export function isStreamName(given: string, { name, aliases, stream }: IndexView): boolean {
+  if (stream === undefined) return false;
+  // Date math can have another result by now, so this excludes the other names of the index.
+  const resolved = withoutDateMath(given);
+  return resolved === stream.name || (resolved !== name && !aliases.has(resolved));
+}
+
+function indicesIn(view: ClusterView, name: string): IndexView[] {
+  const names = view.indices.has(name) ? [name] : view.indexNamesOf(name);
+  return names.flatMap((one) => view.indices.get(one) ?? []);
+}
+
+function writeIndexOf(name: string, indices: readonly IndexView[]): IndexView | undefined {
+  return indices.find(({ aliases }) => aliases.get(name)?.is_write_index ?? indices.length === 1);
+}
+
+function notAnIndex(name: string): RestError {
+  const { statusCode, type, message, details } = noSuchIndex(name, "index_expression");
+  const text = `${message}: it is a data stream; search it, or name one of its backing indices`;
+  return new RestError(statusCode, type, text, details);
 }
 
 function exists(name: string, view: ClusterView): boolean {

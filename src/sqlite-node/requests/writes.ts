@@ -5,20 +5,21 @@ import { RestError } from "../../rest/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
-import type { Operation } from "../../node-library/documents.js";
+import type { Operation, Outcome } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { RequestScope } from "../../node-library/routing/request-scope.js";
 import { shardOf } from "../../node-library/routing/routing.js";
-import { createdIndicesCountMax } from "../limits.js";
+import { createdIndicesCountMax, followedRolloversCountMax } from "../limits.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
 import type { Hold } from "./memory-budget.js";
 import { forEachSliced } from "./sliced.js";
 import { isStaged, type StagedIndex, type StagedOutcome } from "./staged-writer.js";
 import { StagedWriter, type UpdateOptions } from "./staged-writer.js";
+import { streamCheckOf, type WriteCheck } from "./stream-writes.js";
 
 export interface Write extends Operation, UpdateOptions {
-  /** An index or an alias. */
+  /** An index, an alias or a data stream. */
   readonly index: string;
   readonly requiresAlias?: boolean;
   /** Set if the request is invalid for this write alone. */
@@ -56,13 +57,71 @@ export interface WriteOptions {
   readonly hold?: Hold;
 }
 
-/** Returns one result for each write. Writes of one ID to one index apply in their order. */
+interface Target {
+  readonly index: IndexView;
+  readonly check: WriteCheck | undefined;
+}
+
+/** The writes to one index, with their positions in the request. */
+interface Group {
+  readonly index: IndexView;
+  readonly positions: number[];
+  readonly writes: Write[];
+}
+
+type Result = Written | NotWritten;
+
+/** A write with one of these results has not been applied, and never will be. */
+const refusals: ReadonlySet<Outcome["result"]> = new Set([
+  "blocked",
+  "closed",
+  "no_index",
+  "unavailable",
+] as const);
+
+/**
+ * Returns one result for each write. Writes of one ID to one index apply in their order.
+ *
+ * A refused write follows a rollover of its alias or data stream. A write that may have been
+ * applied never does, because the next index could not recognize the repetition.
+ */
 export async function applyWrites(
   deps: WriteDeps,
   writes: readonly Write[],
-  { create, waitMs, hold }: WriteOptions,
-): Promise<(Written | NotWritten)[]> {
-  const { names, router } = deps;
+  options: WriteOptions,
+  rolloversCount = 0,
+): Promise<Result[]> {
+  const results = new Array<Result>(writes.length);
+  const groups = await groupsOf(deps, writes, options, results);
+  const scope = new RequestScope();
+  const runs = groups.map(async (group) => {
+    const outcomes = await writeGroup(deps, group, options, scope);
+    await forEachSliced(group.writes, (write, at) => {
+      const outcome = assertDefined(outcomes[at], "each write has an outcome");
+      const isSameError = "reason" in outcome && outcome === outcomes[at - 1];
+      const shared = isSameError ? results[group.positions[at - 1] ?? 0] : undefined;
+      results[group.positions[at] ?? 0] = shared ?? resultOf(deps, group.index, write, outcome);
+    });
+    const isRefused = outcomes.some(({ result }) => refusals.has(result));
+    if (!isRefused || rolloversCount === followedRolloversCountMax) return;
+    const rest = await rolledOverPartOf(deps, group, outcomes);
+    if (rest.writes.length === 0) return;
+    const repeated = await applyWrites(deps, rest.writes, options, rolloversCount + 1);
+    for (const [at, result] of repeated.entries()) results[rest.positions[at] ?? 0] = result;
+  });
+  // A node that does not know a new index yet would omit it from a search for a pattern or alias.
+  const version = groups.reduce((max, { index }) => Math.max(max, index.declaredVersion), 0);
+  await Promise.all([...runs, version > 0 && deps.barrier.announce(version)]);
+  return results;
+}
+
+/** Sets the results of the writes that are in no group. */
+async function groupsOf(
+  { names }: WriteDeps,
+  writes: readonly Write[],
+  { create, waitMs }: WriteOptions,
+  results: Result[],
+): Promise<Group[]> {
   const createIndex = create && ((name: string) => create(name, waitMs));
   const targets = await targetsOf(
     names,
@@ -72,11 +131,11 @@ export async function applyWrites(
   const aliases = await targetsOf(names, writes.filter(needsAlias), (name) =>
     names.forAliasWrite(name),
   );
-  const results = new Array<Written | NotWritten>(writes.length);
-  const groups = new Map<string, { index: IndexView; positions: number[]; writes: Write[] }>();
+  const groups = new Map<string, Group>();
   await forEachSliced(writes, (write, position) => {
-    const target = (needsAlias(write) ? aliases : targets).get(write.index);
-    const index = write.error ?? assertDefined(target, "each name has a target");
+    const named = (needsAlias(write) ? aliases : targets).get(write.index);
+    const target = write.error ?? assertDefined(named, "each name has a target");
+    const index = target instanceof RestError ? target : (target.check?.(write) ?? target.index);
     if (index instanceof RestError) {
       const blocked = blockedIndexOf(index);
       results[position] =
@@ -90,31 +149,38 @@ export async function applyWrites(
     group.positions.push(position);
     group.writes.push(write);
   });
-  const scope = new RequestScope();
-  const runs = [...groups.values()].map(async (group) => {
-    const { name, shardsCount } = group.index;
-    const index: StagedIndex = {
-      shardsCount,
-      write: (operations) => router.write(name, operations, waitMs, scope),
-      read: (ids, onBytes) => router.read(name, ids, { waitMs, scope, onBytes }),
-    };
-    const outcomes = group.writes.some(isStaged)
-      ? await new StagedWriter(index, hold).apply(group.writes)
-      : await index.write(group.writes);
-    await forEachSliced(group.writes, (write, at) => {
-      const outcome = assertDefined(outcomes[at], "each write has an outcome");
-      const isSameError = "reason" in outcome && outcome === outcomes[at - 1];
-      const shared = isSameError ? results[group.positions[at - 1] ?? 0] : undefined;
-      results[group.positions[at] ?? 0] = shared ?? resultOf(deps, group.index, write, outcome);
-    });
+  return [...groups.values()];
+}
+
+function writeGroup(
+  { router }: WriteDeps,
+  { index: { name, shardsCount }, writes }: Group,
+  { waitMs, hold }: WriteOptions,
+  scope: RequestScope,
+): Promise<StagedOutcome[]> {
+  const index: StagedIndex = {
+    shardsCount,
+    write: (operations) => router.write(name, operations, waitMs, scope),
+    read: (ids, onBytes) => router.read(name, ids, { waitMs, scope, onBytes }),
+  };
+  return writes.some(isStaged) ? new StagedWriter(index, hold).apply(writes) : index.write(writes);
+}
+
+/** Returns the refused writes whose name now has another write index. */
+async function rolledOverPartOf(
+  { names }: WriteDeps,
+  { index, positions, writes }: Group,
+  outcomes: readonly Outcome[],
+): Promise<Omit<Group, "index">> {
+  const isBlocked = outcomes.some(({ result }) => result === "blocked");
+  const rolledOver = new Set<string>();
+  const checks = [...new Set(writes.map((write) => write.index))].map(async (name) => {
+    if (await names.hasRolledOver(name, index, isBlocked)) rolledOver.add(name);
   });
-  // A node that does not know a new index yet would omit it from a search for a pattern or alias.
-  const version = [...groups.values()].reduce(
-    (max, { index }) => Math.max(max, index.declaredVersion),
-    0,
-  );
-  await Promise.all([...runs, version > 0 && deps.barrier.announce(version)]);
-  return results;
+  await Promise.all(checks);
+  const follows = (_: unknown, at: number): boolean =>
+    refusals.has(outcomes[at]?.result ?? "unknown") && rolledOver.has(writes[at]?.index ?? "");
+  return { positions: positions.filter(follows), writes: writes.filter(follows) };
 }
 
 /** As in OpenSearch, a deletion ignores `require_alias`. */
@@ -126,20 +192,22 @@ async function targetsOf(
   names: IndexNames,
   writes: readonly Write[],
   find: (name: string, mayCreate: boolean) => Promise<IndexView>,
-): Promise<ReadonlyMap<string, IndexView | RestError>> {
+): Promise<ReadonlyMap<string, Target | RestError>> {
   // As in OpenSearch, deletions alone create no index.
   const creates = new Map<string, boolean>();
   for (const { index, action, error } of writes) {
     if (error === undefined) creates.set(index, creates.get(index) === true || action !== "delete");
   }
-  const targets = new Map<string, IndexView | RestError>();
+  const targets = new Map<string, Target | RestError>();
   // Without a master, each missing index would wait for one again.
   let outage: RestError | undefined;
   await forEachLimited(creates, createdIndicesCountMax, async ([name, mayCreate]) => {
-    const target =
+    const index =
       (names.has(name) ? undefined : outage) ?? (await find(name, mayCreate).catch(itemError));
-    if (target instanceof RestError && target.statusCode >= 500) outage = target;
-    targets.set(name, target);
+    if (index instanceof RestError) {
+      if (index.statusCode >= 500) outage = index;
+      targets.set(name, index);
+    } else targets.set(name, { index, check: streamCheckOf(name, index) });
   });
   return targets;
 }
@@ -149,7 +217,7 @@ function resultOf(
   index: IndexView,
   write: Write,
   outcome: StagedOutcome,
-): Written | NotWritten {
+): Result {
   const indexName = index.name;
   if (outcome.result === "invalid") {
     return { indexName, error: new RestError(400, outcome.type, outcome.reason) };

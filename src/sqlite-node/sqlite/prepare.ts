@@ -10,6 +10,7 @@ import { parseStrictJson } from "../../base/strict-json.js";
 import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
 import { bodyOf, parsedSourceOf, textOf } from "../../search/blocks/body.js";
 import { Inspection } from "../../search/fields/inspection.js";
+import { requireTimestamp } from "../../search/fields/timestamp.js";
 import { invalidValue, mapperError, RequestError } from "../../search/request-error.js";
 import { bodyOf as format1BodyOf } from "../format-1/body.js";
 import { treatmentsOf } from "../format-1/treatments.js";
@@ -26,7 +27,13 @@ const metadataFields: ReadonlySet<string> = new Set(
 /** The result is for one batch, in which the first value of a new field decides its type. */
 export function preparerFor(parsed: ParsedRules): Prepare {
   const problem = writeProblemOf(parsed.rules.mapping);
-  const accept = parsed.rules.format === 1 ? format1Acceptance(parsed) : acceptance(parsed);
+  const { format, timestampField } = parsed.rules;
+  const acceptFields = format === 1 ? format1Acceptance(parsed) : acceptance(parsed);
+  const accept: Accept = (fields, source) => {
+    // This check is first, so that a rejected document decides no type of a new field.
+    if (timestampField !== undefined) requireTimestamp(fields, timestampField, parsed.mapping);
+    return acceptFields(fields, source);
+  };
   return (proposal) => {
     try {
       if (problem === undefined) return prepare(proposal, accept);
