@@ -41,7 +41,7 @@ export interface Written {
 export interface NotWritten {
   readonly indexName: string;
   readonly error: RestError;
-  /** True if the name has no open index for writes. */
+  /** True if the name has no open index for this kind of write. */
   readonly isUnrouted?: boolean;
 }
 
@@ -135,13 +135,18 @@ async function groupsOf(
   await forEachSliced(writes, (write, position) => {
     const named = (needsAlias(write) ? aliases : targets).get(write.index);
     const target = write.error ?? assertDefined(named, "each name has a target");
-    const index = target instanceof RestError ? target : (target.check?.(write) ?? target.index);
-    if (index instanceof RestError) {
-      const blocked = blockedIndexOf(index);
+    if (target instanceof RestError) {
+      const blocked = blockedIndexOf(target);
       results[position] =
         blocked !== undefined
-          ? { indexName: blocked, error: index }
-          : { indexName: write.index, error: index, isUnrouted: write.error === undefined };
+          ? { indexName: blocked, error: target }
+          : { indexName: write.index, error: target, isUnrouted: write.error === undefined };
+      return;
+    }
+    const { index, check } = target;
+    const error = check?.(write);
+    if (error !== undefined) {
+      results[position] = { indexName: index.name, error, isUnrouted: true };
       return;
     }
     const group = groups.get(index.name) ?? { index, positions: [], writes: [] };

@@ -4,8 +4,10 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { sourceBytesMax } from "../../../src/node-library/replication/limits.js";
 import type { Response } from "../../../src/node-library/replication/messages.js";
 import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
+import { Router } from "../../../src/node-library/routing/router.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
+import { settledProbe, VirtualClock } from "../../support/virtual-clock.js";
 
 const source = Buffer.from("x");
 
@@ -87,6 +89,21 @@ it("an index with a write block rejects writes but still serves reads", async ()
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
   const results = await shard.resultOf(shard.client.read("books", ["d0", "d1"]));
   expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);
+});
+
+it("a write stops waiting for a primary when its index is closed", async () => {
+  const clock = new VirtualClock();
+  const route = { uuid: "u", shardsCount: 1, isClosed: false, primaryOf: () => undefined };
+  const deps = { clock, routing: { find: () => route }, stopping: new AbortController().signal };
+  const written = new Router(deps as never, "p", 1).write("a", [{ action: "delete", id: "a" }]);
+  const hasEnded = settledProbe(written);
+  await clock.advance(1000);
+  expect(hasEnded()).toBe(false);
+  route.isClosed = true;
+  await clock.advance(1000);
+  expect(hasEnded()).toBe(true);
+  const reason = "shard 0 of a is not available: the index was closed";
+  expect(await written).toEqual([{ result: "unavailable", reason }]);
 });
 
 it("a search with an invalid query fails at once", async () => {

@@ -109,3 +109,47 @@ it("format 1 stores the mappings of only those fields that the document has", ()
     { name: "d.e", kind: "boolean", value: 1 },
   ]);
 });
+
+describe("preparing a document of a data stream", () => {
+  const rules = new ParsedRules({
+    mapping: { properties: { event: { properties: { time: { type: "date" } } } } },
+    settings: { "index.mapping.ignore_malformed": "true" },
+    format: 2,
+    createdFormat: 2,
+    timestampField: "event.time",
+  });
+  const prepare = (source: object, mergeInto?: Uint8Array): Prepared =>
+    // Another thread gets the rules as text.
+    preparerFor(ParsedRules.ofText(rules.text))({
+      id: "a",
+      source: Buffer.from(JSON.stringify(source)),
+      mergeInto,
+    });
+  const reason: unknown = expect.stringContaining("[event.time]");
+  const rejection = { kind: "invalid", type: "mapper_parsing_exception", reason };
+
+  it.each([
+    { event: { time: "2024-02-29T12:00:00Z" } },
+    { "event.time": 0 },
+    { event: [{ time: [null, "2024-02-29"] }, {}] },
+  ])("accepts the timestamp in %j", (source) => {
+    expect(prepare(source).kind).toBe("body");
+  });
+
+  it.each([
+    {},
+    { time: 1 },
+    { event: 1 },
+    { event: { time: 1 }, "event.time": 1 },
+    { event: [{ time: 1 }, { time: 2 }] },
+    ...[null, [], [1, 2], "", "2023-02-29", true, {}].map((time) => ({ event: { time } })),
+  ])("rejects %j", (source) => {
+    expect(prepare(source)).toEqual(rejection);
+  });
+
+  it("checks the result of a partial update", () => {
+    const present = bodyIn(prepare({ event: { time: 1 } }));
+    expect(prepare({ level: "info" }, present).kind).toBe("body");
+    expect(prepare({ event: { time: null } }, present)).toEqual(rejection);
+  });
+});

@@ -12,7 +12,7 @@ import { type Found, searchShards, shardsOf } from "../../../src/sqlite-node/req
 
 const index = { name: "books", uuid: "u", shardsCount: 1, version: 0, settings: { custom: {} } };
 const find = (): Promise<object> => Promise.resolve(index);
-const names = { forRead: find, forWrite: find, has: () => true };
+const names = { forRead: find, forWrite: find, has: () => true, hasRolledOver: () => false };
 const numbers = { sequence: 0, term: 1, version: 1 };
 
 function resultWith(total: number): object {
