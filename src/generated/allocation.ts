@@ -65,6 +65,7 @@ import type { IndexMetadataResponse as _quidditch_master_IndexMetadataResponse, 
 import type { IndexRoutingTable as _quidditch_master_IndexRoutingTable, IndexRoutingTable__Output as _quidditch_master_IndexRoutingTable__Output } from './quidditch/master/IndexRoutingTable.js';
 import type { IndexSettingChange as _quidditch_master_IndexSettingChange, IndexSettingChange__Output as _quidditch_master_IndexSettingChange__Output } from './quidditch/master/IndexSettingChange.js';
 import type { IndexSettings as _quidditch_master_IndexSettings, IndexSettings__Output as _quidditch_master_IndexSettings__Output } from './quidditch/master/IndexSettings.js';
+import type { IndexStream as _quidditch_master_IndexStream, IndexStream__Output as _quidditch_master_IndexStream__Output } from './quidditch/master/IndexStream.js';
 import type { IndexSummary as _quidditch_master_IndexSummary, IndexSummary__Output as _quidditch_master_IndexSummary__Output } from './quidditch/master/IndexSummary.js';
 import type { LastCopy as _quidditch_master_LastCopy, LastCopy__Output as _quidditch_master_LastCopy__Output } from './quidditch/master/LastCopy.js';
 import type { LastingChange as _quidditch_master_LastingChange, LastingChange__Output as _quidditch_master_LastingChange__Output } from './quidditch/master/LastingChange.js';
@@ -239,6 +240,7 @@ export interface ProtoGrpcType {
       IndexRoutingTable: MessageTypeDefinition<_quidditch_master_IndexRoutingTable, _quidditch_master_IndexRoutingTable__Output>
       IndexSettingChange: MessageTypeDefinition<_quidditch_master_IndexSettingChange, _quidditch_master_IndexSettingChange__Output>
       IndexSettings: MessageTypeDefinition<_quidditch_master_IndexSettings, _quidditch_master_IndexSettings__Output>
+      IndexStream: MessageTypeDefinition<_quidditch_master_IndexStream, _quidditch_master_IndexStream__Output>
       IndexSummary: MessageTypeDefinition<_quidditch_master_IndexSummary, _quidditch_master_IndexSummary__Output>
       LastCopy: MessageTypeDefinition<_quidditch_master_LastCopy, _quidditch_master_LastCopy__Output>
       LastingChange: MessageTypeDefinition<_quidditch_master_LastingChange, _quidditch_master_LastingChange__Output>

@@ -26,6 +26,7 @@ import type { IndexMetadata as _quidditch_master_IndexMetadata, IndexMetadata__O
 import type { IndexMetadataResponse as _quidditch_master_IndexMetadataResponse, IndexMetadataResponse__Output as _quidditch_master_IndexMetadataResponse__Output } from './quidditch/master/IndexMetadataResponse.js';
 import type { IndexRoutingTable as _quidditch_master_IndexRoutingTable, IndexRoutingTable__Output as _quidditch_master_IndexRoutingTable__Output } from './quidditch/master/IndexRoutingTable.js';
 import type { IndexSettings as _quidditch_master_IndexSettings, IndexSettings__Output as _quidditch_master_IndexSettings__Output } from './quidditch/master/IndexSettings.js';
+import type { IndexStream as _quidditch_master_IndexStream, IndexStream__Output as _quidditch_master_IndexStream__Output } from './quidditch/master/IndexStream.js';
 import type { MasterNode as _quidditch_master_MasterNode, MasterNode__Output as _quidditch_master_MasterNode__Output } from './quidditch/master/MasterNode.js';
 import type { MasterServiceClient as _quidditch_master_MasterServiceClient, MasterServiceDefinition as _quidditch_master_MasterServiceDefinition } from './quidditch/master/MasterService.js';
 import type { NodeAttributes as _quidditch_master_NodeAttributes, NodeAttributes__Output as _quidditch_master_NodeAttributes__Output } from './quidditch/master/NodeAttributes.js';
@@ -92,6 +93,7 @@ export interface ProtoGrpcType {
       IndexMetadataResponse: MessageTypeDefinition<_quidditch_master_IndexMetadataResponse, _quidditch_master_IndexMetadataResponse__Output>
       IndexRoutingTable: MessageTypeDefinition<_quidditch_master_IndexRoutingTable, _quidditch_master_IndexRoutingTable__Output>
       IndexSettings: MessageTypeDefinition<_quidditch_master_IndexSettings, _quidditch_master_IndexSettings__Output>
+      IndexStream: MessageTypeDefinition<_quidditch_master_IndexStream, _quidditch_master_IndexStream__Output>
       MasterNode: MessageTypeDefinition<_quidditch_master_MasterNode, _quidditch_master_MasterNode__Output>
       MasterService: SubtypeConstructor<typeof grpc.Client, _quidditch_master_MasterServiceClient> & { service: _quidditch_master_MasterServiceDefinition }
       NodeAttributes: MessageTypeDefinition<_quidditch_master_NodeAttributes, _quidditch_master_NodeAttributes__Output>

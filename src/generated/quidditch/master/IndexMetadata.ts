@@ -4,6 +4,7 @@ import type { IndexSettings as _quidditch_master_IndexSettings, IndexSettings__O
 import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Output as _quidditch_master_FieldMapping__Output } from '../../quidditch/master/FieldMapping.js';
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from '../../google/protobuf/Timestamp.js';
 import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from '../../quidditch/master/AliasOptions.js';
+import type { IndexStream as _quidditch_master_IndexStream, IndexStream__Output as _quidditch_master_IndexStream__Output } from '../../quidditch/master/IndexStream.js';
 import type { Long } from '@grpc/proto-loader';
 
 // Original file: proto/master.proto
@@ -43,6 +44,7 @@ export interface IndexMetadata {
   'disk_format'?: (number);
   'created_disk_format'?: (number);
   'declared_version'?: (number | string | Long);
+  'stream'?: (_quidditch_master_IndexStream | null);
   '_disk_format'?: "disk_format";
   '_created_disk_format'?: "created_disk_format";
   '_declared_version'?: "declared_version";
@@ -61,6 +63,7 @@ export interface IndexMetadata__Output {
   'disk_format'?: (number);
   'created_disk_format'?: (number);
   'declared_version'?: (number);
+  'stream': (_quidditch_master_IndexStream__Output | null);
   '_disk_format'?: "disk_format";
   '_created_disk_format'?: "created_disk_format";
   '_declared_version'?: "declared_version";

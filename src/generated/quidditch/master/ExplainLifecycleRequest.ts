@@ -1,0 +1,20 @@
+// Original file: proto/lifecycle.proto
+
+
+export interface ExplainLifecycleRequest {
+  'indices'?: (string)[];
+  'policy'?: (string);
+  'policy_json'?: (string);
+  'new_index_of_stream'?: (string);
+  'offset'?: (number);
+  'limit'?: (number);
+}
+
+export interface ExplainLifecycleRequest__Output {
+  'indices': (string)[];
+  'policy': (string);
+  'policy_json': (string);
+  'new_index_of_stream': (string);
+  'offset': (number);
+  'limit': (number);
+}

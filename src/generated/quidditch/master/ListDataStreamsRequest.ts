@@ -1,0 +1,10 @@
+// Original file: proto/lifecycle.proto
+
+
+export interface ListDataStreamsRequest {
+  'names'?: (string)[];
+}
+
+export interface ListDataStreamsRequest__Output {
+  'names': (string)[];
+}

@@ -1,0 +1,10 @@
+// Original file: proto/lifecycle.proto
+
+
+export interface RollOverDataStreamRequest {
+  'name'?: (string);
+}
+
+export interface RollOverDataStreamRequest__Output {
+  'name': (string);
+}
