@@ -18,6 +18,7 @@ import type { Template } from "./model/template.js";
 import type { Repository } from "./model/repository.js";
 import type { SnapshotJob } from "./model/snapshot-job.js";
 import type { SnapshotPolicy } from "./model/snapshot-policy.js";
+import type { LifecyclePolicy } from "./model/lifecycle-policy.js";
 
 /** `before` is undefined if the record is new, and `after` if it is deleted. */
 interface RecordChange<Value> {
@@ -60,6 +61,7 @@ export type Change =
   | (RecordChange<Repository> & { readonly kind: "repository"; readonly name: string })
   | (RecordChange<SnapshotJob> & { readonly kind: "snapshotJob"; readonly id: string })
   | (RecordChange<SnapshotPolicy> & { readonly kind: "snapshotPolicy"; readonly name: string })
+  | (RecordChange<LifecyclePolicy> & { readonly kind: "lifecyclePolicy"; readonly name: string })
   | (RecordChange<Template> & {
       readonly kind: "template";
       /** From `templateKey`. */
@@ -84,6 +86,7 @@ const bookkeepingKinds = [
   "repository",
   "snapshotJob",
   "snapshotPolicy",
+  "lifecyclePolicy",
   "move",
 ] as const;
 export type Bookkeeping = Extract<Change, { readonly kind: (typeof bookkeepingKinds)[number] }>;
@@ -115,6 +118,7 @@ export type StateHead = Omit<
   | "repositories"
   | "snapshotJobs"
   | "snapshotPolicies"
+  | "lifecyclePolicies"
 >;
 
 /**

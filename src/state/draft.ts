@@ -53,6 +53,7 @@ import type { SnapshotJob } from "./model/snapshot-job.js";
 import type { SnapshotPolicy } from "./model/snapshot-policy.js";
 import { isEnabled } from "./versions.js";
 import { natural, optional, string, type Fields } from "./encoding/codec.js";
+import type { LifecyclePolicy } from "./model/lifecycle-policy.js";
 
 /**
  * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
@@ -231,6 +232,12 @@ export class Draft {
     this.#changes.set(`snapshotPolicy/${name}`, { kind: "snapshotPolicy", name, before, after });
   }
 
+  setLifecyclePolicy(name: string, after: LifecyclePolicy | undefined): void {
+    const before = this.before.lifecyclePolicies.get(name);
+    this.#next.lifecyclePolicies = withValue(this.#next.lifecyclePolicies, name, after);
+    this.#changes.set(`lifecyclePolicy/${name}`, { kind: "lifecyclePolicy", name, before, after });
+  }
+
   /**
    * `histories` maps shard numbers to the first events of their history, such as the assignment of
    * copies by the same command.
@@ -271,9 +278,12 @@ export class Draft {
     this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: index } : tombstone);
   }
 
+  /** Removes the proof of the index (index-lifecycle.ts), unless `change` has a new record. */
   setMetadata(name: string, change: Partial<Metadata>, version: number = this.version): void {
     const edited = this.#edit(name);
-    edited.record = { ...edited.record, ...change, version };
+    const { lifecycle } = edited.record;
+    const unproven = lifecycle?.proof && { lifecycle: { ...lifecycle, proof: undefined } };
+    edited.record = { ...edited.record, ...unproven, ...change, version };
     const before = this.before.indices.get(name);
     this.#changes.set(`index/${name}`, { kind: "index", name, before, after: edited.record });
   }

@@ -130,6 +130,13 @@ export const limits = {
   snapshotNameLengthMax: 1_024,
   /** A repository, a policy, or the metadata of a snapshot, as JSON. */
   snapshotSpecLengthMax: 65_536,
+  lifecyclePoliciesCountMax: 500,
+  /** In one lifecycle policy. */
+  policyStatesCountMax: 32,
+  policyPatternsCountMax: 100,
+  /** Actions, and transitions, in one state of a lifecycle policy. */
+  stateItemsCountMax: 32,
+  streamGenerationMax: 2_147_483_647,
   /** Longer names and values in the record of a lost change are shortened. */
   lostPropertyLengthMax: 300,
   /** A larger record of an index would not fit into a request to a data node. */

@@ -54,6 +54,10 @@ import {
 } from "./indices.js";
 import { formatsGate, formatsProblem } from "../nodes/disk-formats.js";
 import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
+import { type IndexLifecycle, indexLifecycleCodec } from "../model/index-lifecycle.js";
+import { importedLifecycle } from "../policies/attaching.js";
+import { asMember, joinStream } from "../streams/membership.js";
+import { marksGate } from "../streams/stream-checks.js";
 
 /**
  * An existing copy with all its documents on a data node, which becomes the primary of its shard.
@@ -81,6 +85,8 @@ export interface IndexAdopt extends NewIndex {
   readonly createdAtMs: number;
   readonly rollovers?: Readonly<Record<string, RolloverRecord>>;
   readonly formats?: IndexFormats;
+  /** The index comes back paused. */
+  readonly lifecycle?: IndexLifecycle | undefined;
   /** One for each shard, by shard number. */
   readonly shards: readonly AdoptedShard[];
 }
@@ -127,14 +133,16 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
       state: indexStateCodec,
       createdAtMs: natural,
       rollovers: optional(record(rolloverRecordCodec)),
+      lifecycle: optional(indexLifecycleCodec),
       formats: optional(indexFormatsCodec),
       shards: list(adoptedShardCodec),
     },
     validate: adoptProblem,
-    apply: adopt,
+    apply: (draft, command) => adopt(draft, asMember(command)),
     since: (state, command) =>
       adoptionSince(state) ??
       formatsGate(state, command) ??
+      marksGate(state, command) ??
       exactMappingsProblem(state, command.mappings) ??
       (isWhole(command)
         ? upgradeNeeded(state, "wholeAdoption", "adopting an index with replicas or lost shards")
@@ -230,12 +238,13 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
     ...newIndexRecord(draft, command),
     ...(rollovers && { rollovers }),
     ...(formats && { formats }),
+    ...importedLifecycle(command.lifecycle),
   };
   const shards = index.shards.map((shard) =>
     adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a node")),
   );
   const kind = adoptedKind(draft, command.shards);
-  draft.createIndex({ ...index, uuid, state, createdAtMs, shards, ...kind });
+  draft.createIndex(joinStream(draft, { ...index, uuid, state, createdAtMs, shards, ...kind }));
   return done(uuid);
 }
 

@@ -35,6 +35,7 @@ import { aliasLimits, fewAliasLimits, valueLimits } from "../value-limits.js";
 import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import type { GivenAlias } from "../indices/requested-aliases.js";
+import { streamAliasProblem, streamWriterProblem } from "../streams/stream-checks.js";
 
 /** Names contain no wildcards: callers have already resolved them. */
 export type AliasAction =
@@ -207,8 +208,7 @@ function* changeAliases(draft: Draft, { actions }: IndexAliases): Steps<CommandR
   const plan: Plan = new Map();
   for (const action of actions) {
     if (action.action !== "removeIndex") continue;
-    const index = before.indices.get(action.indexName);
-    const why = index === undefined ? indexNotFound(action.indexName) : deleteBlock(before, index);
+    const why = deletionProblem(before, action.indexName);
     if (why !== undefined) return rejected(why);
     plan.set(action.indexName, undefined);
   }
@@ -232,6 +232,12 @@ function* changeAliases(draft: Draft, { actions }: IndexAliases): Steps<CommandR
   }
   yield;
   return done();
+}
+
+function deletionProblem(state: ClusterState, name: string): Rejection | undefined {
+  const index = state.indices.get(name);
+  if (index === undefined) return indexNotFound(name);
+  return deleteBlock(state, index) ?? streamWriterProblem(index, "deleted");
 }
 
 /**
@@ -283,13 +289,15 @@ export function recordedOptions(
 }
 
 function planAction(
-  { indices }: ClusterState,
+  state: ClusterState,
   plan: Plan,
   indexName: string,
   action: Exclude<AliasAction, { readonly action: "removeIndex" }>,
 ): Rejection | undefined {
   const { alias } = action;
-  const index = indices.get(indexName);
+  const why = streamAliasProblem(state, alias);
+  if (why !== undefined) return why;
+  const index = state.indices.get(indexName);
   if (index === undefined) return indexNotFound(indexName);
   if (!plan.has(indexName)) plan.set(indexName, aliasesOf(index));
   const aliases = plan.get(indexName);

@@ -60,6 +60,9 @@ import { newAliasesProblem } from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import { newIndexConflict } from "./indices.js";
 import { lacksFormatOf } from "../nodes/disk-formats.js";
+import { pausedLifecycle } from "../model/index-lifecycle.js";
+import { asMember, joinStream } from "../streams/membership.js";
+import { streamWriterProblem } from "../streams/stream-checks.js";
 
 export interface IndexDelete extends IndexTarget {
   readonly kind: "index.delete";
@@ -104,7 +107,7 @@ export const deletedIndexCommands: CommandTable<
     apply: (draft, command) => {
       const index = findIndex(draft, command);
       if (isRejection(index)) return rejected(index);
-      const why = deleteBlock(draft.before, index);
+      const why = deleteBlock(draft.before, index) ?? streamWriterProblem(index, "deleted");
       if (why !== undefined) return rejected(why);
       draft.deleteIndex(index);
       return done(index.uuid);
@@ -194,7 +197,7 @@ function undelete(draft: Draft, { uuid, withoutAliases, name }: IndexUndelete): 
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
   const named = name === undefined ? restorable : { ...restorable, name };
-  const index = withoutAliases ? { ...named, aliases: {}, aliasOptions: undefined } : named;
+  const index = asMember(withoutAliases ? { ...named, aliases: {}, aliasOptions: undefined } : named);
   const why = restoreConflict(draft, index, named.name !== restorable.name);
   if (why !== undefined) return rejected(why);
   const histories = new Map<number, History>();
@@ -209,7 +212,8 @@ function undelete(draft: Draft, { uuid, withoutAliases, name }: IndexUndelete): 
     return shard;
   });
   draft.setTombstone(uuid, undefined);
-  draft.createIndex({ ...index, shards }, histories);
+  const paused = index.lifecycle && { lifecycle: pausedLifecycle(index.lifecycle) };
+  draft.createIndex(joinStream(draft, { ...index, ...paused, shards }), histories);
   return done(uuid);
 }
 

@@ -37,6 +37,10 @@ import {
   newIndexRecord,
   replacementConflict,
 } from "./indices.js";
+import { type IndexLifecycle, indexLifecycleCodec } from "../model/index-lifecycle.js";
+import { importedLifecycle } from "../policies/attaching.js";
+import { asMember, joinStream } from "../streams/membership.js";
+import { marksGate, streamWriterProblem } from "../streams/stream-checks.js";
 
 /**
  * The index gets a new UUID and is open. A closed index with its name becomes a tombstone in the
@@ -52,6 +56,8 @@ export interface IndexRestore extends NewIndex {
   readonly createdAtMs: number;
   readonly formats?: IndexFormats | undefined;
   readonly rollovers?: Readonly<Record<string, RolloverRecord>> | undefined;
+  /** The index comes back paused. */
+  readonly lifecycle?: IndexLifecycle | undefined;
 }
 
 export const indexRestoreCommands: CommandTable<IndexRestore> = {
@@ -65,6 +71,7 @@ export const indexRestoreCommands: CommandTable<IndexRestore> = {
       createdAtMs: natural,
       formats: optional(indexFormatsCodec),
       rollovers: optional(record(rolloverRecordCodec)),
+      lifecycle: optional(indexLifecycleCodec),
     },
     validate: (command, featureVersion) =>
       newIndexProblem(command, featureVersion) ??
@@ -76,8 +83,8 @@ export const indexRestoreCommands: CommandTable<IndexRestore> = {
       firstProblem(Object.values(command.rollovers ?? {}), (rollover) =>
         storedValueProblem("rollover", rolloverRecordCodec, rollover),
       ),
-    apply: restore,
-    since: snapshotsGate,
+    apply: (draft, command) => restore(draft, asMember(command)),
+    since: (state, command) => snapshotsGate(state) ?? marksGate(state, command),
   },
 };
 
@@ -90,13 +97,13 @@ function restore(draft: Draft, command: IndexRestore): CommandResult {
     originConflict(before, command) ??
     (replaced === undefined
       ? newIndexConflict(draft, index)
-      : (replacedProblem(before, replaced) ?? replacementConflict(draft, index))) ??
+      : (replacedProblem(before, replaced, index) ?? replacementConflict(draft, index))) ??
     shardLimitProblem(before, copiesCountOf(index.settings));
   if (why !== undefined) return rejected(why);
   if (replaced !== undefined) draft.deleteIndex(replaced);
   const { origin, engineKind, createdAtMs, formats, rollovers } = command;
   const created = newIndexRecord(draft, index);
-  draft.createIndex({
+  const restored = {
     ...created,
     shards: created.shards.map(withRestoreReason),
     createdAtMs,
@@ -104,7 +111,9 @@ function restore(draft: Draft, command: IndexRestore): CommandResult {
     restoredFrom: origin,
     ...(formats && { formats }),
     ...(rollovers && { rollovers }),
-  });
+    ...importedLifecycle(command.lifecycle),
+  };
+  draft.createIndex(joinStream(draft, restored));
   markWriteIndices(draft, writers);
   return done(draft.context.uuid);
 }
@@ -130,8 +139,11 @@ function originConflict(
   return rejection("snapshot_not_found", text, { repository, snapshot });
 }
 
-function replacedProblem(state: ClusterState, index: IndexRecord): Rejection | undefined {
-  if (index.state === "closed") return deleteBlock(state, index);
+function replacedProblem(state: ClusterState, index: IndexRecord, next: NewIndex): Rejection | undefined {
+  if (index.state === "closed") {
+    const lostWriter = next.stream ? undefined : streamWriterProblem(index, "deleted");
+    return deleteBlock(state, index) ?? lostWriter;
+  }
   const text =
     `cannot restore index [${index.name}] because an open index with that name exists; ` +
     "close or delete that index, or restore under another name";
@@ -142,6 +154,7 @@ function replacedProblem(state: ClusterState, index: IndexRecord): Rejection | u
 function otherWriteIndices(state: ClusterState, command: IndexRestore): Map<string, string> {
   const writers = new Map<string, string>();
   for (const alias of Object.keys(command.aliases)) {
+    if (alias === command.stream?.name) continue;
     const owners = indexNamesOfAlias(state, alias).flatMap((name) => state.indices.get(name) ?? []);
     // An index that the same request has restored a moment ago has never received the writes.
     const isOnlyOwner = ({ restoredFrom, version }: IndexRecord): boolean =>

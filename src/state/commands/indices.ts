@@ -2,7 +2,6 @@
  * Commands that create an index, change its settings, and open or close it. A function named
  * `...Problem` or `...Conflict` returns the reason to reject a command, or undefined.
  */
-import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import {
   delayedTimeoutDefaultMs,
@@ -40,7 +39,6 @@ import {
   indexSettingsCodec,
   indexStateCodec,
   mappingsCodec,
-  isRelocationTarget,
   primaryOf,
   tieringCodec,
   type AliasOptions,
@@ -48,7 +46,6 @@ import {
   type IndexSettings,
   type IndexState,
   type Mappings,
-  type ShardCopy,
   type ShardRecord,
 } from "../model/model.js";
 import {
@@ -67,14 +64,10 @@ import {
 } from "../indices/replica-expansion.js";
 import { floodBlockSetting } from "../settings/settings-table.js";
 import {
-  copyInSlot,
-  freeSlot,
-  newReplica,
   newShard,
   numbersBelow,
   removalSteps,
   withCopy,
-  withoutCopy,
   type Cause,
   type History,
 } from "../indices/shard-copies.js";
@@ -102,10 +95,15 @@ import {
   rolloverCodec,
   rolloverProblem,
   type Rollover,
-  withRolloverRecord,
+  recordRollover,
 } from "./rollover.js";
 import { placeNewCopies, type NewCopyPlace } from "./shard-assign.js";
 import { firstFormats } from "../nodes/disk-formats.js";
+import { type StreamMark, streamMarkCodec } from "../model/stream.js";
+import { withPolicy } from "../policies/attaching.js";
+import { asMember, backingEngine, joinStream } from "../streams/membership.js";
+import { marksGate, marksProblem, streamConflict, streamWriterProblem } from "../streams/stream-checks.js";
+import { withReplicas } from "../indices/replica-count.js";
 
 export interface NewIndex {
   readonly name: string;
@@ -114,6 +112,8 @@ export interface NewIndex {
   /** Maps each alias to its filter query, or to an empty text if it has no filter. */
   readonly aliases: Readonly<Record<string, string>>;
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
+  /** The command adds the alias of the stream, and hides the index. */
+  readonly stream?: StreamMark | undefined;
 }
 
 export interface IndexCreate extends NewIndex {
@@ -157,6 +157,7 @@ export const newIndexFields: Fields<NewIndex> = {
   mappings: mappingsCodec,
   aliases: record(string),
   aliasOptions: optional(record(aliasOptionsCodec)),
+  stream: optional(streamMarkCodec),
 };
 const newCopyPlaceCodec = object<NewCopyPlace>({
   shard: natural,
@@ -192,7 +193,8 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
       newIndexProblem(command, featureVersion) ??
       (command.rollover && rolloverProblem(command.rollover)),
     apply: createWithSource,
-    since: (state, { places, aliasOptions, mappings, rollover, mappingsOf }) =>
+    since: (state, { places, aliasOptions, mappings, rollover, mappingsOf, stream }) =>
+      marksGate(state, { stream }) ??
       (mappingsOf && upgradeNeeded(state, "mappingReferences", "a reference to a mapping")) ??
       (rollover && upgradeNeeded(state, "rollover", "a rollover")) ??
       (rollover?.metConditions && upgradeNeeded(state, "rolloverRecords", "a rollover record")) ??
@@ -214,18 +216,23 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
     block: changeBlock,
     codec: { name: string, state: indexStateCodec, ...preconditionFields },
     validate: indexTargetProblem,
-    apply: (draft, command) => {
-      const index = findIndex(draft, command);
-      if (isRejection(index)) return rejected(index);
-      const { name, uuid, state, settings } = index;
-      const isOpened = state === "closed" && command.state === "open";
-      const why = shardLimitProblem(draft.before, isOpened ? copiesCountOf(settings) : 0);
-      if (why !== undefined) return rejected(why);
-      if (state !== command.state) draft.setMetadata(name, { state: command.state });
-      return done(uuid);
-    },
+    apply: changeState,
   },
 };
+
+export function changeState(draft: Draft, command: Omit<IndexStateSet, "kind">): CommandResult {
+  const index = findIndex(draft, command);
+  if (isRejection(index)) return rejected(index);
+  const { name, uuid, state, settings } = index;
+  if (state === command.state) return done(uuid);
+  const why =
+    command.state === "open"
+      ? shardLimitProblem(draft.before, copiesCountOf(settings))
+      : streamWriterProblem(index, "closed");
+  if (why !== undefined) return rejected(why);
+  draft.setMetadata(name, { state: command.state });
+  return done(uuid);
+}
 
 /** The block for a full disk also counts, although a client may change it, too. */
 function isOfLeader({ epoch, patch: { custom = {}, ...fields } }: IndexSettingsUpdate): boolean {
@@ -248,6 +255,7 @@ export function exactMappingsProblem(state: Versioned, mappings: Mappings): Reje
 export function newIndexProblem(index: NewIndex, featureVersion: number): Rejection | undefined {
   const shards = { min: 1, max: limits.shardsPerIndexCountMax };
   return (
+    marksProblem(index) ??
     indexNameProblem("index", index.name) ??
     integerProblem("number_of_shards", index.settings.numberOfShards, shards) ??
     patchProblem(index.settings, featureVersion) ??
@@ -256,7 +264,7 @@ export function newIndexProblem(index: NewIndex, featureVersion: number): Reject
   );
 }
 
-function patchProblem(patch: IndexSettingsPatch, featureVersion: number): Rejection | undefined {
+export function patchProblem(patch: IndexSettingsPatch, featureVersion: number): Rejection | undefined {
   const { numberOfReplicas = 0, refreshInterval = "", delayedTimeoutMs = 0 } = patch;
   const { compression, tiering, custom } = patch;
   const replicas = { min: 0, max: limits.replicasPerShardCountMax };
@@ -309,29 +317,40 @@ export const changedMappingSource: Rejection = rejection(
 
 const creationCause: Cause = { reason: "index created", plan: "", origin: "planner" };
 
-function createWithSource(draft: Draft, command: IndexCreate): CommandResult {
+export function createWithSource(draft: Draft, command: IndexCreate): CommandResult {
   if (command.mappingsOf === undefined) return createIndex(draft, command);
   const source = findIndex(draft, command.mappingsOf);
   if (isRejection(source)) return rejected(changedMappingSource);
   return createIndex(draft, { ...command, mappings: source.mappings });
 }
 
-/** A copy stays unassigned if `places` has no node for it, or if that node is now unsuitable. */
-function createIndex(
-  draft: Draft,
-  { rollover, places = [], ...given }: IndexCreate,
-): CommandResult {
+function createIndex(draft: Draft, requested: IndexCreate): CommandResult {
+  const bound = backingEngine(draft.before, requested);
+  if (isRejection(bound)) return rejected(bound);
+  const { rollover, places = [], ...given } = asMember(requested);
   const rolled = rollover && rolledOver(draft.before, given, rollover);
   if (rolled !== undefined && isRejection(rolled)) return rejected(rolled);
   // In a rollover, `next` has the aliases of the new index, and `previous` those of the old write
   // index.
   const { next, previous } = rolled ?? {};
   const command = { ...given, ...next };
+  const index = withPolicy(draft, { ...newIndexRecord(draft, command), ...bound }, rollover);
   const why =
     newIndexConflict(draft, command, previous) ??
-    shardLimitProblem(draft.before, copiesCountOf(command.settings));
+    shardLimitProblem(draft.before, copiesCountOf(command.settings)) ??
+    customCountProblem(index.settings);
   if (why !== undefined) return rejected(why);
-  const index = { ...newIndexRecord(draft, command), ...firstEngine(draft, places) };
+  addWithPlaces(draft, rollover ? index : joinStream(draft, index), places);
+  if (previous !== undefined && rollover !== undefined) recordRollover(draft, previous, rollover);
+  return done(draft.context.uuid);
+}
+
+/** A copy stays unassigned if `offered` has no node for it, or if that node is now unsuitable. */
+function addWithPlaces(draft: Draft, created: IndexRecord, offered: readonly NewCopyPlace[]): void {
+  const places = offered.filter(
+    ({ nodeId }) => !created.stream || draft.node(nodeId)?.engineKind === created.engineKind,
+  );
+  const index = { ...created, ...firstEngine(draft, places) };
   const histories = new Map<number, History>();
   const mayHavePlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
   const shards = index.shards.map((shard) => {
@@ -342,13 +361,6 @@ function createIndex(
     return placed;
   });
   draft.createIndex({ ...index, shards }, histories);
-  if (previous !== undefined && rollover !== undefined) {
-    const { name, aliases, aliasOptions } = previous;
-    const old = assertDefined(draft.index(name), "the old write index exists");
-    const rollovers = withRolloverRecord(old, rollover, draft.context.nowMs);
-    draft.setMetadata(name, { aliases, aliasOptions, ...(rollovers && { rollovers }) });
-  }
-  return done(draft.context.uuid);
 }
 
 function firstEngine(
@@ -389,6 +401,7 @@ export function newIndexConflict(
   changed?: NamedAliases,
 ): Rejection | undefined {
   return (
+    streamConflict(draft.before, index) ??
     nameConflict(draft, index) ??
     aliasNameConflict(draft, index) ??
     newAliasesConflict(draft.before, index, changed) ??
@@ -399,6 +412,7 @@ export function newIndexConflict(
 /** Like {@link newIndexConflict}, for an index that replaces the one with its name. */
 export function replacementConflict(draft: Draft, index: NewIndex): Rejection | undefined {
   return (
+    streamConflict(draft.before, index) ??
     aliasNameConflict(draft, index) ??
     newAliasesConflict(draft.before, index) ??
     copiesProblem(draft, copiesCountOf(index.settings))
@@ -422,6 +436,7 @@ export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
     state: "open",
     createdAtMs: nowMs,
     ...(startsExpanding(draft.before, settings) && { expandsReplicas: true }),
+    ...(index.stream && { stream: index.stream }),
     shards,
   };
 }
@@ -468,7 +483,8 @@ function copiesProblem(draft: Draft, addedCount: number): Rejection | undefined 
   return rejection("limit_exceeded", text, { count, limit });
 }
 
-function changeSettings(draft: Draft, command: IndexSettingsUpdate): CommandResult {
+/** `origin` is the author in the history of removed replicas. */
+export function changeSettings(draft: Draft, command: Omit<IndexSettingsUpdate, "kind">, origin: string = command.epoch === undefined ? "operator" : "planner"): CommandResult {
   const index = findIndex(draft, command);
   if (isRejection(index)) return rejected(index);
   const { name, uuid, settings: before, shards } = index;
@@ -488,11 +504,7 @@ function changeSettings(draft: Draft, command: IndexSettingsUpdate): CommandResu
   if (numberOfReplicas === before.numberOfReplicas) return done(uuid);
   const change = `from ${String(before.numberOfReplicas)} to ${String(numberOfReplicas)}`;
   const reason = `the number of replicas was changed ${change}`;
-  const cause: Cause = {
-    reason,
-    plan: "",
-    origin: command.epoch === undefined ? "operator" : "planner",
-  };
+  const cause: Cause = { reason, plan: "", origin };
   for (const shard of shards) {
     const next = withReplicas(shard, numberOfReplicas, draft.context.nowMs);
     if (next !== shard) draft.setShard(name, next, { steps: removalSteps(shard, next), cause });
@@ -544,28 +556,3 @@ function withDelayedTimeout(
     custom: custom ?? settings.custom,
   };
 }
-
-/** Adds or removes replicas until there are `count`, not counting relocation targets. */
-function withReplicas(shard: ShardRecord, count: number, nowMs: number): ShardRecord {
-  let next = shard;
-  while (replicasOf(next).length < count) {
-    next = withCopy(next, newReplica(freeSlot(next), nowMs));
-  }
-  const surplus = replicasOf(next).length - count;
-  const removed = replicasOf(next).sort(compareForRemoval).slice(0, Math.max(0, surplus));
-  for (const copy of removed) {
-    const target = copy.state === "RELOCATING" ? copyInSlot(next, copy.targetSlot) : undefined;
-    next = withoutCopy(target === undefined ? next : withoutCopy(next, target), copy);
-  }
-  return next;
-}
-
-function replicasOf(shard: ShardRecord): ShardCopy[] {
-  return shard.copies.filter((copy) => copy.role === "replica" && !isRelocationTarget(copy));
-}
-
-function compareForRemoval(a: ShardCopy, b: ShardCopy): number {
-  return removalRanks[a.state] - removalRanks[b.state] || b.slot - a.slot;
-}
-
-const removalRanks = { UNASSIGNED: 0, INITIALIZING: 1, STARTED: 2, RELOCATING: 2 } as const;

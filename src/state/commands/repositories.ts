@@ -10,6 +10,7 @@ import { changeBlock } from "../settings/protections.js";
 import { jobsOf, repositoryNotFound, restoreInProgress } from "../snapshots/repository-use.js";
 import { nameProblem, snapshotsGate, storedValueProblem } from "../snapshots/snapshot-values.js";
 import type { CommandTable } from "./definition.js";
+import { dropProofs, repositoriesOf } from "../policies/proofs.js";
 
 export interface RepositorySet {
   readonly kind: "repository.set";
@@ -52,6 +53,7 @@ function register(draft: Draft, spec: RepositorySpec): CommandResult {
   const why = registrationConflict(before, spec, { isMoved: known !== kept, stopsWriting });
   if (why !== undefined) return rejected(why);
   if (stopsWriting) dropDeletions(draft, name);
+  if (known !== kept) dropProofs(draft, ({ repository }) => repository === name);
   const { locationVersion = draft.version, endedJobs = [] } = kept ?? {};
   draft.setRepository(name, { ...spec, locationVersion, endedJobs });
   return done();
@@ -77,9 +79,10 @@ function registrationConflict(
 function remove(draft: Draft, { name }: RepositoryDelete): CommandResult {
   const { before } = draft;
   if (!before.repositories.has(name)) return rejected(repositoryNotFound(name));
-  const why = readingConflict(before, name) ?? writingConflict(before, name);
+  const why = readingConflict(before, name) ?? writingConflict(before, name) ?? policyConflict(before, name);
   if (why !== undefined) return rejected(why);
   dropDeletions(draft, name);
+  dropProofs(draft, ({ repository }) => repository === name);
   draft.setRepository(name, undefined);
   return done();
 }
@@ -87,6 +90,14 @@ function remove(draft: Draft, { name }: RepositoryDelete): CommandResult {
 /** An unreachable repository never gets its markers, and must still be removable. */
 function dropDeletions(draft: Draft, repository: string): void {
   for (const { id } of jobsOf(draft.before, repository)) draft.setSnapshotJob(id, undefined);
+}
+
+function policyConflict(state: ClusterState, repository: string): Rejection | undefined {
+  const policies = state.lifecyclePolicies.sortedValues();
+  const user = policies.find((policy) => repositoriesOf(policy).includes(repository));
+  if (user === undefined) return undefined;
+  const text = `repository [${repository}] is in use by lifecycle policy [${user.name}]; change or delete that policy first`;
+  return rejection("wrong_state", text, { repository, policy: user.name });
 }
 
 function readingConflict(state: ClusterState, name: string): Rejection | undefined {

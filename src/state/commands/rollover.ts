@@ -2,9 +2,10 @@
  * Rollover: the part of the command `index.create` that makes the new index the write index of an
  * alias.
  */
+import { assertDefined } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
 import { object, optional, record, string, type Codec } from "../encoding/codec.js";
-import { sortedRecord } from "../draft.js";
+import { type Draft, sortedRecord } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
@@ -40,6 +41,16 @@ export function rolloverProblem(rollover: Rollover): Rejection | undefined {
   );
 }
 
+/** Changes the previous write index. Streams and policies always need the record. */
+export function recordRollover(draft: Draft, previous: NamedAliases, rollover: Rollover): void {
+  const { name, aliases, aliasOptions } = previous;
+  const old = assertDefined(draft.index(name), "the old write index exists");
+  const needsRecord = old.stream !== undefined || old.lifecycle !== undefined;
+  const recorded = needsRecord ? { metConditions: {}, ...rollover } : rollover;
+  const rollovers = withRolloverRecord(old, recorded, draft.context.nowMs);
+  draft.setMetadata(name, { aliases, aliasOptions, ...(rollovers && { rollovers }) });
+}
+
 /** Adds the record of a rollover. At the limit, it replaces the oldest record. */
 export function withRolloverRecord(
   { rollovers }: IndexRecord,
@@ -70,6 +81,17 @@ export function writeIndexOf(state: ClusterState, alias: string): IndexRecord | 
 
 interface WithAliases extends Pick<IndexRecord, "aliases"> {
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
+}
+
+/** Adds the aliases of `previous` that `next` lacks. A marked write index keeps its writes. */
+export function copiedAliases(previous: IndexRecord, next: WithAliases): WithAliases {
+  const copied = Object.entries(previous.aliasOptions ?? {})
+    .filter(([alias]) => !Object.hasOwn(next.aliases, alias))
+    .map(([alias, one]) => [alias, one.isWriteIndex ? { ...one, isWriteIndex: false } : one] as const);
+  return {
+    aliases: { ...previous.aliases, ...next.aliases },
+    aliasOptions: { ...Object.fromEntries(copied), ...next.aliasOptions },
+  };
 }
 
 interface AliasesAfter {

@@ -545,7 +545,7 @@ function targetNodeProblem(
   const { draft, index, shard } = subject;
   const holder = findLiveDataNode(draft, nodeId);
   if (isRejection(holder)) return holder;
-  if (holder.engineKind !== index.engineKind && isBoundToKind(index)) {
+  if (holder.engineKind !== index.engineKind && (index.stream || isBoundToKind(index))) {
     return shardRejection(subject, otherKindText(holder, index));
   }
   if (lacksFormatOf(holder, index)) return shardRejection(subject, olderFormatText(nodeId));

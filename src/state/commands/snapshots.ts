@@ -51,6 +51,7 @@ import {
 } from "../snapshots/snapshot-values.js";
 import { batchProblem, indexTargetProblem, naturalProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";
+import { dropProofs } from "../policies/proofs.js";
 
 /** Adds a waiting job. Its ID is the UUID of the entry, which the result has as `indexUuid`. */
 export interface SnapshotCreate {
@@ -113,7 +114,7 @@ export const snapshotCommands: CommandTable<
       ) ??
       naturalProblem("checked version", checkedVersion) ??
       runProblem(run),
-    apply: create,
+    apply: createSnapshot,
     since: snapshotsGate,
   },
   "snapshot.start": {
@@ -179,13 +180,14 @@ function findWritable(
   return rejection("wrong_state", text, { repository: name });
 }
 
-function create(draft: Draft, command: SnapshotCreate): CommandResult {
+export function createSnapshot(draft: Draft, command: SnapshotCreate, mark: Pick<SnapshotCreation, "isArchive"> = {}): CommandResult {
   const { snapshot, run } = command;
   const why = runConflict(draft, run) ?? creationConflict(draft.before, command);
   if (why !== undefined) return rejected(why);
   const { uuid: id, nowMs } = draft.context;
   draft.setSnapshotJob(id, {
     ...snapshot,
+    ...mark,
     stage: "waiting",
     id,
     version: draft.version,
@@ -278,6 +280,7 @@ function beginDeletion(draft: Draft, command: SnapshotDelete): CommandResult {
     if (job) recordInPolicy(draft, job, { isSuccess: false, detail: "the snapshot was cancelled" });
     draft.setSnapshotJob(id, { stage: "deleting", id, repository, name, version, sinceMs });
   }
+  dropProofs(draft, ({ id }) => names.has(id));
   if (run === undefined) return done();
   recordRun(draft, run);
   recordResult(draft, run, {

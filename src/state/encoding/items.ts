@@ -42,6 +42,7 @@ import { type Repository, repositoryCodec } from "../model/repository.js";
 import { type SnapshotJob, snapshotJobCodec } from "../model/snapshot-job.js";
 import { type SnapshotPolicy, snapshotPolicyCodec } from "../model/snapshot-policy.js";
 import { featureVersionProblem } from "../versions.js";
+import { type LifecyclePolicy, lifecyclePolicyCodec } from "../model/lifecycle-policy.js";
 
 /** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
 export type Item = readonly [key: string, value: string];
@@ -78,6 +79,7 @@ interface Records {
   readonly repository: Repository;
   readonly snapshotJob: SnapshotJob;
   readonly snapshotPolicy: SnapshotPolicy;
+  readonly lifecyclePolicy: LifecyclePolicy;
   readonly move: MoveRecord;
 }
 
@@ -94,6 +96,7 @@ const formats: { readonly [Kind in keyof Records]: Format<Records[Kind]> } = {
   repository: [repositoryCodec, ({ name }) => name],
   snapshotJob: [snapshotJobCodec, ({ id }) => id],
   snapshotPolicy: [snapshotPolicyCodec, ({ name }) => name],
+  lifecyclePolicy: [lifecyclePolicyCodec, ({ name }) => name],
   move: [moveCodec, ({ seq }) => moveKey(seq)],
 };
 
@@ -130,14 +133,15 @@ export function* lazyItemsOf(
   for (const intent of state.intents.values()) yield recordItem("intent", intent);
   for (const token of state.tokens.values()) yield recordItem("token", token);
   for (const template of state.templates.values()) yield recordItem("template", template);
-  yield* snapshotItems(state);
+  yield* snapshotAndPolicyItems(state);
   for (const move of state.moves.values()) yield recordItem("move", move);
 }
 
-function* snapshotItems(state: ClusterState): Generator<LazyItem, undefined> {
+function* snapshotAndPolicyItems(state: ClusterState): Generator<LazyItem, undefined> {
   for (const record of state.repositories.values()) yield recordItem("repository", record);
   for (const record of state.snapshotJobs.values()) yield recordItem("snapshotJob", record);
   for (const record of state.snapshotPolicies.values()) yield recordItem("snapshotPolicy", record);
+  for (const record of state.lifecyclePolicies.values()) yield recordItem("lifecyclePolicy", record);
 }
 
 /** Undefined on the side on which the item does not exist. */
@@ -312,6 +316,7 @@ export class StateParts {
     repository: new Map(),
     snapshotJob: new Map(),
     snapshotPolicy: new Map(),
+    lifecyclePolicy: new Map(),
     move: new Map(),
   };
   readonly #shards = new Map<string, ShardRecord[]>();
@@ -372,6 +377,7 @@ export class StateParts {
       repositories: PersistentMap.from(this.#records.repository),
       snapshotJobs: PersistentMap.from(this.#records.snapshotJob),
       snapshotPolicies: PersistentMap.from(this.#records.snapshotPolicy),
+      lifecyclePolicies: PersistentMap.from(this.#records.lifecyclePolicy),
       moves: PersistentMap.from(this.#records.move),
     };
     return { ok: true, state };

@@ -10,6 +10,7 @@ export const capabilityNames = [
   "index_records",
   "disk_format_2",
   "snapshots",
+  "data_streams",
 ] as const;
 /**
  * Optional abilities of a data node. The older data node, written in Go, has none of them.
@@ -24,6 +25,7 @@ export const capabilityNames = [
  * - `index_records`: stores the record of its index with each copy, and accepts a new name for it.
  * - `disk_format_2`: its engine can create disk format 2, and convert copies to it.
  * - `snapshots`: writes shards to repositories, and restores them from there.
+ * - `data_streams`: applies the rules of data streams to writes and searches.
  */
 export type Capability = (typeof capabilityNames)[number];
 export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);

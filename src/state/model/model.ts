@@ -55,6 +55,9 @@ import {
   indexFormatsCodec,
 } from "./index-formats.js";
 import { type Capability, capabilityCodec } from "./capability.js";
+import { type IndexLifecycle, indexLifecycleCodec } from "./index-lifecycle.js";
+import type { LifecyclePolicy } from "./lifecycle-policy.js";
+import { type StreamMark, streamMarkCodec } from "./stream.js";
 
 /** The backend that stores the replicated log: the Raft members, or the Kubernetes API. */
 export type Backend = "raft" | "kubernetes";
@@ -233,6 +236,8 @@ export interface IndexRecord {
   readonly formats?: IndexFormats | undefined;
   readonly guessSpan?: GuessSpan | undefined;
   readonly restoredFrom?: RestoreOrigin | undefined;
+  readonly stream?: StreamMark | undefined;
+  readonly lifecycle?: IndexLifecycle | undefined;
   /** `shards[n].number` is `n`. */
   readonly shards: readonly ShardRecord[];
 }
@@ -255,6 +260,8 @@ const indexMetadataFields: Fields<IndexMetadata> = {
   formats: optional(indexFormatsCodec),
   guessSpan: optional(guessSpanCodec),
   restoredFrom: optional(restoreOriginCodec),
+  stream: optional(streamMarkCodec),
+  lifecycle: optional(indexLifecycleCodec),
 };
 export const indexMetadataCodec: Codec<IndexMetadata> = object(indexMetadataFields);
 
@@ -588,6 +595,8 @@ export interface ClusterState extends WithBackend {
   readonly snapshotJobs: PersistentMap<SnapshotJob>;
   /** By name. */
   readonly snapshotPolicies: PersistentMap<SnapshotPolicy>;
+  /** By name. */
+  readonly lifecyclePolicies: PersistentMap<LifecyclePolicy>;
   /**
    * History of copies, as a ring buffer keyed by {@link moveKey}. Records are overwritten, never
    * deleted.
@@ -624,6 +633,7 @@ export function initialState(): ClusterState {
     repositories: PersistentMap.empty(),
     snapshotJobs: PersistentMap.empty(),
     snapshotPolicies: PersistentMap.empty(),
+    lifecyclePolicies: PersistentMap.empty(),
     moves: PersistentMap.empty(),
     lastMoveSeq: 0,
   };

@@ -43,6 +43,8 @@ interface CreationBase extends JobBase, SnapshotSpec {
   readonly policy?: string | undefined;
   /** Set if the policy began it outside its schedule. */
   readonly isExtra?: true | undefined;
+  /** Set if a lifecycle policy began it, for one index. */
+  readonly isArchive?: true | undefined;
 }
 
 export type SnapshotCreation =
@@ -81,6 +83,7 @@ const creationFields: Fields<CreationBase> = {
   ...snapshotSpecFields,
   policy: optional(string),
   isExtra: optional(trueCodec),
+  isArchive: optional(trueCodec),
 };
 
 export const snapshotJobCodec: Codec<SnapshotJob> = union<SnapshotJob, "stage">("stage", {

@@ -20,7 +20,7 @@ type Kind = string | undefined;
 
 export type KindSubject = Pick<
   IndexRecord,
-  "settings" | "engineKind" | "formats" | "restoredFrom"
+  "settings" | "engineKind" | "formats" | "restoredFrom" | "stream"
 > &
   Partial<Pick<IndexRecord, "shards">>;
 
@@ -28,6 +28,7 @@ export type KindSubject = Pick<
 export function engineKindFor(state: Basis, index: KindSubject): Kind {
   const { shards, engineKind, settings } = index;
   if (shards?.[0]?.everStarted === true || index.restoredFrom !== undefined) return engineKind;
+  if (index.stream !== undefined && engineKind !== undefined) return engineKind;
   const choices = choicesOf(state);
   const { kinds } = choices;
   if (kinds.length <= 1 && kinds[0] === engineKind) return engineKind;

@@ -242,6 +242,8 @@ interface ClusterSettings extends ValidatedSettings, ProtectiveSettings {
   readonly replaceLostMasters: number;
   readonly keepDeleted: number;
   readonly massLossDelay: number;
+  readonly lifecycleEnabled: boolean;
+  readonly lateDeleteDelay: number;
   readonly coordinationDelays: "auto" | "on" | "off";
 }
 
@@ -287,6 +289,18 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     1_800_000,
     "delay before rebuilding copies if a fifth of the data nodes, or a zone, is lost within a minute",
   ),
+  lifecycleEnabled: row(
+    "plugins.index_state_management.enabled",
+    switchForm,
+    true,
+    "if false, all lifecycle policies pause",
+  ),
+  lateDeleteDelay: row(
+    "cluster.lifecycle.late_delete_delay",
+    delayForm(limits.delayedTimeoutMsMax),
+    3_600_000,
+    "time between the announcement of a late deletion by a policy and that deletion",
+  ),
   ...protectiveSettings,
 };
 
@@ -310,7 +324,21 @@ export const indexSettings: SettingsTable<{
   readonly existingShardsAllocator: string;
   readonly delayedTimeout: number;
   readonly autoExpandReplicas: ReplicaRange | false;
+  readonly rolloverAlias: string;
+  readonly rolloverSkip: boolean;
 }> = {
+  rolloverAlias: row(
+    "index.plugins.index_state_management.rollover_alias",
+    textForm(limits.indexNameBytesMax),
+    "",
+    "alias that the lifecycle policy of the index rolls over",
+  ),
+  rolloverSkip: row(
+    "index.plugins.index_state_management.rollover_skip",
+    switchForm,
+    false,
+    "if true, the lifecycle policy of the index skips the action `rollover`",
+  ),
   autoExpandReplicas: row(
     "index.auto_expand_replicas",
     replicaRangeForm,

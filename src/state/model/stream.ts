@@ -1,0 +1,28 @@
+/**
+ * The mark of a backing index. The state has no list of data streams: a stream is an alias whose
+ * indices all have this mark.
+ */
+import { type Codec, natural, object, string } from "../encoding/codec.js";
+
+export interface StreamMark {
+  /** Name of the stream, and of its alias. */
+  readonly name: string;
+  /** From 1. The index with the highest generation is the write index. */
+  readonly generation: number;
+  readonly timestampField: string;
+  /** Name of the index template from which this index was created. */
+  readonly template: string;
+}
+
+export const streamMarkCodec: Codec<StreamMark> = object<StreamMark>({
+  name: string,
+  generation: natural,
+  timestampField: string,
+  template: string,
+});
+
+export const backingPrefix = ".ds-";
+
+export function backingIndexName(stream: string, generation: number): string {
+  return `${backingPrefix}${stream}-${String(generation).padStart(6, "0")}`;
+}
