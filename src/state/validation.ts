@@ -31,7 +31,10 @@ export function firstProblem<T>(
 const plainName = /^[a-z0-9][a-z0-9._-]{0,199}$/;
 
 /** Applies the rules of OpenSearch, and also forbids control characters and lone surrogates. */
-export function indexNameProblem(kind: "index" | "alias" | "data stream", name: string): Rejection | undefined {
+export function indexNameProblem(
+  kind: "index" | "alias" | "data stream",
+  name: string,
+): Rejection | undefined {
   if (plainName.test(name)) return undefined;
   const label = `${kind} name [${printable(name)}]`;
   if (name === "") return invalid(`${kind} name`, "must not be empty");

@@ -340,6 +340,15 @@ export class ApiLog {
 export function isEmpty(cluster: ClusterState): boolean {
   const { indices, nodes, tombstones, intents, tokens, templates, settings } = cluster;
   const ofSnapshots = [cluster.repositories, cluster.snapshotJobs, cluster.snapshotPolicies];
-  const records = [indices, nodes, tombstones, intents, tokens, templates, cluster.lifecyclePolicies, ...ofSnapshots];
+  const records = [
+    indices,
+    nodes,
+    tombstones,
+    intents,
+    tokens,
+    templates,
+    cluster.lifecyclePolicies,
+    ...ofSnapshots,
+  ];
   return records.every(({ size }) => size === 0) && Object.keys(settings).length === 0;
 }

@@ -294,21 +294,26 @@ export function evaluateSpec(
 ): SpecDecision {
   const last = lastResultOf(object)?.reason;
   // Each generation of the spec is applied only once, so after that a difference is only reported.
-  const wasAccepted = last !== undefined && last !== "Pending" && last !== "Refused";
+  const wasAccepted = ![undefined, "Pending", "Refused"].includes(last);
   try {
     if (wasAccepted && index?.uuid !== object.status?.uuid) return deletedElsewhere(index);
     if (index === undefined) return { kind: "create", creation: creationOf(object, state) };
     const change = changeOf(object, index, state);
-    if (change === undefined) {
-      return settled("InForce", "the index matches spec");
-    }
-    if (!wasAccepted) return { kind: "change", change };
-    const text = `the index was changed elsewhere; applying spec would change ${change.text}`;
-    return settled("ChangedElsewhere", `${text}; the next edit of spec applies all of spec`);
+    // A policy can change a new index before the status records its creation. That change stays,
+    // and the next evaluation reports it.
+    const isCreated = last === "Pending" && index.lifecycle !== undefined;
+    if (change === undefined || isCreated) return settled("InForce", "the index matches spec");
+    return wasAccepted ? changedElsewhere(index, change) : { kind: "change", change };
   } catch (thrown) {
     if (!(thrown instanceof MasterError)) throw thrown;
     return settled("Refused", thrown.message);
   }
+}
+
+function changedElsewhere({ lifecycle }: IndexRecord, change: IndexChange): SpecDecision {
+  const where = lifecycle ? `by its policy [${lifecycle.policy}] or elsewhere` : "elsewhere";
+  const text = `the index was changed ${where}; applying spec would change ${change.text}`;
+  return settled("ChangedElsewhere", `${text}; the next edit of spec applies all of spec`);
 }
 
 function deletedElsewhere(successor: IndexRecord | undefined): SpecDecision {

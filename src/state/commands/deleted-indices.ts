@@ -197,7 +197,9 @@ function undelete(draft: Draft, { uuid, withoutAliases, name }: IndexUndelete): 
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
   const named = name === undefined ? restorable : { ...restorable, name };
-  const index = asMember(withoutAliases ? { ...named, aliases: {}, aliasOptions: undefined } : named);
+  const index = asMember(
+    withoutAliases ? { ...named, aliases: {}, aliasOptions: undefined } : named,
+  );
   const why = restoreConflict(draft, index, named.name !== restorable.name);
   if (why !== undefined) return rejected(why);
   const histories = new Map<number, History>();

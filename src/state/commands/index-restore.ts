@@ -139,7 +139,11 @@ function originConflict(
   return rejection("snapshot_not_found", text, { repository, snapshot });
 }
 
-function replacedProblem(state: ClusterState, index: IndexRecord, next: NewIndex): Rejection | undefined {
+function replacedProblem(
+  state: ClusterState,
+  index: IndexRecord,
+  next: NewIndex,
+): Rejection | undefined {
   if (index.state === "closed") {
     const lostWriter = next.stream ? undefined : streamWriterProblem(index, "deleted");
     return deleteBlock(state, index) ?? lostWriter;

@@ -102,7 +102,12 @@ import { firstFormats } from "../nodes/disk-formats.js";
 import { type StreamMark, streamMarkCodec } from "../model/stream.js";
 import { withPolicy } from "../policies/attaching.js";
 import { asMember, backingEngine, joinStream } from "../streams/membership.js";
-import { marksGate, marksProblem, streamConflict, streamWriterProblem } from "../streams/stream-checks.js";
+import {
+  marksGate,
+  marksProblem,
+  streamConflict,
+  streamWriterProblem,
+} from "../streams/stream-checks.js";
 import { withReplicas } from "../indices/replica-count.js";
 
 export interface NewIndex {
@@ -264,7 +269,10 @@ export function newIndexProblem(index: NewIndex, featureVersion: number): Reject
   );
 }
 
-export function patchProblem(patch: IndexSettingsPatch, featureVersion: number): Rejection | undefined {
+export function patchProblem(
+  patch: IndexSettingsPatch,
+  featureVersion: number,
+): Rejection | undefined {
   const { numberOfReplicas = 0, refreshInterval = "", delayedTimeoutMs = 0 } = patch;
   const { compression, tiering, custom } = patch;
   const replicas = { min: 0, max: limits.replicasPerShardCountMax };
@@ -484,7 +492,11 @@ function copiesProblem(draft: Draft, addedCount: number): Rejection | undefined 
 }
 
 /** `origin` is the author in the history of removed replicas. */
-export function changeSettings(draft: Draft, command: Omit<IndexSettingsUpdate, "kind">, origin: string = command.epoch === undefined ? "operator" : "planner"): CommandResult {
+export function changeSettings(
+  draft: Draft,
+  command: Omit<IndexSettingsUpdate, "kind">,
+  origin: string = command.epoch === undefined ? "operator" : "planner",
+): CommandResult {
   const index = findIndex(draft, command);
   if (isRejection(index)) return rejected(index);
   const { name, uuid, settings: before, shards } = index;

@@ -79,7 +79,8 @@ function registrationConflict(
 function remove(draft: Draft, { name }: RepositoryDelete): CommandResult {
   const { before } = draft;
   if (!before.repositories.has(name)) return rejected(repositoryNotFound(name));
-  const why = readingConflict(before, name) ?? writingConflict(before, name) ?? policyConflict(before, name);
+  const why =
+    readingConflict(before, name) ?? writingConflict(before, name) ?? policyConflict(before, name);
   if (why !== undefined) return rejected(why);
   dropDeletions(draft, name);
   dropProofs(draft, ({ repository }) => repository === name);

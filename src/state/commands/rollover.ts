@@ -87,7 +87,9 @@ interface WithAliases extends Pick<IndexRecord, "aliases"> {
 export function copiedAliases(previous: IndexRecord, next: WithAliases): WithAliases {
   const copied = Object.entries(previous.aliasOptions ?? {})
     .filter(([alias]) => !Object.hasOwn(next.aliases, alias))
-    .map(([alias, one]) => [alias, one.isWriteIndex ? { ...one, isWriteIndex: false } : one] as const);
+    .map(
+      ([alias, one]) => [alias, one.isWriteIndex ? { ...one, isWriteIndex: false } : one] as const,
+    );
   return {
     aliases: { ...previous.aliases, ...next.aliases },
     aliasOptions: { ...Object.fromEntries(copied), ...next.aliasOptions },

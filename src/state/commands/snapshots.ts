@@ -180,7 +180,11 @@ function findWritable(
   return rejection("wrong_state", text, { repository: name });
 }
 
-export function createSnapshot(draft: Draft, command: SnapshotCreate, mark: Pick<SnapshotCreation, "isArchive"> = {}): CommandResult {
+export function createSnapshot(
+  draft: Draft,
+  command: SnapshotCreate,
+  mark: Pick<SnapshotCreation, "isArchive"> = {},
+): CommandResult {
   const { snapshot, run } = command;
   const why = runConflict(draft, run) ?? creationConflict(draft.before, command);
   if (why !== undefined) return rejected(why);

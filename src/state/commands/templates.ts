@@ -17,6 +17,8 @@ import {
 import { firstProblem, invalid, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import type { Steps } from "../../base/steps.js";
+import { streamTemplateProblem } from "../streams/stream-templates.js";
 
 export interface TemplateSet {
   readonly kind: "template.set";
@@ -83,7 +85,7 @@ function namesProblem({ names }: TemplateDelete): Rejection | undefined {
   );
 }
 
-function setTemplate(draft: Draft, command: TemplateSet): CommandResult {
+function* setTemplate(draft: Draft, command: TemplateSet): Steps<CommandResult> {
   const { template: kind, name, body, mustBeNew } = command;
   const key = templateKey(kind, name);
   const known = draft.before.templates.get(key);
@@ -95,11 +97,20 @@ function setTemplate(draft: Draft, command: TemplateSet): CommandResult {
   const template = { kind, name, body };
   const why = componentsProblem(draft, template) ?? sizeProblem(draft, template, known);
   if (why !== undefined) return rejected(why);
+  if (kind === "index") {
+    const next = draft.before.templates.set(key, template);
+    const changed = known ? [known, template] : [template];
+    const problem = yield* streamTemplateProblem(draft.before, next, changed);
+    if (problem !== undefined) return rejected(problem);
+  }
   draft.setTemplate(key, template);
   return done();
 }
 
-function deleteTemplates(draft: Draft, { template: kind, names }: TemplateDelete): CommandResult {
+function* deleteTemplates(
+  draft: Draft,
+  { template: kind, names }: TemplateDelete,
+): Steps<CommandResult> {
   const { templates } = draft.before;
   const missing = names.find((name) => !templates.has(templateKey(kind, name)));
   if (missing !== undefined) {
@@ -108,7 +119,14 @@ function deleteTemplates(draft: Draft, { template: kind, names }: TemplateDelete
   }
   const why = kind === "component" ? stillInUseProblem(draft, new Set(names)) : undefined;
   if (why !== undefined) return rejected(why);
-  for (const name of names) draft.setTemplate(templateKey(kind, name), undefined);
+  const keys = names.map((name) => templateKey(kind, name));
+  if (kind === "index") {
+    const rest = keys.reduce((all, key) => all.delete(key), templates);
+    const deleted = keys.flatMap((key) => templates.get(key) ?? []);
+    const problem = yield* streamTemplateProblem(draft.before, rest, deleted);
+    if (problem !== undefined) return rejected(problem);
+  }
+  for (const key of keys) draft.setTemplate(key, undefined);
   return done();
 }
 

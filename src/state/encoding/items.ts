@@ -141,7 +141,8 @@ function* snapshotAndPolicyItems(state: ClusterState): Generator<LazyItem, undef
   for (const record of state.repositories.values()) yield recordItem("repository", record);
   for (const record of state.snapshotJobs.values()) yield recordItem("snapshotJob", record);
   for (const record of state.snapshotPolicies.values()) yield recordItem("snapshotPolicy", record);
-  for (const record of state.lifecyclePolicies.values()) yield recordItem("lifecyclePolicy", record);
+  for (const record of state.lifecyclePolicies.values())
+    yield recordItem("lifecyclePolicy", record);
 }
 
 /** Undefined on the side on which the item does not exist. */

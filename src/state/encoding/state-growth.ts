@@ -9,13 +9,16 @@ import { bytesOfMappings, bytesOfText } from "../mappings/shared-mappings.js";
 import {
   bytesOfMetadata,
   bytesOfOptions,
+  bytesOfPolicy,
   bytesOfRecord,
   copyBytes,
   entryBytes,
   mappingPoolOf,
+  markBytes,
 } from "./state-size.js";
 import { templateKey } from "../model/template.js";
 import { lengthOfGuess } from "../mappings/growing-mapping.js";
+import { asMember } from "../streams/membership.js";
 
 const routineBytesMax = 1024;
 
@@ -29,7 +32,9 @@ export function addsIndex(command: Command): command is Extract<Command, NewInde
  */
 export function growthBytes(state: ClusterState, command: Command): number {
   if (addsIndex(command)) {
-    return bytesOfMetadata(command) + mappingPoolOf(state).addedBytes(command.mappings);
+    const bytes =
+      bytesOfMetadata(asMember(command)) + (state.lifecyclePolicies.size > 0 ? markBytes : 0);
+    return bytes + mappingPoolOf(state).addedBytes(command.mappings);
   }
   if (command.kind === "index.mappings")
     return mappingGrowth(state, command.name, bytesOfText(command.mapping));
@@ -42,12 +47,25 @@ export function growthBytes(state: ClusterState, command: Command): number {
     const known = state.templates.get(templateKey(command.template, command.name));
     return Math.max(0, bytesOfText(command.body) - bytesOfText(known?.body ?? ""));
   }
-  return command.kind === "index.aliases" ? aliasGrowth(state, command) : 0;
+  return command.kind === "index.aliases"
+    ? aliasGrowth(state, command)
+    : lifecycleGrowth(state, command);
 }
 
-/** True for more replicas, short settings and a few aliases, which operators need at any time. */
+/** Attaching a policy counts as 0, because a policy lets a full cluster shrink. */
+function lifecycleGrowth(state: ClusterState, command: Command): number {
+  if (command.kind === "lifecycle.step" && command.step.kind === "rollover") {
+    return growthBytes(state, command.step.create);
+  }
+  if (command.kind !== "lifecyclePolicy.set") return 0;
+  const known = state.lifecyclePolicies.get(command.policy.name);
+  return Math.max(0, bytesOfPolicy(command.policy) - bytesOfPolicy(known));
+}
+
+/** True for more replicas, short settings, a few aliases and small edits of policies. */
 export function isRoutine(command: Command, addedBytes: number): boolean {
-  if (command.kind === "index.aliases") return addedBytes <= routineBytesMax;
+  if (command.kind === "index.aliases" || command.kind === "lifecyclePolicy.set")
+    return addedBytes <= routineBytesMax;
   return command.kind === "index.settings" && bytesOfTexts(command.patch) <= routineBytesMax;
 }
 

@@ -13,8 +13,11 @@ import {
   type Tombstone,
 } from "../model/model.js";
 import { bytesOfMappings, bytesOfText, MappingPool } from "../mappings/shared-mappings.js";
+import { type LifecyclePolicySpec, lifecyclePolicySpecCodec } from "../model/lifecycle-policy.js";
 
 const indexBytes = 1024;
+/** For each of the fields `stream` and `lifecycle`, with names of a usual length. */
+export const markBytes = 256;
 export const copyBytes = 256;
 /** For a setting or an alias, in addition to its texts. */
 export const entryBytes = 96;
@@ -27,7 +30,10 @@ interface Size {
   readonly pool: MappingPool;
 }
 
-type Metadata = Pick<IndexRecord, "settings" | "aliases" | "aliasOptions" | "rollovers">;
+type Metadata = Pick<
+  IndexRecord,
+  "settings" | "aliases" | "aliasOptions" | "rollovers" | "stream" | "lifecycle"
+>;
 
 const sizes = new WeakMap<ClusterState, Size>();
 const lengthsOfLongLists = new WeakMap<readonly Change[], number>();
@@ -51,6 +57,7 @@ function sizeOf(state: ClusterState): Size {
   if (size !== undefined) return size;
   let bytes = 0;
   for (const { body } of state.templates.values()) bytes += bytesOfText(body);
+  for (const policy of state.lifecyclePolicies.values()) bytes += bytesOfPolicy(policy);
   size = { bytes, pool: MappingPool.empty };
   for (const { kept } of state.tombstones.values()) size = withIndex(size, undefined, kept);
   for (const index of state.indices.values()) size = withIndex(size, undefined, index);
@@ -84,6 +91,10 @@ export function* carrySize(
 function withChange(size: Size, change: Change): Size {
   if (change.kind === "index") return withIndex(size, change.before, change.after);
   if (change.kind === "tombstone") return withIndex(size, change.before?.kept, change.after?.kept);
+  if (change.kind === "lifecyclePolicy") {
+    const bytes = size.bytes + bytesOfPolicy(change.after) - bytesOfPolicy(change.before);
+    return { ...size, bytes };
+  }
   if (change.kind !== "template") return size;
   const addedBytes = bytesOfText(change.after?.body ?? "") - bytesOfText(change.before?.body ?? "");
   return { ...size, bytes: size.bytes + addedBytes };
@@ -127,6 +138,8 @@ export function bytesOfMetadata(index: Metadata | undefined): number {
   const { settings, aliases, aliasOptions, rollovers } = index;
   return (
     indexBytes +
+    (index.stream ? markBytes : 0) +
+    (index.lifecycle ? markBytes : 0) +
     copiesCountOf(settings) * copyBytes +
     bytesOfRecord(settings.custom) +
     bytesOfRecord(settings.tiering.tierRules) +
@@ -134,6 +147,10 @@ export function bytesOfMetadata(index: Metadata | undefined): number {
     bytesOfEntries(aliasOptions, bytesOfOptions) +
     bytesOfEntries(rollovers, bytesOfJson)
   );
+}
+
+export function bytesOfPolicy(policy: LifecyclePolicySpec | undefined): number {
+  return policy === undefined ? 0 : 2 * lifecyclePolicySpecCodec.text(policy).length;
 }
 
 export function bytesOfOptions({ indexRouting = "", searchRouting = "" }: AliasOptions): number {

@@ -6,7 +6,7 @@
  * index.
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, throwIfRejected } from "../../base/errors.js";
 import { parseJsonSteps } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";
 import { sortedBy } from "../../base/sorted.js";
@@ -21,6 +21,10 @@ import type { ClusterState } from "../model/model.js";
 import { indexFields, indexSettings } from "../settings/settings-table.js";
 import { outlineOf, type Template, templateKey } from "../model/template.js";
 import type { IndexCreate } from "../commands/indices.js";
+import type { StreamMark } from "../model/stream.js";
+import { streamNameProblem, streamsGate } from "../streams/stream-checks.js";
+import { findStream, nextGeneration } from "../streams/streams.js";
+import { withTimestamp } from "../streams/timestamp-mapping.js";
 
 export interface ResolvedTemplate {
   /** By flat name, such as `index.number_of_replicas`. */
@@ -50,9 +54,10 @@ export function* withTemplates(
   name: string,
   requested: RequestedIndex,
   state: ClusterState,
+  stream?: StreamMark,
 ): Steps<RequestedIndex> {
   if (state.templates.size === 0) return requested;
-  const { settings, mapping, aliases } = yield* templateFor(name, state);
+  const { settings, mapping, aliases } = yield* templateFor(name, state, stream);
   yield;
   const fromTemplates = parseAliases(withoutOverridden(aliases, requested.aliases));
   yield;
@@ -68,36 +73,61 @@ export function* withTemplates(
 }
 
 /**
- * Combines the templates that apply to an index with this name.
+ * Combines the templates that apply to an index with this name. A backing index gets the template
+ * of its stream.
  *
  * @throws MasterError for an invalid template.
  */
-export function* templateFor(name: string, state: ClusterState): Steps<ResolvedTemplate> {
-  const best = yield* bestTemplate(name, state);
+export function* templateFor(
+  name: string,
+  state: ClusterState,
+  stream?: StreamMark,
+): Steps<ResolvedTemplate> {
+  const best = yield* bestTemplate(stream?.name ?? name, state);
+  if (best !== undefined && stream === undefined) requireForIndices(best, name);
   const applying = best === undefined ? yield* legacyTemplates(name, state) : [best];
   const template = yield* lastResolved([state.templates, ...applying], function* () {
     let merged = emptyTemplate;
-    for (const one of best === undefined ? applying : yield* sourcesOf(best, name, state)) {
+    for (const one of best === undefined ? applying : yield* sourcesOf(best, state)) {
       merged = yield* withPart(merged, yield* parsedTemplate(one));
     }
     return merged;
   });
-  return withIndexName(template, name);
+  const named = withIndexName(template, name);
+  if (stream === undefined) return named;
+  return { ...named, mapping: yield* withTimestamp(named.mapping, stream.timestampField) };
+}
+
+/**
+ * Returns the mark of the first or next index of a stream. A stream keeps its timestamp field.
+ *
+ * @throws MasterError before `upgrade finish`, for an invalid name, or if no template matches.
+ */
+export function* nextStreamMark(name: string, state: ClusterState): Steps<StreamMark> {
+  throwIfRejected(streamsGate(state) ?? streamNameProblem(name));
+  const best = yield* bestTemplate(name, state);
+  const field = best && outlineOf(best).timestampField;
+  if (best === undefined || field === undefined) {
+    const text = best
+      ? `matching index template [${best.name}] for data stream [${name}] has no data stream template; add [data_stream] to it`
+      : `no matching index template found for data stream [${name}]; store one with [data_stream]`;
+    throw new MasterError("invalid_argument", text, { stream: name });
+  }
+  const timestampField = findStream(state, name)?.timestampField ?? field;
+  return { name, generation: nextGeneration(state, name), timestampField, template: best.name };
+}
+
+function requireForIndices(best: Template, indexName: string): void {
+  if (outlineOf(best).timestampField === undefined) return;
+  const text =
+    `cannot create index with name [${indexName}], because it matches with template ` +
+    `[${best.name}] that creates data streams only`;
+  throw new MasterError("invalid_argument", text, { template: best.name });
 }
 
 /** Returns the component templates of an index template, followed by the template itself. */
-function* sourcesOf(
-  best: Template,
-  indexName: string,
-  state: ClusterState,
-): Steps<readonly Template[]> {
-  const { composed_of: composedOf, data_stream: dataStream } = yield* bodyOf(best);
-  if (dataStream !== undefined) {
-    const text =
-      `cannot create index with name [${indexName}], because it matches with template ` +
-      `[${best.name}] that creates data streams only`;
-    throw new MasterError("invalid_argument", text, { template: best.name });
-  }
+function* sourcesOf(best: Template, state: ClusterState): Steps<readonly Template[]> {
+  const { composed_of: composedOf } = yield* bodyOf(best);
   const names: readonly string[] = Array.isArray(composedOf) ? composedOf : [];
   const components = names.flatMap(
     (name) => state.templates.get(templateKey("component", name)) ?? [],
@@ -148,6 +178,7 @@ export function* withPart(below: ResolvedTemplate, part: ParsedPart): Steps<Reso
   };
 }
 
+/** The state machine uses this function, so a changed rule needs a feature version. */
 export function* bestTemplate(name: string, state: ClusterState): Steps<Template | undefined> {
   let best: Template | undefined;
   for (const template of yield* matchingTemplates("index", name, state)) {

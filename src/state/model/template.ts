@@ -34,6 +34,8 @@ export interface TemplateOutline {
   readonly priority: number;
   /** Names of components. Later ones override earlier ones. */
   readonly composedOf: readonly string[];
+  /** Set if the template has `data_stream`, and so creates only data streams. */
+  readonly timestampField?: string;
 }
 
 export function templateKey(kind: TemplateKind, name: string): string {
@@ -53,9 +55,17 @@ export function outlineOf(template: Template): TemplateOutline {
     indexPatterns: stringsOf(body["index_patterns"]),
     priority: typeof priority === "number" ? priority : 0,
     composedOf: kind === "legacy" ? [] : stringsOf(body["composed_of"]),
+    ...(kind === "index" && streamOutline(body["data_stream"])),
   };
   outlines.set(template, outline);
   return outline;
+}
+
+function streamOutline(dataStream: unknown): Pick<TemplateOutline, "timestampField"> {
+  if (dataStream === undefined) return {};
+  const field = isJsonObject(dataStream) ? dataStream["timestamp_field"] : undefined;
+  const name = isJsonObject(field) ? field["name"] : undefined;
+  return { timestampField: typeof name === "string" ? name : "@timestamp" };
 }
 
 /**
@@ -66,7 +76,7 @@ export function shallowBody(text: string): JsonObject | undefined {
   const all = canonicalMembers(text, limits.jsonDepthMax);
   const isObject = all?.get("template")?.startsWith("{") === true;
   const members = isObject ? new Map(all).set("template", "{}") : all;
-  const keys = ["template", "index_patterns", "composed_of", "priority", "order"];
+  const keys = ["template", "index_patterns", "composed_of", "priority", "order", "data_stream"];
   return members && parsedMembers(members, keys);
 }
 

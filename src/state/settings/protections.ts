@@ -9,9 +9,15 @@ import { clusterHealth } from "../health.js";
 import { copiesCountOf, type ClusterState } from "../model/model.js";
 import { rejection, type Rejection } from "../outcome.js";
 import { recordPrefix } from "../model/rollout-record.js";
-import { type OwnedSetting, protectiveSettings, settingValue } from "./settings-table.js";
+import {
+  clusterSettings,
+  type OwnedSetting,
+  protectiveSettings,
+  settingValue,
+} from "./settings-table.js";
 import { settingNameOf } from "./transient-settings.js";
 import { isExclusionKey } from "./voting-exclusions.js";
+import { isEnabled, type Versioned } from "../versions.js";
 
 type WithSettings = Pick<ClusterState, "settings" | "settingsHistory">;
 
@@ -65,14 +71,21 @@ export function creationBlock(state: WithSettings): Rejection | undefined {
 /**
  * A blocked cluster accepts changes of the blocks, and the records of rollouts and exclusions. A
  * request that changes a read-only block may change other settings, too, as a reset of `*` does.
+ * Policies delete under `read_only_allow_delete`, so an operator can always pause them.
  */
-export function settingsBlock(state: WithSettings, keys: readonly string[]): Rejection | undefined {
+export function settingsBlock(
+  state: WithSettings & Versioned,
+  keys: readonly string[],
+): Rejection | undefined {
   const names = keys.map(settingNameOf);
   const isAllowed =
     names.some((name) => name === readOnly.key || name === readOnlyAllowDelete.key) ||
     names.every(
       (name) =>
-        name === createIndexBlock.key || name.startsWith(recordPrefix) || isExclusionKey(name),
+        name === createIndexBlock.key ||
+        name.startsWith(recordPrefix) ||
+        isExclusionKey(name) ||
+        (name === clusterSettings.lifecycleEnabled.key && isEnabled(state, "lifecyclePolicies")),
     );
   return isAllowed ? undefined : changeBlock(state);
 }
