@@ -31,6 +31,12 @@ groups:
         annotations:
           summary: "The newest restorable state of policy {{ $labels.policy }} is {{ $value | humanizeDuration }} old"
           command: quidditch-admin status
+      - alert: QuidditchLateDeletion
+        expr: max(quidditch_master_lifecycle_indices{status="late_deletion"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A lifecycle policy will soon delete {{ $value }} overdue indices"
+          command: quidditch-admin status
       - alert: QuidditchNoMaster
         expr: absent(quidditch_master_findings)
         for: 1m

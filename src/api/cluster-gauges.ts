@@ -14,6 +14,7 @@ import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { SelfCheckStats } from "../cluster/member.js";
 import type { KubernetesStats, RaftStatus, ServerDeps, WalUsageStats } from "./deps.js";
 import { dataNodesOf } from "./data-node-records.js";
+import { exposeLifecycle } from "./lifecycle-gauges.js";
 import { Slicer } from "./slicer.js";
 import { exposeSnapshots } from "./snapshot-gauges.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
@@ -35,6 +36,7 @@ type Deps = Pick<
   | "nodeReports"
   | "upgradeAdmin"
   | "lossReport"
+  | "leaderQueries"
 > &
   Required<Pick<ServerDeps, "findings">>;
 
@@ -44,6 +46,7 @@ export function exposeCluster(deps: Deps): void {
   exposeFindings(deps);
   exposeLossRisks(deps);
   exposeSnapshots(deps);
+  exposeLifecycle(deps);
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);

@@ -7,6 +7,7 @@ import { type CertificateKind, certificateKinds } from "./finding-kinds/certific
 import { type ClusterKind, clusterKinds } from "./finding-kinds/cluster.js";
 import { type CopyKind, copyKinds } from "./finding-kinds/copies.js";
 import { type DataNodeKind, dataNodeKinds } from "./finding-kinds/data-nodes.js";
+import { type LifecycleKind, lifecycleKinds } from "./finding-kinds/lifecycle.js";
 import { type LossKind, lossKinds } from "./finding-kinds/losses.js";
 import { type MasterKind, masterKinds } from "./finding-kinds/masters.js";
 import type { KindFacts, KindFlags, Section } from "./finding-kinds/section.js";
@@ -20,11 +21,19 @@ export const findingSections: Readonly<Record<string, Section>> = {
   "Data nodes": dataNodeKinds,
   "Indices and copies": copyKinds,
   Snapshots: snapshotKinds,
+  "Lifecycle policies": lifecycleKinds,
   "Simulated losses": lossKinds,
 };
 
 export type FindingKind =
-  ClusterKind | MasterKind | CertificateKind | DataNodeKind | CopyKind | SnapshotKind | LossKind;
+  | ClusterKind
+  | MasterKind
+  | CertificateKind
+  | DataNodeKind
+  | CopyKind
+  | SnapshotKind
+  | LifecycleKind
+  | LossKind;
 
 const factsByKind = new Map(Object.values(findingSections).flatMap((one) => Object.entries(one)));
 

@@ -10,6 +10,7 @@ import { copyFindings } from "./copy-findings.js";
 import type { ClusterFacts } from "./facts.js";
 import { blockFindings, purgeFindings } from "./index-findings.js";
 import { intentFindings } from "./intent-findings.js";
+import { lifecycleFindings } from "./lifecycle-findings.js";
 import { nodeFindings } from "./node-findings.js";
 import { recentLossFindings } from "./loss-findings.js";
 import { hasHappened, lossFindings } from "./loss-risks.js";
@@ -39,6 +40,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...snapshotFindings(facts),
+    ...lifecycleFindings(facts),
     ...backupFindings(facts),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   const isCritical = findings.some(({ severity }) => severity === "critical");

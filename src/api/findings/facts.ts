@@ -4,7 +4,7 @@
  */
 import type { Finding } from "../../base/finding.js";
 import type { WaitingMaster } from "../../cluster/member.js";
-import type { SnapshotHealth } from "../../data-nodes/controller.js";
+import type { LifecycleHealth, SnapshotHealth } from "../../data-nodes/controller.js";
 import type {
   DiskStats,
   NodeConnectionProblem,
@@ -144,6 +144,8 @@ export interface ClusterFacts {
   readonly mixedFields?: ReadonlyMap<string, readonly string[]>;
   /** Known to the leader only. */
   readonly snapshots?: SnapshotHealth | undefined;
+  /** Known to the leader only. */
+  readonly lifecycle?: LifecycleHealth | undefined;
   readonly canFinishUpgrade: boolean;
   /** The last and the next automatic membership change, as sentences. */
   readonly automaticChanges?: readonly string[];

@@ -193,7 +193,7 @@ export class FindingsMonitor {
       unfinishedDrains: this.#unfinishedDrains(state),
       massLossEndsMs: this.#massLossEnds(),
       losses: this.losses.result,
-      snapshots: this.#snapshotHealth(),
+      ...this.#policyHealth(),
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
       automaticChanges: view?.automaticChanges ?? [],
       waitsForUpgrade: view?.waitsForUpgrade === true,
@@ -297,8 +297,12 @@ export class FindingsMonitor {
     return nowMs - (this.#silentApis.get(nodeId) ?? nowMs) >= apiStartMs;
   }
 
-  #snapshotHealth(): ClusterFacts["snapshots"] {
-    return this.#deps.leaderQueries.snapshots()?.health();
+  #policyHealth(): Pick<ClusterFacts, "snapshots" | "lifecycle"> {
+    const { leaderQueries } = this.#deps;
+    return {
+      snapshots: leaderQueries.snapshots()?.health(),
+      lifecycle: leaderQueries.lifecycle()?.health(),
+    };
   }
 
   #massLossEnds(): ReadonlyMap<string, number> {

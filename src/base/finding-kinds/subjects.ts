@@ -5,6 +5,7 @@
 import { ownValue } from "../own-value.js";
 import type { CopyKind } from "./copies.js";
 import type { DataNodeKind } from "./data-nodes.js";
+import type { LifecycleKind } from "./lifecycle.js";
 
 /**
  * `node`, `index`: the page of a node or an index lists the finding if its name is a subject.
@@ -12,7 +13,7 @@ import type { DataNodeKind } from "./data-nodes.js";
  */
 type SubjectUse = "node" | "index" | "nodeLink";
 
-type KindWithUses = DataNodeKind | CopyKind | "node_loss_risk";
+type KindWithUses = DataNodeKind | CopyKind | LifecycleKind | "node_loss_risk";
 
 const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   no_data_nodes: [],
@@ -51,6 +52,9 @@ const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   conversion_delayed: ["node"],
   conversion_failed: ["node"],
   mixed_fields: ["index"],
+  late_deletion: ["index"],
+  lifecycle_blocked: ["index"],
+  lifecycle_paused: ["index"],
 } satisfies Record<KindWithUses, readonly SubjectUse[]>;
 
 /** Returns false for an unknown kind, which a master of another release can send. */
