@@ -5,6 +5,8 @@ import type { ListValue as _google_protobuf_ListValue, ListValue__Output as _goo
 import type { Struct as _google_protobuf_Struct, Struct__Output as _google_protobuf_Struct__Output } from './google/protobuf/Struct.js';
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
 import type { Value as _google_protobuf_Value, Value__Output as _google_protobuf_Value__Output } from './google/protobuf/Value.js';
+import type { ArchiveCheckOrder as _quidditch_data_ArchiveCheckOrder, ArchiveCheckOrder__Output as _quidditch_data_ArchiveCheckOrder__Output } from './quidditch/data/ArchiveCheckOrder.js';
+import type { ArchiveCheckReport as _quidditch_data_ArchiveCheckReport, ArchiveCheckReport__Output as _quidditch_data_ArchiveCheckReport__Output } from './quidditch/data/ArchiveCheckReport.js';
 import type { BulkIndexItem as _quidditch_data_BulkIndexItem, BulkIndexItem__Output as _quidditch_data_BulkIndexItem__Output } from './quidditch/data/BulkIndexItem.js';
 import type { BulkIndexItemResponse as _quidditch_data_BulkIndexItemResponse, BulkIndexItemResponse__Output as _quidditch_data_BulkIndexItemResponse__Output } from './quidditch/data/BulkIndexItemResponse.js';
 import type { BulkIndexRequest as _quidditch_data_BulkIndexRequest, BulkIndexRequest__Output as _quidditch_data_BulkIndexRequest__Output } from './quidditch/data/BulkIndexRequest.js';
@@ -82,6 +84,8 @@ export interface ProtoGrpcType {
   }
   quidditch: {
     data: {
+      ArchiveCheckOrder: MessageTypeDefinition<_quidditch_data_ArchiveCheckOrder, _quidditch_data_ArchiveCheckOrder__Output>
+      ArchiveCheckReport: MessageTypeDefinition<_quidditch_data_ArchiveCheckReport, _quidditch_data_ArchiveCheckReport__Output>
       BulkIndexItem: MessageTypeDefinition<_quidditch_data_BulkIndexItem, _quidditch_data_BulkIndexItem__Output>
       BulkIndexItemResponse: MessageTypeDefinition<_quidditch_data_BulkIndexItemResponse, _quidditch_data_BulkIndexItemResponse__Output>
       BulkIndexRequest: MessageTypeDefinition<_quidditch_data_BulkIndexRequest, _quidditch_data_BulkIndexRequest__Output>

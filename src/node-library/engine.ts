@@ -80,7 +80,8 @@ export interface ShardStore {
   /**
    * Like {@link scan}, in the order that is best for reading the documents and storing them again.
    * The first cursor is empty. The pages must have each document and marker that no batch changes
-   * between the first call and the last one. They can have others, and repetitions.
+   * between the first call and the last one. They can have others, and repetitions. A lifecycle
+   * policy takes its last snapshot again if an unchanged store has repeated a document.
    */
   scanStored?(cursor: string, bytesTarget: number): Promise<StoredPage>;
   /** Returns the records after a position in order, and stops like {@link scan}. */

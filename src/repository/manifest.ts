@@ -13,8 +13,13 @@ import {
   oneOf,
   optional,
   string,
+  trueCodec,
   union,
 } from "../state/encoding/codec.js";
+import {
+  type LifecyclePolicySpec,
+  lifecyclePolicySpecCodec,
+} from "../state/model/lifecycle-policy.js";
 import { type IndexMetadata, indexMetadataCodec } from "../state/model/model.js";
 import { type PolicySpec, policySpecCodec } from "../state/model/snapshot-policy.js";
 import { type Template, templateCodec } from "../state/model/template.js";
@@ -41,6 +46,8 @@ export interface SnapshotSummary {
   readonly policy: string;
   /** True if the policy has taken it outside its schedule, of some of its indices. */
   readonly isExtra: boolean;
+  /** Set if a lifecycle policy has taken it of one index. It can be the only copy of that index. */
+  readonly isArchive?: true | undefined;
 }
 
 export interface ManifestHead extends SnapshotSummary {
@@ -93,7 +100,8 @@ export type StateLine =
   | { readonly kind: "index"; readonly index: IndexMetadata }
   | { readonly kind: "template"; readonly template: Template }
   | { readonly kind: "setting"; readonly name: string; readonly value: string }
-  | { readonly kind: "policy"; readonly policy: PolicySpec };
+  | { readonly kind: "policy"; readonly policy: PolicySpec }
+  | { readonly kind: "lifecyclePolicy"; readonly policy: LifecyclePolicySpec };
 
 export interface Manifest {
   readonly summary: SnapshotSummary;
@@ -116,6 +124,7 @@ const headCodec = object<ManifestHead>({
   metadataJson: string,
   policy: string,
   isExtra: boolean,
+  isArchive: optional(trueCodec),
   shardPartsCount: natural,
   statePartsCount: natural,
 });
@@ -146,6 +155,7 @@ const stateLineCodec = union<StateLine, "kind">("kind", {
   template: { kind: oneOf("template"), template: templateCodec },
   setting: { kind: oneOf("setting"), name: string, value: string },
   policy: { kind: oneOf("policy"), policy: policySpecCodec },
+  lifecyclePolicy: { kind: oneOf("lifecyclePolicy"), policy: lifecyclePolicySpecCodec },
 });
 
 /** Yields the objects of a manifest. Each one must be stored before the next one is written. */

@@ -143,6 +143,7 @@ function sendShardRequest(
         peers: shardRequest.peers.map(wirePeer),
         shard_version: shardRequest.shardVersion,
         write_block: shardRequest.writeBlocked,
+        ...(authority.stateVersion !== undefined && { state_version: authority.stateVersion }),
         ...(shardRequest.keepsRole && { keeps_role: true }),
       };
       return link.call("UpdateShard", request, limits);

@@ -185,4 +185,6 @@ export interface Leadership {
 export interface ShardRequestAuthority extends Leadership {
   /** Process of the data node that the request is for, or empty if it registered without a UUID. */
   readonly processUuid: string;
+  /** Version of the cluster state from which the request was computed. */
+  readonly stateVersion?: number;
 }

@@ -151,7 +151,12 @@ export class ShardRequestSender {
     if (shardRequest.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
     const { processUuid } = tracker.record;
     const { clusterUuid, epoch: nodeEpoch } = leadershipOf(view.state, epoch);
-    const authority: ShardRequestAuthority = { clusterUuid, epoch: nodeEpoch, processUuid };
+    const authority: ShardRequestAuthority = {
+      clusterUuid,
+      epoch: nodeEpoch,
+      processUuid,
+      stateVersion: view.state.version,
+    };
     const deadlineMs =
       shardRequest.kind === "update" || shardRequest.kind === "record"
         ? limits.updateDeadlineMs

@@ -4,7 +4,7 @@ import { clusterOfKey, formatKey } from "../../repository/keys.js";
 import { BackgroundTask } from "./background-task.js";
 import { ClusterCatalog } from "./cluster-catalog.js";
 import { type Context, inParallel } from "./context.js";
-import type { SnapshotList } from "./leader-snapshots.js";
+import type { ListedSnapshot, SnapshotList } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import type { RepositoryLink } from "./repository-link.js";
 import {
@@ -24,6 +24,7 @@ export class Catalog {
   readonly #others = new Map<string, ClusterCatalog>();
   readonly #ownList = lastResult<SnapshotList>();
   readonly #tips = lastResult<ReadonlyMap<string, IndexTip>>();
+  readonly #byId = lastResult<ReadonlyMap<string, ListedSnapshot>>();
   #refreshedAtMs = -Infinity;
 
   constructor(context: Context, link: RepositoryLink) {
@@ -46,6 +47,11 @@ export class Catalog {
   get tips(): ReadonlyMap<string, IndexTip> {
     const { snapshots } = this.ownList;
     return this.#tips([snapshots], () => tipsOf(snapshots));
+  }
+
+  findOwn(id: string): ListedSnapshot | undefined {
+    const { snapshots } = this.ownList;
+    return this.#byId([snapshots], () => new Map(snapshots.map((one) => [one.id, one]))).get(id);
   }
 
   list(): SnapshotList {

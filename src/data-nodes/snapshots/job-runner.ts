@@ -142,6 +142,7 @@ export class JobRunner {
       metadataJson: job.metadataJson,
       policy: job.policy ?? "",
       isExtra: job.isExtra === true,
+      ...(job.isArchive && { isArchive: job.isArchive }),
     } as const;
     // The records are newer than all marks, so their mappings have the fields of all documents.
     const records = run.records().map((index): StateLine => ({ kind: "index", index }));
@@ -157,6 +158,9 @@ export class JobRunner {
 function* globalLines(state: ClusterState): Generator<StateLine> {
   for (const template of state.templates.sortedValues()) yield { kind: "template", template };
   for (const policy of state.snapshotPolicies.sortedValues()) yield { kind: "policy", policy };
+  for (const policy of state.lifecyclePolicies.sortedValues()) {
+    yield { kind: "lifecyclePolicy", policy };
+  }
   for (const [name, value] of Object.entries(settingLayers(state.settings).persistent)) {
     yield { kind: "setting", name, value };
   }

@@ -73,5 +73,12 @@ export const limits = {
   markersCountMax: 64,
   /** Restore tests that wait or run, and results that the leader keeps. */
   testsCountMax: 128,
+  /** Per repository. Archives leave most of the queue to other snapshots. */
+  archiveJobsCountMax: 4,
+  archiveChecksCountMax: 4,
+  /** Time for which a step that begins an archive reserves a place in that queue. */
+  archiveReservationMs: 2_000,
+  /** The name of an archive has 29 more bytes, and at most 255. */
+  nameBaseBytesMax: 226,
   reasonLengthMax: 1_024,
 } as const;

@@ -6,7 +6,9 @@ import type { NodeTracker } from "../health/node-tracker.js";
 import type { Context } from "./context.js";
 import { limits } from "./limits.js";
 
-export type NodeOrders = Required<Pick<SyncSnapshotsRequest, "repositories" | "chains" | "tests">>;
+export type NodeOrders = Required<
+  Pick<SyncSnapshotsRequest, "repositories" | "chains" | "tests" | "checks">
+>;
 
 type ReportListener = (nodeId: string, reports: SyncSnapshotsResponse__Output) => void;
 
@@ -65,17 +67,19 @@ export class NodeSync {
   }
 }
 
-function isEmpty({ chains, tests }: NodeOrders): boolean {
-  return chains.length + tests.length === 0;
+function isEmpty({ chains, tests, checks }: NodeOrders): boolean {
+  return chains.length + tests.length + checks.length === 0;
 }
 
 /** False if the node only follows chains. Such reports can wait for the next regular step. */
-function isAwaited({ chains, tests }: NodeOrders): boolean {
-  return tests.length > 0 || chains.some((one) => one.snapshot_id !== "" || one.flush_id !== "");
+function isAwaited({ chains, tests, checks }: NodeOrders): boolean {
+  if (tests.length + checks.length > 0) return true;
+  return chains.some((one) => one.snapshot_id !== "" || one.flush_id !== "");
 }
 
 function isUnfinished(orders: NodeOrders, reports: SyncSnapshotsResponse__Output): boolean {
   return (
+    reports.checks.some((check) => !check.has_passed && check.defect === "") ||
     reports.tests.some((test) => !test.is_done) ||
     reports.chains.some((report, at) => {
       const flushId = orders.chains[at]?.flush_id ?? "";

@@ -32,7 +32,7 @@ export interface OrderInput {
   readonly flushes: readonly { readonly id: string; readonly indices: readonly IndexRef[] }[];
   readonly running:
     | {
-        readonly job: Pick<SnapshotCreation, "id" | "indices" | "policy">;
+        readonly job: Pick<SnapshotCreation, "id" | "indices" | "policy" | "isArchive">;
         /** Returns the chain for a mark, "" for a new one, or undefined if no mark is needed. */
         offer(key: string, nodeId: string): string | undefined;
       }
@@ -89,11 +89,12 @@ function shardOrder(
   const common = { repository, index_uuid: indexUuid, shard_id: shard.number, ...uploads };
   const offered = running?.offer(orderKey(indexUuid, shard.number), nodeId);
   if (running !== undefined && offered !== undefined) {
-    const { id, policy } = running.job;
+    const { id, policy, isArchive = false } = running.job;
     const mark = { snapshot_id: id, keeps_chain: uploads.follows && policy === undefined };
-    return { nodeId, order: { ...common, ...mark, chain: offered } };
+    return { nodeId, order: { ...common, ...mark, chain: offered, begins_chain: isArchive } };
   }
   const chain = tips === undefined ? "" : tips.get(indexUuid)?.index.shards[shard.number]?.chain;
   if (chain === undefined || (!uploads.follows && uploads.flush_id === "")) return undefined;
-  return { nodeId, order: { ...common, chain, snapshot_id: "", keeps_chain: false } };
+  const noMark = { snapshot_id: "", keeps_chain: false, begins_chain: false };
+  return { nodeId, order: { ...common, ...noMark, chain } };
 }

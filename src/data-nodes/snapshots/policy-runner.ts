@@ -11,6 +11,7 @@ import { BackgroundTask } from "./background-task.js";
 import type { Context } from "./context.js";
 import type { ListedSnapshot, PolicyHealth } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
+import { type IndexRef, liveIndex } from "./orders.js";
 import {
   needsExtraSnapshot,
   type Protection,
@@ -159,6 +160,7 @@ export class PolicyRunner {
         ...this.#tests.unfinished.map(({ snapshot }) => snapshot.id),
         ...context.restoringIds(),
         ...this.#fallbackIds(worker),
+        ...this.#liveArchiveIds(worker),
       ]),
       nowMs: context.wallMs(),
     });
@@ -174,6 +176,15 @@ export class PolicyRunner {
     return indices
       .filter(({ isComplete }) => !isComplete)
       .flatMap(({ uuid }) => worker.catalog.tips.get(uuid)?.snapshot.id ?? []);
+  }
+
+  /** Returns the archives of existing indices, which their policies would take again. */
+  #liveArchiveIds({ catalog }: RepositoryWorker): string[] {
+    const isLive = (index: IndexRef): boolean =>
+      liveIndex(this.#context.state, index) !== undefined;
+    return catalog.ownList.snapshots
+      .filter(({ isArchive, indices }) => isArchive === true && indices.some(isLive))
+      .map(({ id }) => id);
   }
 
   #testIfDue(worker: RepositoryWorker): void {

@@ -9,7 +9,7 @@ import { Catalog } from "./catalog.js";
 import { ChainTracker } from "./chain-tracker.js";
 import type { Context } from "./context.js";
 import { JobRunner } from "./job-runner.js";
-import type { RepositoryHealth } from "./leader-snapshots.js";
+import type { Problem, RepositoryHealth } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import type { IndexRef } from "./orders.js";
 import { RepositoryLink } from "./repository-link.js";
@@ -75,15 +75,23 @@ export class RepositoryWorker {
     if (this.chains.note(nodeId, report)) this.jobs.run?.note(nodeId, report);
   }
 
-  health(): RepositoryHealth {
-    const { name, catalog, jobs, chains, link } = this;
-    const { snapshots, unreadable } = catalog.ownList;
+  /** The oldest problem. */
+  get problem(): Problem | undefined {
+    const { catalog, jobs, chains, link } = this;
     const parts = [catalog.task, jobs, this.#marking, this.#sweeper.task, chains, link];
     const problems = parts.flatMap(({ problem }) => problem ?? []);
+    return problems.sort((a, b) => a.sinceMs - b.sinceMs)[0];
+  }
+
+  health(): RepositoryHealth {
+    const { name, catalog, problem } = this;
+    const { unreadable } = catalog.ownList;
+    // An archive has only one index, so it is no restorable state of the cluster.
+    const snapshots = catalog.ownList.snapshots.filter(({ isArchive }) => !isArchive);
     return {
       name,
       isLoaded: catalog.isLoaded,
-      problem: problems.sort((a, b) => a.sinceMs - b.sinceMs)[0],
+      problem,
       newestSuccess: snapshots.findLast(({ result, isExtra }) => result === "SUCCESS" && !isExtra),
       newest: snapshots.at(-1),
       unreadable,

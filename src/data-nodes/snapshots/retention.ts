@@ -5,6 +5,8 @@
  *   displace a success, and do not pile up.
  * - The newest success of each policy stays, and so does each snapshot in `keptIds`.
  * - An extra snapshot does not count, and expires with the restorable scheduled one before it.
+ * - No snapshot replaces an archive of a lifecycle policy. So an archive does not count, and expires
+ *   only by its age, if a pattern other than `*` matches it.
  */
 import { globOf } from "../../base/glob.js";
 import type { SnapshotSummary } from "../../repository/manifest.js";
@@ -12,7 +14,7 @@ import type { DeletionSchedule } from "../../state/model/snapshot-policy.js";
 
 type Candidate = Pick<
   SnapshotSummary,
-  "id" | "name" | "policy" | "isExtra" | "result" | "startedAtMs"
+  "id" | "name" | "policy" | "isExtra" | "isArchive" | "result" | "startedAtMs"
 >;
 
 export interface RetentionRules extends Omit<DeletionSchedule, "cron" | "timeZone"> {
@@ -26,11 +28,12 @@ export interface RetentionRules extends Omit<DeletionSchedule, "cron" | "timeZon
 
 /** Takes the listed snapshots of this cluster, the oldest first. */
 export function expiredSnapshots(listed: readonly Candidate[], rules: RetentionRules): Candidate[] {
-  const patterns = rules.snapshotPattern?.split(",").map((one) => globOf(one.trim())) ?? [];
+  const texts = rules.snapshotPattern?.split(",").map((one) => one.trim()) ?? [];
+  const patterns = texts.map((text) => globOf(text));
   const selected = listed.filter(
     ({ policy, name }) => policy === rules.policy || patterns.some((matches) => matches(name)),
   );
-  const scheduled = selected.filter(({ isExtra }) => !isExtra);
+  const scheduled = selected.filter(({ isExtra, isArchive }) => !isExtra && !isArchive);
   const expired = beyondLimits(scheduled, rules);
   for (const name of rules.policyNames) {
     const newest = scheduled.findLast((one) => one.policy === name && one.result === "SUCCESS");
@@ -39,7 +42,19 @@ export function expiredSnapshots(listed: readonly Candidate[], rules: RetentionR
   for (const ofPolicy of Map.groupBy(selected, ({ policy }) => policy).values()) {
     for (const extra of expiredExtras(ofPolicy, expired)) expired.add(extra);
   }
+  for (const archive of expiredArchives(selected, texts, rules)) expired.add(archive);
   return selected.filter((snapshot) => expired.has(snapshot) && !rules.keptIds.has(snapshot.id));
+}
+
+function expiredArchives(
+  selected: readonly Candidate[],
+  patterns: readonly string[],
+  { nowMs, ageMsMax = Infinity }: RetentionRules,
+): Candidate[] {
+  const specific = patterns.filter((text) => /[^*]/.test(text)).map((text) => globOf(text));
+  return selected
+    .filter(({ isArchive, startedAtMs }) => isArchive === true && nowMs - startedAtMs > ageMsMax)
+    .filter(({ name }) => specific.some((matches) => matches(name)));
 }
 
 function beyondLimits(scheduled: readonly Candidate[], rules: RetentionRules): Set<Candidate> {

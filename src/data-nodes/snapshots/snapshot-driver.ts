@@ -16,6 +16,8 @@ import { policyNotFound } from "../../state/snapshots/policy-runs.js";
 import { repositoryNotFound } from "../../state/snapshots/repository-use.js";
 import { wireRepository } from "../requests/snapshot-wire.js";
 import type { Session } from "../session.js";
+import { ArchiveChecks } from "./archive-checks.js";
+import { Archives } from "./archives.js";
 import { Context } from "./context.js";
 import { flushAndCover } from "./coverage.js";
 import type {
@@ -37,10 +39,12 @@ import { RestoreTests } from "./restore-tests.js";
 import { verifyRepository } from "./verification.js";
 
 export class SnapshotDriver implements LeaderSnapshots {
+  readonly archives: Archives;
   readonly #context: Context;
   readonly #workers = new Map<string, RepositoryWorker>();
   readonly #policies = new Map<string, PolicyRunner>();
   readonly #tests: RestoreTests;
+  readonly #checks: ArchiveChecks;
   readonly #sync: NodeSync;
   /** Until then, the nodes can have orders and reports that this leader does not know yet. */
   readonly #warmAtMs: number;
@@ -56,9 +60,12 @@ export class SnapshotDriver implements LeaderSnapshots {
       session.wake();
     });
     this.#tests = new RestoreTests(this.#context);
-    this.#sync = new NodeSync(this.#context, (nodeId, { chains, tests }) => {
+    this.#checks = new ArchiveChecks(this.#context);
+    this.archives = new Archives(this.#context, this.#workers, this.#checks);
+    this.#sync = new NodeSync(this.#context, (nodeId, { chains, tests, checks }) => {
       for (const report of chains) this.#workers.get(report.repository)?.note(nodeId, report);
       for (const report of tests) this.#tests.note(report);
+      for (const report of checks) this.#checks.note(report);
     });
     this.noteState();
     this.#warmAtMs = this.#isActive ? session.clock.monotonicMs() + limits.warmUpMs : -Infinity;
@@ -220,7 +227,8 @@ export class SnapshotDriver implements LeaderSnapshots {
       const chains = byNode.get(nodeId)?.map(({ order }) => order) ?? [];
       const names = new Set(chains.map(({ repository }) => repository));
       const repositories = [...names].map((name) => wireRepository(this.#worker(name).link.spec));
-      return { repositories, chains, tests: this.#tests.ordersOf(nodeId) };
+      const checks = this.#checks.ordersOf(nodeId);
+      return { repositories, chains, checks, tests: this.#tests.ordersOf(nodeId) };
     };
     this.#sync.step(ordersOf, isComplete);
   }

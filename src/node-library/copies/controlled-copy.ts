@@ -75,6 +75,8 @@ export abstract class ControlledCopy {
   recovery: AbortController | undefined;
   /** True if the last request blocks writes of clients. */
   writeBlocked = false;
+  /** The last state in which a deletion has relied on the block. No older request can lift it. */
+  blockFence: { readonly epoch: number; readonly version: number } = { epoch: 0, version: 0 };
   /** Epoch of the last request that this process has carried out without a write block, or 0. */
   confirmedEpoch = 0;
   /** Numbers of reads and of writes that this process has served on this copy. */

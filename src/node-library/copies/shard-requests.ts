@@ -349,6 +349,16 @@ function lateCreation(copy: ControlledCopy, { allocationId }: ShardRecord): Call
   return new CallError(status.ABORTED, `${text}${copy.record.allocationId}`);
 }
 
+/** A block does not change the shard version, so only the state version reveals a late request. */
+function updateBlock(
+  copy: ControlledCopy,
+  { write_block: isBlocked, state_version: version = Infinity }: UpdateShardRequest__Output,
+  epoch: number,
+): void {
+  const isLate = (epoch - copy.blockFence.epoch || version - copy.blockFence.version) < 0;
+  if (!isLate) copy.writeBlocked = isBlocked ?? copy.writeBlocked;
+}
+
 async function applyUpdate(
   copy: ControlledCopy,
   request: UpdateShardRequest__Output,
@@ -362,7 +372,7 @@ async function applyUpdate(
   // A newer primary can have called during that write.
   mustNotBeOlder(copy, { primaryTerm: order.primary_term });
   copy.obeyedVersion = request.shard_version;
-  copy.writeBlocked = request.write_block ?? copy.writeBlocked;
+  updateBlock(copy, request, order.epoch);
   if (role === "replica") return;
   // A copy that has finished its recovery may still wait for the masters to accept its start.
   // Masters promote only in-sync copies, so this request proves that they have accepted it, even if

@@ -1,5 +1,6 @@
 /** The documents and the log of a primary, as snapshots read them. */
 import { pause } from "../../host/pause.js";
+import type { ControlledCopy } from "../copies/controlled-copy.js";
 import type { StoredPage } from "../engine.js";
 import { endMark, type History, type Mark } from "./history.js";
 import {
@@ -76,6 +77,18 @@ export class UploadSource {
     });
     await this.#group.confirmed(mark.position, commitWaitMsMax);
     return mark;
+  }
+
+  /**
+   * Returns a mark after which the shard accepts no write, unless a state after `fence` lifts its
+   * block. A batch checks the block while it holds the log, so the mark includes a running one.
+   */
+  async takeFinalMark(term: number, fence: ControlledCopy["blockFence"]): Promise<TimedMark> {
+    const { copy } = this.#group;
+    if (term !== this.#group.term) throw notPrimary(copy.key);
+    if (!copy.writeBlocked) throw new Error("the primary has not received the write block");
+    copy.blockFence = fence;
+    return await this.takeMark();
   }
 
   /** The first cursor is empty. A page can have writes that are not committed yet. */

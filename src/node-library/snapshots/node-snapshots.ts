@@ -4,6 +4,7 @@
  * 1. chain-format.ts and chain-listing.ts: the objects of a shard in a repository.
  * 2. chain-writer.ts, shard-snapshot.ts and shard-uploads.ts: a primary writes them.
  * 3. shard-restore.ts and restore-tests.ts: a new primary or a test reads them.
+ * 4. archive-check.ts: a primary reads them back before a policy deletes its index.
  *
  * This file connects them with the calls of the leader. Orders are only in memory. They stay in
  * force while there is no leader.
@@ -13,6 +14,7 @@ import { setMaxListeners } from "node:events";
 import { status } from "@grpc/grpc-js";
 
 import type { TimerHandle } from "../../base/clock.js";
+import type { ArchiveCheckOrder__Output } from "../../generated/quidditch/data/ArchiveCheckOrder.js";
 import type { ChainOrder__Output } from "../../generated/quidditch/data/ChainOrder.js";
 import type { ChainReport } from "../../generated/quidditch/data/ChainReport.js";
 import type { LeaderIdentity__Output } from "../../generated/quidditch/data/LeaderIdentity.js";
@@ -30,12 +32,14 @@ import { required } from "../replication/messages.js";
 import type { UnsentLog } from "../replication/replication-deps.js";
 import type { StoredCopy } from "../replication/stored-copy.js";
 import type { UploadSource } from "../replication/upload-source.js";
+import { ArchiveCheck } from "./archive-check.js";
 import { formerOrdersMsMax, orderCheckMs, syncWaitMsMax, unsentDiskPercentMax } from "./limits.js";
 import { RepositoryCall } from "./repository-call.js";
 import { Repository, type RepositoryDeps } from "./repository.js";
 import { type RestoreTestDeps, RestoreTests } from "./restore-tests.js";
 import { restoreShard } from "./shard-restore.js";
 import { ShardUploads } from "./shard-uploads.js";
+import type { UploadContext } from "./upload-context.js";
 
 interface SnapshotDeps extends RepositoryDeps, Omit<RestoreTestDeps, "repositoryOf" | "onDone"> {
   /** Throws unless the leader passes the fence. */
@@ -44,8 +48,8 @@ interface SnapshotDeps extends RepositoryDeps, Omit<RestoreTestDeps, "repository
   readonly sourceOf: (indexUuid: string, shard: number) => UploadSource | undefined;
 }
 
-interface Order {
-  readonly message: ChainOrder__Output;
+interface Order<Message = ChainOrder__Output | ArchiveCheckOrder__Output> {
+  readonly message: Message;
   readonly repository: Repository;
 }
 
@@ -56,8 +60,11 @@ export class NodeSnapshots {
   /** By {@link Repository.identityOf}. */
   readonly #repositories = new Map<string, Repository>();
   /** Both by {@link keyOf}. */
-  #orders = new Map<string, Order>();
+  #orders = new Map<string, Order<ChainOrder__Output>>();
   readonly #uploads = new Map<string, ShardUploads>();
+  /** Both by the ID of the order. */
+  #checkOrders = new Map<string, Order<ArchiveCheckOrder__Output>>();
+  readonly #checks = new Map<string, ArchiveCheck>();
   #newest = { epoch: 0, number: 0 };
   /** The last time at which the orders were from the newest known leader. */
   #currentAtMs = 0;
@@ -91,6 +98,12 @@ export class NodeSnapshots {
       return {
         chains: request.chains.map((order) => this.#reportOf(order)),
         tests: request.tests.map(({ id }) => this.#tests.reportOf(id)),
+        checks: request.checks.map(({ id }) => ({
+          id,
+          ...(this.#checks.get(id)?.report() ?? {
+            problem: "the node does not act as the primary",
+          }),
+        })),
       };
     },
   };
@@ -142,12 +155,19 @@ export class NodeSnapshots {
     const repositories = new Map(
       request.repositories.map((settings) => [settings.name, this.#repositoryOf(settings)]),
     );
-    const orders = request.chains.map((message): [string, Order] => {
+    const orders = request.chains.map((message): [string, Order<ChainOrder__Output>] => {
       const repository = repositories.get(message.repository);
       if (repository !== undefined) return [keyOf(message), { message, repository }];
       throw invalid(`the request lacks the repository [${message.repository}]`);
     });
+    const checks = request.checks.map((message) => {
+      // Throws if the order names no valid shard.
+      folderName(message.index_uuid, message.shard_id);
+      const repository = this.#repositoryOf(required(message.repository, "repository"));
+      return [message.id, { message, repository }] as const;
+    });
     this.#newest = { epoch, number: request.number };
+    this.#checkOrders = new Map(checks);
     this.#orders = new Map(orders);
     this.#tests.obey(request.tests);
     this.#check();
@@ -155,6 +175,7 @@ export class NodeSnapshots {
 
   #dropOrders(): void {
     this.#orders.clear();
+    this.#checkOrders.clear();
     this.#tests.obey([]);
   }
 
@@ -173,43 +194,64 @@ export class NodeSnapshots {
     for (const [key, order] of this.#orders) {
       (this.#uploads.get(key) ?? this.#startUploads(key, order))?.obey(order.message);
     }
+    this.#updateArchiveChecks();
     this.#timer?.cancel();
-    if (this.#orders.size === 0) return;
+    if (this.#orders.size + this.#checkOrders.size === 0) return;
     this.#timer = clock.after(Math.min(orderCheckMs, tuning.uploadIntervalMs), () => {
       this.#check();
     });
   }
 
+  #updateArchiveChecks(): void {
+    for (const [id, check] of this.#checks) {
+      const order = this.#checkOrders.get(id);
+      if (order !== undefined && this.#sourceOf(order) === check.context.source) continue;
+      check.stop();
+      this.#checks.delete(id);
+    }
+    for (const [id, order] of this.#checkOrders) {
+      const context = this.#checks.has(id) ? undefined : this.#contextOf(order);
+      if (context === undefined) continue;
+      this.#checks.set(id, new ArchiveCheck(context, order.message, this.#newest.epoch));
+    }
+  }
+
   #startUploads(key: string, order: Order): ShardUploads | undefined {
+    const context = this.#contextOf(order);
+    if (context === undefined) return undefined;
+    const uploads = new ShardUploads(context);
+    this.#uploads.set(key, uploads);
+    return uploads;
+  }
+
+  #contextOf(order: Order): UploadContext | undefined {
     const source = this.#sourceOf(order);
     if (source === undefined) return undefined;
     const { repository, message } = order;
     const { clusterUuid } = repository;
     const { index_uuid: indexUuid, shard_id: shard } = message;
-    const uploads = new ShardUploads({
+    return {
       ...this.#deps,
       source,
       repository,
       folderOf: (chain) => chainFolder({ clusterUuid, indexUuid, shard, chain }),
       onDone: () => {
-        if (!this.#isUploading()) this.#wakeCall?.();
+        if (!this.#hasBusyPrimary()) this.#wakeCall?.();
       },
-    });
-    this.#uploads.set(key, uploads);
-    return uploads;
+    };
   }
 
   #sourceOf({ message }: Order): UploadSource | undefined {
     return this.#deps.sourceOf(message.index_uuid, message.shard_id);
   }
 
-  #isUploading(): boolean {
-    return [...this.#uploads.values()].some(({ isBusy }) => isBusy);
+  #hasBusyPrimary(): boolean {
+    return [...this.#uploads.values(), ...this.#checks.values()].some(({ isBusy }) => isBusy);
   }
 
   async #awaitResults(waitMs: number): Promise<void> {
     this.#wakeCall?.();
-    if (waitMs <= 0 || !(this.#isUploading() || this.#tests.isBusy)) return;
+    if (waitMs <= 0 || !(this.#hasBusyPrimary() || this.#tests.isBusy)) return;
     const woken = new Promise<void>((resolve) => (this.#wakeCall = resolve));
     await within(this.#deps.clock, waitMs, woken);
   }

@@ -220,7 +220,7 @@ class ShardRestore {
 }
 
 /** Yields at least one batch. */
-function* batchesOf(
+export function* batchesOf(
   all: readonly Uint8Array[],
 ): Generator<{ items: Uint8Array[]; isLast: boolean }> {
   let items: Uint8Array[] = [];

@@ -54,7 +54,7 @@ export class ShardSnapshot {
     this.#ordered = ordered;
     this.#retries = new Retries(context, this.#stopping.signal);
     const attempt = async (): Promise<void> => {
-      if (ordered !== undefined && this.newChain === undefined)
+      if (ordered !== undefined && !order.begins_chain && this.newChain === undefined)
         this.result = await this.#continue(ordered);
       this.result ??= await this.#beginChain();
     };

@@ -14,7 +14,7 @@ export interface UploadContext {
   readonly folderOf: (chain: string) => string;
   /** Returns a text that no other call on any node returns. */
   readonly newId: () => string;
-  /** Called when a snapshot or a flush of the shard is complete. */
+  /** Called when a snapshot, a flush or a check of the shard is complete. */
   readonly onDone: () => void;
 }
 

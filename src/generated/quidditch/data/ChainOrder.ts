@@ -10,6 +10,7 @@ export interface ChainOrder {
   'snapshot_id'?: (string);
   'flush_id'?: (string);
   'keeps_chain'?: (boolean);
+  'begins_chain'?: (boolean);
 }
 
 export interface ChainOrder__Output {
@@ -21,4 +22,5 @@ export interface ChainOrder__Output {
   'snapshot_id': (string);
   'flush_id': (string);
   'keeps_chain': (boolean);
+  'begins_chain': (boolean);
 }

@@ -4,6 +4,7 @@ import type { LeaderIdentity as _quidditch_data_LeaderIdentity, LeaderIdentity__
 import type { Repository as _quidditch_data_Repository, Repository__Output as _quidditch_data_Repository__Output } from '../../quidditch/data/Repository.js';
 import type { ChainOrder as _quidditch_data_ChainOrder, ChainOrder__Output as _quidditch_data_ChainOrder__Output } from '../../quidditch/data/ChainOrder.js';
 import type { RestoreTestOrder as _quidditch_data_RestoreTestOrder, RestoreTestOrder__Output as _quidditch_data_RestoreTestOrder__Output } from '../../quidditch/data/RestoreTestOrder.js';
+import type { ArchiveCheckOrder as _quidditch_data_ArchiveCheckOrder, ArchiveCheckOrder__Output as _quidditch_data_ArchiveCheckOrder__Output } from '../../quidditch/data/ArchiveCheckOrder.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface SyncSnapshotsRequest {
@@ -13,6 +14,7 @@ export interface SyncSnapshotsRequest {
   'chains'?: (_quidditch_data_ChainOrder)[];
   'tests'?: (_quidditch_data_RestoreTestOrder)[];
   'wait_ms'?: (number);
+  'checks'?: (_quidditch_data_ArchiveCheckOrder)[];
 }
 
 export interface SyncSnapshotsRequest__Output {
@@ -22,4 +24,5 @@ export interface SyncSnapshotsRequest__Output {
   'chains': (_quidditch_data_ChainOrder__Output)[];
   'tests': (_quidditch_data_RestoreTestOrder__Output)[];
   'wait_ms': (number);
+  'checks': (_quidditch_data_ArchiveCheckOrder__Output)[];
 }

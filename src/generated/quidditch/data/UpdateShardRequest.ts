@@ -13,8 +13,10 @@ export interface UpdateShardRequest {
   'shard_version'?: (number | string | Long);
   'write_block'?: (boolean);
   'keeps_role'?: (boolean);
+  'state_version'?: (number | string | Long);
   '_write_block'?: "write_block";
   '_keeps_role'?: "keeps_role";
+  '_state_version'?: "state_version";
 }
 
 export interface UpdateShardRequest__Output {
@@ -26,6 +28,8 @@ export interface UpdateShardRequest__Output {
   'shard_version': (number);
   'write_block'?: (boolean);
   'keeps_role'?: (boolean);
+  'state_version'?: (number);
   '_write_block'?: "write_block";
   '_keeps_role'?: "keeps_role";
+  '_state_version'?: "state_version";
 }
