@@ -13,7 +13,7 @@ const lastMapped = lastSteps<MappingTree>();
  */
 export function withTimestamp(mapping: MappingTree, field: string): Steps<MappingTree> {
   return lastMapped([mapping, field], function* () {
-    const known = fieldAt(mapping, field);
+    const known = fieldAt(mapping, field.split("."));
     if (known === undefined) {
       const added = yield* mappingOfTemplate({ properties: { [field]: { type: "date" } } });
       return yield* overlaid(mapping, added);
