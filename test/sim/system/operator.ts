@@ -167,6 +167,8 @@ const template = { template: "component", name: "t" } as const;
 const ofDisasters = "the mode documents";
 /** These commands need a repository. */
 const ofSnapshots = "the mode snapshots";
+const ofLifecycle = "the mode lifecycle";
+const otherModes: readonly unknown[] = [ofDisasters, ofSnapshots, ofLifecycle];
 
 /** An action that proposes the command, or a text that says what causes it. */
 const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
@@ -212,6 +214,14 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "snapshotPolicy.enable": ofSnapshots,
   "snapshotPolicy.delete": ofSnapshots,
   "snapshotPolicy.ran": ofSnapshots,
+  "stream.delete": ofLifecycle,
+  "lifecyclePolicy.set": ofLifecycle,
+  "lifecyclePolicy.delete": ofLifecycle,
+  "lifecycle.add": ofLifecycle,
+  "lifecycle.remove": ofLifecycle,
+  "lifecycle.change": ofLifecycle,
+  "lifecycle.retry": ofLifecycle,
+  "lifecycle.step": ofLifecycle,
   "index.reconcile": ofDisasters,
   "index.discard": "DiscardIndex",
   "index.delete": "DeleteIndex",
@@ -325,6 +335,6 @@ export const requiredOfOperator: readonly string[] = [
     .filter((method) => method !== "WatchDrain")
     .map((method) => `method: ${method}`),
   ...Object.entries(commandActions)
-    .filter(([, cause]) => cause !== ofDisasters && cause !== ofSnapshots)
+    .filter(([, cause]) => !otherModes.includes(cause))
     .map(([kind]) => `command: ${kind}`),
 ];
