@@ -17,6 +17,17 @@ export function timeValueText(ms: number): string {
   return `${String(ms / size)}${unit}`;
 }
 
+export function bytesText(bytes: number): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+  let amount = bytes;
+  let unit = 0;
+  while (amount >= 1024 && unit < units.length - 1) {
+    amount /= 1024;
+    unit += 1;
+  }
+  return `${unit === 0 ? String(amount) : amount.toFixed(1)} ${units[unit] ?? ""}`;
+}
+
 /** Wraps words into lines of at most `lengthMax` characters. A longer word gets a separate line. */
 export function wrapped(words: readonly string[], lengthMax: number): string[] {
   const lines: string[] = [];

@@ -7,7 +7,7 @@ import type { Command } from "../../state/commands.js";
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { engineKindField, engineText } from "../../state/nodes/engine-kind.js";
 import type { ClusterState, NodeIntentKind, NodeRecord } from "../../state/model/model.js";
-import { bytesText } from "../rules/capacity.js";
+import { bytesText } from "../../base/text.js";
 import type { Simulation } from "./simulation.js";
 
 export type Change =

@@ -3,6 +3,7 @@
  * Rules whose names end in `Remain` decide whether a copy may stay on its node, and the others
  * whether a node may get a copy.
  */
+import { bytesText } from "../../base/text.js";
 import { counted } from "../../base/counted.js";
 import {
   allocationSettings,
@@ -204,17 +205,6 @@ function tooFull(
   const usage = `${uses} ${percent} % of its ${bytesText(disk.totalBytes)} disk`;
   const text = `${node.nodeId} ${usage}, above the ${mark} watermark [${setting}=${value.text}]`;
   return { verdict: "no", code: `disk_${mark}_watermark`, text, setting };
-}
-
-export function bytesText(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-  let amount = bytes;
-  let unit = 0;
-  while (amount >= 1024 && unit < units.length - 1) {
-    amount /= 1024;
-    unit += 1;
-  }
-  return `${unit === 0 ? String(amount) : amount.toFixed(1)} ${units[unit] ?? ""}`;
 }
 
 /** Highest watermark that a disk has reached, or `roomy` if it is below all of them. */

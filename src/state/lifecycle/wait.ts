@@ -22,6 +22,7 @@ type BlockingCause =
   | "delete_block"
   | "rollover_alias"
   | "auto_expand"
+  | "lost_primary"
   /** The data nodes of the index cannot carry out the action. */
   | "unsupported"
   /** The cluster rejects the step, for example at the limit of shards. */

@@ -1,0 +1,98 @@
+/**
+ * Decides if a deletion is late, and must therefore be announced.
+ *
+ * A deletion is _due_ at the time that the ages in the policy give. It is late if it would happen
+ * over 10 minutes after that, or if it was already due when an operator changed, attached or
+ * resumed the policy. The time at which a size was reached is unknown, so the earliest possible
+ * time counts.
+ */
+import { assertDefined } from "../../base/assert.js";
+import { type Condition, stateNamed, type StateSpec } from "../model/lifecycle-policy.js";
+import {
+  comingTransition,
+  hasAction,
+  metAtMs,
+  rolledOverAtMs,
+  rolloverAgeMs,
+  type Subject,
+} from "./conditions.js";
+import { deletionLatenessMsMax } from "./limits.js";
+
+export interface Deletion {
+  /** Name of the state with the action `delete`. */
+  readonly state: string;
+  readonly dueAtMs: number;
+  /** Earliest possible time, if no announcement delays it. */
+  readonly atMs: number;
+}
+
+/**
+ * Returns the deletion in this state, or the one that its transitions reach within the delay of an
+ * announcement. The index then waits before the transition, so a reverted policy saves it.
+ */
+export function comingDeletion(subject: Subject, from: StateSpec): Deletion | undefined {
+  const { policy, record, facts, nowMs } = subject;
+  let dueAtMs = actionsDueAtMs(subject, from);
+  let state = from;
+  let ahead = subject;
+  while (!hasAction(state, "delete")) {
+    const next = comingTransition(ahead, state);
+    if (next === undefined || next.atMs > nowMs + facts.lateDeleteDelayMs) return undefined;
+    const { condition, atMs } = next;
+    if (isIndexAge(condition)) dueAtMs = metAtMs(subject, condition);
+    if (condition?.kind === "min_state_age") {
+      dueAtMs = (state === from ? record.enteredAtMs : dueAtMs) + condition.value;
+    }
+    state = assertDefined(stateNamed(policy, next.to), "a transition leads to a state");
+    // An announcement must not delay a rollover. The check is repeated after it.
+    if (facts.writeAlias !== undefined && hasAction(state, "rollover")) return undefined;
+    ahead = { ...subject, nowMs: atMs, record: { ...record, enteredAtMs: atMs } };
+  }
+  return { state: state.name, dueAtMs, atMs: ahead.nowMs };
+}
+
+export function isLate({ policy, record }: Subject, { dueAtMs, atMs }: Deletion): boolean {
+  const changedAtMs = Math.max(policy.updatedAtMs, record.resumedAtMs);
+  return dueAtMs <= changedAtMs || atMs - dueAtMs > deletionLatenessMsMax;
+}
+
+/**
+ * Returns the end of the announced delay. An announcement holds for one version of the policy. It
+ * expires soon after its end, because a jump of the clock may have hidden it from the operators.
+ */
+export function announcementEndMs({ policy, record, facts, nowMs }: Subject): number | undefined {
+  if (record.announced?.policyVersion !== policy.version) return undefined;
+  const endMs = record.announced.atMs + facts.lateDeleteDelayMs;
+  return nowMs - endMs > deletionLatenessMsMax ? undefined : endMs;
+}
+
+function isIndexAge(condition: Condition | undefined): boolean {
+  return condition?.kind === "min_index_age" || condition?.kind === "min_rollover_age";
+}
+
+/** Returns the time at which the actions of the present state were due. */
+function actionsDueAtMs(subject: Subject, state: StateSpec): number {
+  const rolloverDueAtMs = subject.index.createdAtMs + rolloverAgeMs([state]);
+  const hasRolledByAge = rolloverDueAtMs <= (rolledOverAtMs(subject) ?? -1);
+  return Math.max(entryDueAtMs(subject), hasRolledByAge ? rolloverDueAtMs : 0);
+}
+
+/**
+ * Returns the time at which the entry into the present state was due. The record does not name the
+ * transition, so this is the latest age that leads here and was reached at the entry.
+ */
+function entryDueAtMs(subject: Subject): number {
+  const { policy, record } = subject;
+  const targets = new Set([record.state]);
+  const times: number[] = [];
+  for (const target of targets) {
+    for (const { name, transitions } of policy.states) {
+      for (const { condition } of transitions.filter(({ to }) => to === target)) {
+        if (condition === undefined) targets.add(name);
+        else if (isIndexAge(condition)) times.push(metAtMs(subject, condition));
+      }
+    }
+  }
+  const reached = times.filter((atMs) => atMs <= record.enteredAtMs);
+  return reached.length === 0 ? record.enteredAtMs : Math.max(...reached);
+}
