@@ -94,6 +94,51 @@ function describeDaemons(): void {
     expect((await send(node, "GET /books/_source/1")).body).toEqual({ title: "saved" });
   }, 180_000);
 
+  it("roll a data stream over, and archive and delete its first index under a new leader", async () => {
+    const server = await RealServer.start();
+    onTestFinished(() => server.close());
+    const masters = await startedOn(server);
+    const node = await new NodeCluster(masters).launch("n1", ["--path-repo", scratchDirectory()]);
+    await untilReady(node);
+    await masters.ignoreDiskUsage();
+    const call = async (route: string, body?: object): Promise<string> => {
+      const response = await send(node, route, body);
+      const text = JSON.stringify(response.body);
+      if (response.status >= 300) throw new Error(`${route}: ${text}`);
+      return text;
+    };
+    const actions = [
+      { rollover: { min_doc_count: 2 } },
+      { snapshot: { repository: "backups", snapshot: "archive" } },
+      { delete: {} },
+    ];
+    const matching = { index_patterns: ["logs"] };
+    const policy = {
+      default_state: "hot",
+      states: [{ name: "hot", actions }],
+      ism_template: matching,
+    };
+    const line = { "@timestamp": "2020-01-01T00:00:00Z" };
+    await call("PUT /_snapshot/backups", { type: "fs", settings: { location: "backups" } });
+    await call("PUT /_plugins/_ism/policies/logs", { policy });
+    await call("PUT /_index_template/logs", { ...matching, data_stream: {} });
+    await call("POST /logs/_doc", line);
+    const leader = await call("GET /_cat/cluster_manager?format=json&h=node");
+    await masters.master(masters.configs.findIndex(({ nodeId }) => leader.includes(nodeId))).kill();
+    await call("POST /logs/_doc?refresh=true", line);
+    const first = ".ds-logs-000001";
+    const stream = await eventually(
+      "the first index is deleted",
+      async () => {
+        const text = await call("GET /_data_stream/logs");
+        return text.includes(first) ? undefined : text;
+      },
+      90_000,
+    );
+    expect(stream).toContain(".ds-logs-000002");
+    expect(await call("GET /_snapshot/backups/_all")).toContain(first);
+  }, 180_000);
+
   it("keep all indices through a leader crash and the deletion of that log", async () => {
     const server = await RealServer.start();
     onTestFinished(() => server.close());

@@ -4,6 +4,7 @@ import { commandLine } from "../../base/text.js";
 import {
   aliasPrefix,
   plainAlias,
+  policyProperty,
   propertiesOf,
   settingPrefix,
 } from "../../state/indices/index-properties.js";
@@ -72,6 +73,7 @@ function changeFindings(changes: readonly LostChange[]): Finding[] {
 }
 
 function changeText({ key, value }: LostChange): string {
+  if (key === policyProperty) return value === "" ? `had no ${key}` : `had the ${key} ${value}`;
   if (key.startsWith(aliasPrefix)) {
     if (value === "") return `did not have the ${key}`;
     return value === plainAlias ? `had the ${key}` : `had the ${key} with ${value}`;

@@ -18,6 +18,8 @@ import { isEnabled } from "../../state/versions.js";
 import { listed, shardText } from "../words.js";
 import type { IndexFacts, ShardHolding } from "./node-queries.js";
 import { declaredMappings } from "../../state/mappings/guess-marks.js";
+import { templateKey } from "../../state/model/template.js";
+import { isStream } from "../../state/streams/streams.js";
 
 export interface FoundCopies extends Pick<IndexFacts, "peersOf"> {
   /** The name that the index gets. */
@@ -200,15 +202,17 @@ export function restoredFields(
   index: IndexMetadata,
   { state, before }: { readonly state: ClusterState; readonly before: ClusterState },
 ): { readonly fields: RestoredFields; readonly warnings: readonly string[] } {
-  const warnings: string[] = [];
+  const warnings = streamWarnings(index, state);
   const kept = Object.entries(index.aliases).flatMap(([alias, filter]) => {
+    // The command itself adds the alias of a stream.
+    if (alias === index.stream?.name) return [];
     const stored = ownValue(index.aliasOptions ?? {}, alias) ?? {};
     const { options, change } = fittedAlias(alias, stored, { state, before });
     if (change !== undefined)
       warnings.push(`the alias [${alias}] of index [${index.name}] ${change}`);
     return options === undefined ? [] : [{ alias, filter, options }];
   });
-  const { settings, mappings, createdAtMs, rollovers, formats } = index;
+  const { settings, mappings, createdAtMs, rollovers, formats, stream, lifecycle } = index;
   const fields = {
     settings,
     mappings,
@@ -218,8 +222,20 @@ export function restoredFields(
     aliasOptions: Object.fromEntries(kept.map(({ alias, options }) => [alias, options])),
     ...(rollovers !== undefined && isEnabled(state, "wholeAdoption") && { rollovers }),
     ...(formats && { formats }),
+    ...(stream && { stream }),
+    ...(lifecycle && { lifecycle }),
   };
   return { fields, warnings };
+}
+
+/** Data nodes store no templates. Only the first index of a stream gets the warning. */
+function streamWarnings({ stream }: IndexMetadata, state: ClusterState): string[] {
+  if (stream === undefined || isStream(state, stream.name)) return [];
+  const { name, template } = stream;
+  if (state.templates.has(templateKey("index", template))) return [];
+  return [
+    `data stream [${name}] cannot roll over without its template [${template}]; store it again`,
+  ];
 }
 
 function fittedAlias(
@@ -228,6 +244,7 @@ function fittedAlias(
   { state, before }: { readonly state: ClusterState; readonly before: ClusterState },
 ): { readonly options?: AliasOptions; readonly change?: string } {
   if (state.indices.has(alias)) return { change: "is omitted, because an index has that name" };
+  if (isStream(state, alias)) return { change: "is omitted, because a data stream has that name" };
   const optionsOn = (name: string): AliasOptions =>
     ownValue(state.indices.get(name)?.aliasOptions ?? {}, alias) ?? {};
   const holders = indexNamesOfAlias(state, alias);

@@ -29,6 +29,7 @@ import { openBackup, type BackupHead } from "./backup-reader.js";
 import { copiedBytesMax } from "../limits.js";
 import { isRestoring } from "../../state/model/restore-origin.js";
 import { withSnapshotsStopped } from "../../state/snapshots/outdated-jobs.js";
+import { pausedLifecycle } from "../../state/model/index-lifecycle.js";
 
 export interface Restorer {
   readonly memberId: number;
@@ -124,7 +125,9 @@ async function testCopyOf(
     }));
     // An index whose restore has ended starts empty, like all others.
     const restoredFrom = isRestoring(index) ? index.restoredFrom : undefined;
-    return [name, { ...index, shards, restoredFrom }] as const;
+    // A policy would write snapshots of the empty index to the repository of the original.
+    const lifecycle = index.lifecycle && pausedLifecycle(index.lifecycle);
+    return [name, { ...index, shards, restoredFrom, lifecycle }] as const;
   });
   return {
     ...withSnapshotsStopped(state),

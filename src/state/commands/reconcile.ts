@@ -7,7 +7,7 @@ import { findIndex, type Draft } from "../draft.js";
 import { list, natural, object, optional, string } from "../encoding/codec.js";
 import { sharedMappings } from "../encoding/state-size.js";
 import { mappingJsonOf, type StoredIndex, storedVersionOf } from "../encoding/stored-index.js";
-import { lostChanges } from "../indices/index-properties.js";
+import { lostChanges, policyProperty, settingPrefix } from "../indices/index-properties.js";
 import { limits } from "../limits.js";
 import { type IndexProperty, type LossRecord, propertyFields } from "../model/loss-record.js";
 import { type IndexMetadata, type Mappings, mappingsCodec } from "../model/model.js";
@@ -19,6 +19,8 @@ import { mappingsProblem } from "./mappings.js";
 import { formatsGate, formatsProblem } from "../nodes/disk-formats.js";
 import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
 import { declaredMappings } from "../mappings/guess-marks.js";
+import { pausedLifecycle } from "../model/index-lifecycle.js";
+import { indexSettings } from "../settings/settings-table.js";
 
 export interface IndexReconcile {
   readonly kind: "index.reconcile";
@@ -91,6 +93,16 @@ export function lossRecordsOf(command: IndexReconcile, atMs: number): LossRecord
   return command.changes.map(({ key, value }) => ({ kind: "change", ...index, key, value }));
 }
 
+/** The lost change may have saved the index from its policy, so an operator must decide again. */
+function pauseAfterLoss(
+  { lifecycle }: IndexMetadata,
+  { changes }: IndexReconcile,
+): Pick<IndexMetadata, "lifecycle"> {
+  const keys = [policyProperty, settingPrefix + indexSettings.deleteBlock.key];
+  const isAffected = lifecycle !== undefined && changes.some(({ key }) => keys.includes(key));
+  return isAffected ? { lifecycle: pausedLifecycle(lifecycle) } : {};
+}
+
 function reconcile(draft: Draft, command: IndexReconcile): CommandResult {
   const index = findIndex(draft, command);
   if (isRejection(index)) return rejected(index);
@@ -99,7 +111,7 @@ function reconcile(draft: Draft, command: IndexReconcile): CommandResult {
   const { formats } = command;
   draft.setMetadata(
     index.name,
-    { mappings, ...(formats && { formats }) },
+    { mappings, ...(formats && { formats }), ...pauseAfterLoss(index, command) },
     Math.min(command.storedVersion + 1, draft.version),
   );
   draft.addLosses(lossRecordsOf(command, draft.context.nowMs));

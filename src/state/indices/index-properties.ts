@@ -13,16 +13,18 @@ import { floodBlockSetting } from "../settings/settings-table.js";
 
 export const aliasPrefix = "alias ";
 export const settingPrefix = "setting ";
+export const policyProperty = "lifecycle policy";
 
 /**
- * Returns the values of `name`, `state`, each alias and each setting. Omits the mapping, and the
- * settings that the leader changes automatically.
+ * Returns the values of `name`, `state`, the policy, each alias and each setting. Omits the
+ * mapping, and the settings that the leader changes automatically.
  */
 export function propertiesOf({ index, deletedAtMs }: StoredIndex): ReadonlyMap<string, string> {
   const state = deletedAtMs === undefined ? index.state : "deleted";
   const entries: (readonly [string, string])[] = [
     ["name", index.name],
     ["state", state],
+    ...(index.lifecycle ? [[policyProperty, index.lifecycle.policy] as const] : []),
     ...Object.keys(index.aliases).map(
       (name) => [aliasPrefix + name, aliasText(index, name)] as const,
     ),

@@ -82,6 +82,7 @@ describe("replaying recorded state machine commands", () => {
         ...maps,
         "absence",
         "backups",
+        "lifecyclePolicy",
         "losses",
         "purges",
         "repository",

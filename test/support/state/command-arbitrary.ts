@@ -148,6 +148,49 @@ const origin = fields(
   { until: fc.oneof(count, literal("latest")) },
 );
 
+const stream = fc.record({ name: text, generation: count, timestampField: text, template: text });
+const condition = fc.record({
+  kind: fc.constantFrom("min_index_age", "min_size"),
+  value: count,
+  text,
+});
+const filters = { require: dictionary(text), include: dictionary(text), exclude: dictionary(text) };
+const action = fc.oneof(
+  fc.record({
+    kind: literal("rollover"),
+    conditions: shortList(condition),
+    copiesAliases: flag,
+    preventsEmpty: flag,
+  }),
+  fc.record({ kind: literal("allocation"), ...filters, waitsForMoves: flag }),
+  fc.record({ kind: literal("snapshot"), repository: text, namePattern: text }),
+  fields({ kind: literal("replica_count"), count }, { storedJson: text }),
+);
+const transitions = shortList(fields({ to: text }, { condition }));
+const lifecyclePolicy = fc.record({
+  name: text,
+  description: text,
+  defaultState: text,
+  states: shortList(fc.record({ name: text, actions: shortList(action), transitions })),
+  templates: shortList(fc.record({ indexPatterns: shortList(text), priority: count })),
+});
+const archive = { repository: text, name: text };
+const lifecycleStep = fc.oneof(
+  fc.record({ kind: fc.constantFrom("action", "announce", "blockWrites", "delete") }),
+  fc.record({
+    kind: literal("rollover"),
+    create: fields({ kind: literal("index.create"), ...newIndex }, { stream }),
+  }),
+  fc.record({ kind: literal("transition"), to: text }),
+  fc.record({ kind: literal("beginSnapshot"), ...archive, checkedVersion: count }),
+  fc.record({
+    kind: fc.constantFrom("snapshot", "prove"),
+    snapshot: fc.record({ ...archive, id: text }),
+    checkedVersion: count,
+  }),
+);
+const indices = shortList(fields({ name: text }, precondition));
+
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
 
 /** Generators of all fields except `kind`. The compiler requires one for each kind of command. */
@@ -359,6 +402,20 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     { run },
     { result: fc.record({ isSuccess: flag, startedAtMs: count, ...snapshotRef, detail: text }) },
   ),
+  "stream.delete": fc.record({ names: shortList(text) }),
+  "lifecyclePolicy.set": fields({ policy: lifecyclePolicy }, { expectedVersion: count }),
+  "lifecyclePolicy.delete": fc.record({ name: text }),
+  "lifecycle.add": fc.record({ indices, policy: text }),
+  "lifecycle.remove": fc.record({ indices }),
+  "lifecycle.change": fields({ indices, policy: text }, { state: text }),
+  "lifecycle.retry": fields({ indices }, { state: text }),
+  "lifecycle.step": fc.record({
+    epoch: count,
+    name: text,
+    ...precondition,
+    policyVersion: count,
+    step: lifecycleStep,
+  }),
   "token.set": fc.record({
     name: text,
     role,

@@ -58,6 +58,7 @@ export function checkState(state: ClusterState, validState?: ClusterState): stri
     ...checkMoveRecords(state, checked),
     ...checkCatalogue(state),
     ...checkSnapshotJobs(state),
+    ...checkStreams(state),
   );
   return problems;
 }
@@ -94,6 +95,45 @@ function checkSnapshotJobs({ snapshotJobs, repositories }: ClusterState): string
   return [
     ...unless(isUnique(running), "a repository", "has two running snapshots"),
     ...unless(areWritable, "a snapshot job", "has no writable repository"),
+  ];
+}
+
+function checkStreams(state: ClusterState): string[] {
+  const backing = [...state.indices.values()].filter(({ stream }) => stream !== undefined);
+  const generationOf = ({ stream }: IndexRecord): number => stream?.generation ?? 0;
+  return [...Map.groupBy(backing, ({ stream }) => stream?.name ?? "")].flatMap(([name, all]) => {
+    const where = `stream ${name}`;
+    const [newest, ...older] = all.sort((a, b) => generationOf(b) - generationOf(a));
+    const writesNewest = all.every((one) => optionsOf(one, name).isWriteIndex === (one === newest));
+    const names = all.map((index) => index.name).sort();
+    return [
+      ...unless(writesNewest, where, "does not write only to its newest index"),
+      ...unless(
+        names.join() === indexNamesOfAlias(state, name).join(),
+        where,
+        "differs from its alias",
+      ),
+      ...unless(
+        older.every((one) => one.rollovers?.[name]),
+        where,
+        "lacks a rollover record",
+      ),
+    ];
+  });
+}
+
+function checkLifecycle(where: string, state: ClusterState, index: IndexRecord): string[] {
+  const { lifecycle, settings } = index;
+  if (lifecycle === undefined || lifecycle.paused) return [];
+  const states = state.lifecyclePolicies.get(lifecycle.policy)?.states ?? [];
+  const isBlocked = settings.custom["index.blocks.write"] === "true";
+  return [
+    ...unless(
+      states.some(({ name }) => name === lifecycle.state),
+      where,
+      "has an unknown policy or state",
+    ),
+    ...unless(lifecycle.proof === undefined || isBlocked, where, "has a proof, but accepts writes"),
   ];
 }
 
@@ -199,6 +239,7 @@ function checkIndex(
     ...unless(index.shards.length === index.settings.numberOfShards, where, "lacks shards"),
     ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"), // It has a tombstone.
   ];
+  problems.push(...checkLifecycle(where, state, index));
   const expectedCount = 1 + index.settings.numberOfReplicas;
   const checkedShards = shardsIn(checked, index);
   for (const [number, shard] of index.shards.entries()) {

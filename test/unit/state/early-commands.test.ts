@@ -12,8 +12,41 @@ import {
   tokenSet,
 } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
+import { backing, backingCreate, lifecycleSet } from "../../support/state/lifecycle-commands.js";
+import { indexRestore } from "../../support/state/snapshot-commands.js";
+import { initialState } from "../../../src/state/model/model.js";
 
 const template = { template: "component", name: "a" } as const;
+const lifecycle = {
+  policy: "p",
+  state: "a",
+  revision: 1,
+  nextAction: 0,
+  enteredAtMs: 1,
+  resumedAtMs: 1,
+};
+const target = { name: "a", expectedUuid: "u", expectedVersion: 1 };
+const ofVersion23: Readonly<Record<string, readonly Command[]>> = {
+  "a data stream": [
+    backingCreate(1),
+    indexAdopt("b", ["n1"], backing(1)),
+    indexRestore(initialState(), backing(1)),
+    { kind: "stream.delete", names: ["a"] },
+  ],
+  "an index with a lifecycle policy": [
+    indexAdopt("b", ["n1"], { lifecycle }),
+    indexRestore(initialState(), { lifecycle }),
+  ],
+  "a lifecycle policy": [
+    lifecycleSet({ a: [] }),
+    { kind: "lifecyclePolicy.delete", name: "p" },
+    { kind: "lifecycle.add", indices: [], policy: "p" },
+    { kind: "lifecycle.change", indices: [], policy: "p" },
+    { kind: "lifecycle.remove", indices: [] },
+    { kind: "lifecycle.retry", indices: [] },
+    { kind: "lifecycle.step", epoch: 1, ...target, policyVersion: 1, step: { kind: "delete" } },
+  ],
+};
 const early: readonly (readonly [string, number, string, Command])[] = [
   [
     "migrating the cluster state to Kubernetes storage",
@@ -77,6 +110,9 @@ const early: readonly (readonly [string, number, string, Command])[] = [
     "forcing a primary that replaces active copies",
     replacing(),
   ],
+  ...Object.entries(ofVersion23).flatMap(([what, commands]) =>
+    commands.map((command) => [`${what} in ${command.kind}`, 23, what, command] as const),
+  ),
   ["recording a backup", 7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
   ...[
     indexCreate("b", {}, { mappings: '{"_meta":{"n":1.0}}' }),

@@ -31,11 +31,13 @@ import {
   clusterSettings,
   indexSettings,
   settingFamilies,
+  settingValue,
   type OwnedSetting,
 } from "../../../src/state/settings/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
+import { rolloverAliasOf } from "../../../src/state/policies/write-index.js";
 
 const scopes: readonly SettingScope[] = ["cluster", "index"];
 const rows = scopes.flatMap((scope) => settingRows(scope).map((row) => ({ scope, row })));
@@ -63,6 +65,10 @@ function goesBy(state: ClusterState): string {
       ...[state.settings["action.destructive_requires_name"] === "true"],
       ...[defaultReplicas(state, settings), replaceLostMastersAfterMs(state.settings)],
       massLossDelayMs(state.settings),
+      settingValue(state.settings, clusterSettings.lifecycleEnabled),
+      settingValue(state.settings, clusterSettings.lateDeleteDelay),
+      settingValue(settings.custom, indexSettings.rolloverSkip),
+      rolloverAliasOf(state, index),
       delaysEndMs({ ...state, coordinationCallAtMs: 1 }),
       ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
       ...[creationBlock(state), shardLimitProblem(state, 1_000_000), index.expandsReplicas],

@@ -4,6 +4,7 @@ import { MasterError } from "../../../../src/base/errors.js";
 import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
+import { lifecycleSet, lifecycleStep } from "../../../support/state/lifecycle-commands.js";
 
 let kubectl: KubectlHarness;
 
@@ -58,6 +59,29 @@ describe("a user's QuidditchIndex resource", () => {
     await kubectl.leader.propose(indexCreate("other"));
     await kubectl.pass(30_000);
     expect(hasIndex("products")).toBe(true);
+  });
+
+  it("reverts no step of a policy, even one that precedes the first status", async () => {
+    const { leader } = kubectl;
+    const { plane } = leader;
+    plane.fixture.upgrade();
+    const actions = [{ kind: "replica_count", count: 0 }, { kind: "delete" }] as const;
+    await leader.propose(lifecycleSet({ hot: actions }));
+    const propose = plane.propose.bind(plane);
+    plane.propose = async (command, options) => {
+      const proposed = await propose(command, options);
+      if (command.kind === "index.create") {
+        await propose(lifecycleStep(plane.fixture, "logs", { kind: "action" }), options);
+      }
+      return proposed;
+    };
+    kubectl.create("logs", { shards: 1, replicas: 1 });
+    await kubectl.pass(3_000);
+    expect(kubectl.events("logs").join()).toContain("changed by its policy [p]");
+    await leader.propose(lifecycleStep(plane.fixture, "logs", { kind: "delete" }));
+    await kubectl.pass(3_000);
+    expect(kubectl.condition("logs", "Synced")).toBe("False DeletedElsewhere");
+    expect(proposedAbout("logs")).toEqual(["index.create"]);
   });
 
   it("keeps its spec if its index is changed outside Kubernetes", async () => {
