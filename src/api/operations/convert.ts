@@ -106,7 +106,7 @@ function toAliasOptions(
  * `settings` must always be present: existing clients fail without it.
  */
 export function toIndexMetadata(record: IndexRecord, withMappings: boolean): IndexMetadata {
-  const { settings } = record;
+  const { settings, stream } = record;
   return {
     index_name: record.name,
     index_uuid: record.uuid,
@@ -132,6 +132,13 @@ export function toIndexMetadata(record: IndexRecord, withMappings: boolean): Ind
       disk_format: record.formats.current,
       created_disk_format: record.formats.created,
       declared_version: declaredVersionOf(record),
+    }),
+    ...(stream && {
+      stream: {
+        name: stream.name,
+        generation: stream.generation,
+        timestamp_field: stream.timestampField,
+      },
     }),
   };
 }

@@ -25,7 +25,7 @@ import {
 } from "../../placement/rules/node-selection.js";
 import type { CallContext } from "../call-context.js";
 import { type Command, requireValid } from "../../state/commands.js";
-import type { IndexSettingsPatch } from "../../state/commands/indices.js";
+import type { IndexCreate, IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
 import { needsWholeMapping, withMappingSource } from "../../state/mappings/mapping-source.js";
 import type { ItemResult } from "../../state/outcome.js";
@@ -55,6 +55,7 @@ import {
 } from "../../state/settings/allocation-settings.js";
 import { type AwaitLimits, awaitState } from "../await-state.js";
 import { sortedDataNodes } from "../data-node-records.js";
+import type { StreamMark } from "../../state/model/stream.js";
 
 export interface WriteDeps extends ServerDeps {
   readonly reader: Reader;
@@ -79,6 +80,7 @@ export interface NewIndex {
    */
   readonly providedName?: string | undefined;
   readonly rollover?: Rollover;
+  readonly stream?: StreamMark;
   /** Maximum time to wait for active copies, capped at `activeShardsWaitMaxMs`. */
   readonly waitMaxMs?: number | undefined;
 }
@@ -112,14 +114,39 @@ function isEmpty(record: object): boolean {
   return Object.keys(record).length === 0;
 }
 
-function* mergeAndCheck(
-  { name, asked, checkAliases = requireAliasesNotIndices }: NewIndex,
-  state: ClusterState,
-): Steps<RequestedIndex> {
-  const index = yield* withTemplates(name, asked, state);
-  yield* checkAliases(index, state);
+export interface PlannedIndex {
+  readonly command: IndexCreate;
+  readonly warnings: readonly string[];
+}
+
+/** Applies the templates and the default settings. @throws MasterError */
+export function* planIndex(index: NewIndex, state: ClusterState): Steps<PlannedIndex> {
+  const { name, asked, stream, checkAliases = requireAliasesNotIndices } = index;
+  const merged = yield* withTemplates(name, asked, state, stream);
+  yield* checkAliases(merged, state);
   yield;
-  return index;
+  return planMerged({ ...index, asked: merged }, state);
+}
+
+function planMerged(index: NewIndex, state: ClusterState): PlannedIndex {
+  const { name, replicasIfAbsent, providedName, rollover, stream } = index;
+  const { settings: given, ...merged } = index.asked;
+  const isAbsent = replicasIfAbsent !== undefined && !hasReplicas(given);
+  const fields = isAbsent ? { ...given.fields, numberOfReplicas: replicasIfAbsent } : given.fields;
+  const { settings, warnings } = newIndexSettings({ ...given, fields }, state);
+  const named =
+    providedName === undefined
+      ? settings
+      : { ...settings, custom: { ...settings.custom, [providedNameKey]: providedName } };
+  const command = {
+    kind: "index.create",
+    name,
+    settings: named,
+    ...merged,
+    ...(rollover && { rollover }),
+    ...(stream && { stream }),
+  } as const;
+  return { command, warnings };
 }
 
 function* requireAliasesNotIndices(
@@ -141,32 +168,19 @@ export async function makeIndex(
   context: CallContext,
   deps: WriteDeps,
 ): Promise<HandlerResponse<"CreateIndex"> & { readonly warnings: readonly string[] }> {
-  const { name, asked, replicasIfAbsent, providedName, rollover, waitMaxMs = Infinity } = index;
+  const { name, asked, stream, waitMaxMs = Infinity } = index;
   const { state } = deps.controlPlane.local();
-  const isComplete = state.templates.size === 0 && isEmpty(asked.aliases);
-  const { settings: given, ...merged } = isComplete
-    ? asked
-    : await runInSlicesIfLong(mergeAndCheck(index, state), deps.clock);
-  const isAbsent = replicasIfAbsent !== undefined && !hasReplicas(given);
-  const fields = isAbsent ? { ...given.fields, numberOfReplicas: replicasIfAbsent } : given.fields;
-  const { settings, warnings } = newIndexSettings({ ...given, fields }, state);
+  const isComplete = state.templates.size === 0 && isEmpty(asked.aliases) && stream === undefined;
+  const { command, warnings } = isComplete
+    ? planMerged(index, state)
+    : await runInSlicesIfLong(planIndex(index, state), deps.clock);
+  const { settings } = command;
   const copiesMin = index.copiesMin === "all" ? settings.numberOfReplicas + 1 : index.copiesMin;
   if (copiesMin > settings.numberOfReplicas + 1) {
     const copies = counted(settings.numberOfReplicas + 1, "copy", "copies");
     const text = `wait_for_active_shards is ${String(copiesMin)}, but a shard has ${copies}`;
     throw new MasterError("invalid_argument", text);
   }
-  const named =
-    providedName === undefined
-      ? settings
-      : { ...settings, custom: { ...settings.custom, [providedNameKey]: providedName } };
-  const command = {
-    kind: "index.create",
-    name,
-    settings: named,
-    ...merged,
-    ...(rollover && { rollover }),
-  } as const;
   const check = (state: ClusterState): void => {
     requireNodeWithoutOldFiles(state, command);
   };

@@ -9,14 +9,11 @@ import { isEnabled } from "../../../state/versions.js";
 import type { RequestedAction } from "./alias-bodies.js";
 import { aliasMatcher, requireAliasName, requireNoIndexNamed } from "./alias-checks.js";
 import { resolveNames } from "../../../rest/dated-names.js";
-import { RestError } from "../../../rest/errors.js";
+import { illegalArgument, RestError } from "../../../rest/errors.js";
 import { noSuchIndex } from "../../../rest/index-expressions.js";
-import {
-  requireExplicitIndexNames,
-  requireUnblocked,
-  selectNamedIndices,
-} from "./index-selection.js";
+import { requireUnblocked, selectNamedIndices, shownAliasNames } from "./index-selection.js";
 import { requireFilter } from "./query-check.js";
+import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
 
 type RequestOf<Kind> = Extract<RequestedAction, { readonly kind: Kind }>;
 
@@ -42,6 +39,7 @@ export function* resolveActions(
     }
     if (request.kind === "removeIndex") requireExplicitIndexNames(names.join(","), state);
     const indices = yield* selectOpenIndices(names, state);
+    requireNoBackingIndex(request, indices);
     requireUnblocked(indices, request.kind === "removeIndex" ? "delete" : "write");
     for (const group of groupsOf(request, indices)) {
       if (group !== undefined && group.indices.length > 0) {
@@ -78,6 +76,18 @@ function* selectOpenIndices(
   return yield* selectNamedIndices(names.join(","), query, state);
 }
 
+/** Unlike in OpenSearch, a backing index can lose an alias that a template has added. */
+function requireNoBackingIndex(request: RequestedAction, indices: readonly IndexRecord[]): void {
+  const removed = request.kind === "remove" ? new Set(request.aliases) : undefined;
+  for (const { name, stream } of indices) {
+    if (stream === undefined || removed?.has(stream.name) === false) continue;
+    throw illegalArgument(
+      `index [${name}] belongs to data stream [${stream.name}], so alias actions cannot change ` +
+        "it; put aliases into the index template of the stream",
+    );
+  }
+}
+
 /** Yields undefined where it may pause without a result. */
 function* groupsOf(
   request: RequestedAction,
@@ -106,7 +116,7 @@ function* removals(
   const isSelected = aliasMatcher(plain === undefined ? aliases : []);
   for (const index of indices) {
     if (mustExist) yield* requireExisting(aliases, index);
-    for (const alias of plain ?? Object.keys(index.aliases)) {
+    for (const alias of plain ?? shownAliasNames(index)) {
       if (Object.hasOwn(index.aliases, alias) && isSelected(alias)) {
         const found = holders.get(alias) ?? [];
         found.push(index);

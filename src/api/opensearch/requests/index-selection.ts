@@ -10,7 +10,6 @@ import { optionsOf } from "../../../state/commands/aliases.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
-import { clusterSettings, settingValue } from "../../../state/settings/settings-table.js";
 import { nextIteration } from "../../slicer.js";
 import { indexChangesCountMax, longValidationMs } from "../../limits.js";
 import { RestError } from "../../../rest/errors.js";
@@ -19,6 +18,11 @@ import { LazyJson, membersInSteps } from "../../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../../rest/parameters.js";
 import type { ReadRequest, RouteResponse } from "../../rest/route.js";
 
+interface Selection extends Pick<ReadRequest, "view" | "part" | "query" | "slicer"> {
+  /** False for a route that does not accept data streams. */
+  readonly hasStreams?: boolean;
+}
+
 /**
  * Selects the indices that the path of a request names, or all indices if it names none, sorted by
  * name. `defaults` has values for parameters that the request omits.
@@ -26,12 +30,14 @@ import type { ReadRequest, RouteResponse } from "../../rest/route.js";
  * @throws MasterError or RestError, also if one of the indices has a block that rejects `access`
  */
 export async function selectedIndices(
-  { view: { state }, part, query, slicer }: Pick<ReadRequest, "view" | "part" | "query" | "slicer">,
+  { view: { state }, part, query, slicer, hasStreams }: Selection,
   access: Access = "none",
   defaults: Query = {},
 ): Promise<readonly IndexRecord[]> {
   const expression = part("index") || "_all";
-  const indices = await slicer.runAll(selectIndices(expression, { ...defaults, ...query }, state));
+  const indices = await slicer.runAll(
+    selectIndices(expression, { ...defaults, ...query }, state, hasStreams),
+  );
   requireUnblocked(indices, access);
   return indices;
 }
@@ -95,7 +101,7 @@ export async function changeEach<T>(
 }
 
 /**
- * Selects indices by name, alias or pattern, and yields so that other work can run.
+ * Selects indices by name, alias, data stream or pattern, and yields so that other work can run.
  *
  * @throws MasterError or RestError
  */
@@ -103,8 +109,9 @@ export function* selectIndices(
   expression: string,
   query: Query,
   state: ClusterState,
+  hasStreams = true,
 ): Generator<undefined, readonly IndexRecord[]> {
-  const scope = { catalog: catalogOf(state), hasAliases: true };
+  const scope = { catalog: catalogOf(state), hasAliases: true, hasStreams };
   return recordsOf(yield* selectNames(expression, query, scope), state);
 }
 
@@ -149,15 +156,10 @@ export function writeIndexNameOf(name: string, state: ClusterState): string {
   throw new MasterError("invalid_argument", text, { alias: name });
 }
 
-/** Rejects patterns and `_all` if `action.destructive_requires_name` is set. @throws MasterError */
-export function requireExplicitIndexNames(expression: string, { settings }: ClusterState): void {
-  const { namesRequired } = clusterSettings;
-  if (!settingValue(settings, namesRequired)) return;
-  if (!expression.split(",").includes("_all") && !expression.includes("*")) return;
-  const text =
-    "Wildcard expressions or all indices are not allowed: " +
-    `[${namesRequired.key}] is true, so name each index`;
-  throw new MasterError("invalid_argument", text, { setting: namesRequired.key });
+/** Omits the alias that represents the data stream of the index. */
+export function shownAliasNames({ aliases, stream }: IndexRecord): string[] {
+  const names = Object.keys(aliases);
+  return stream === undefined ? names : names.filter((name) => name !== stream.name);
 }
 
 /** An alias is hidden on all of its indices or on none. */

@@ -5,11 +5,12 @@ import { objectOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import type { SnapshotInfo__Output as Snapshot } from "../../../generated/quidditch/master/SnapshotInfo.js";
 import { openSearchVersion } from "../../operations/flat-settings.js";
+import { groupByStream } from "../../operations/streams/selection.js";
 
 type Shard = Snapshot["shards"][number];
 
 export function briefSnapshotBody({ name, uuid, indices, state }: Snapshot): object {
-  return { snapshot: name, uuid, indices, data_streams: [], state };
+  return { snapshot: name, uuid, indices, data_streams: [...groupByStream(indices).keys()], state };
 }
 
 export function snapshotBody(snapshot: Snapshot): object {

@@ -18,7 +18,7 @@ import {
   missingAliasNames,
 } from "../requests/alias-checks.js";
 import { selectionParameters } from "../../../rest/index-expressions.js";
-import { eachIndexInSteps, selectedIndices } from "../requests/index-selection.js";
+import { eachIndexInSteps, selectedIndices, shownAliasNames } from "../requests/index-selection.js";
 import { LazyJson, chained, type Member } from "../../../rest/lazy-json.js";
 import {
   changeRoute,
@@ -133,7 +133,9 @@ export const aliasRoutes: readonly ApiRoute[] = [
 /** If a named alias is missing, the status is 404, but the body still lists the existing ones. */
 async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
   // Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them.
-  const indices = await selectedIndices(request, "read", { expand_wildcards: "all" });
+  const indices = await selectedIndices({ ...request, hasStreams: false }, "read", {
+    expand_wildcards: "all",
+  });
   const expression = request.part("name");
   const names = aliasNamesIn(expression);
   const isSelected = aliasMatcher(names);
@@ -142,7 +144,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
     (function* (): Generator<undefined, IndexRecord[]> {
       const matching: IndexRecord[] = [];
       for (const index of indices) {
-        const selected = yield* filterSteps(Object.keys(index.aliases), isSelected);
+        const selected = yield* filterSteps(shownAliasNames(index), isSelected);
         for (const name of selected) foundNames.add(name);
         if (expression === "" || selected.length > 0) matching.push(index);
         yield;
@@ -167,7 +169,7 @@ export function* aliasesOf(
   index: IndexRecord,
   isSelected: (alias: string) => boolean,
 ): Steps<object> {
-  const names = Object.keys(index.aliases).filter(isSelected).sort();
+  const names = shownAliasNames(index).filter(isSelected).sort();
   return yield* objectSteps(
     yield* mapSteps(names, (alias) => [alias, aliasOf(index, alias)] as const),
   );

@@ -3,7 +3,7 @@ import { optionsOf } from "../../../state/commands/aliases.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { aliasMatcher, aliasNamesIn } from "../requests/alias-checks.js";
 import { listed, tableRoute, type Row } from "../responses/cat-table.js";
-import { selectedIndices } from "../requests/index-selection.js";
+import { selectedIndices, shownAliasNames } from "../requests/index-selection.js";
 import type { ApiRoute } from "../../rest/route.js";
 
 export const catAliases: ApiRoute = tableRoute({
@@ -26,7 +26,7 @@ export const catAliases: ApiRoute = tableRoute({
     await slicer.runAll(
       (function* (): Generator<undefined, undefined> {
         for (const index of indices) {
-          for (const alias of Object.keys(index.aliases)) {
+          for (const alias of shownAliasNames(index)) {
             if (isSelected(alias)) rows.push(aliasRow(index, alias));
             yield;
           }

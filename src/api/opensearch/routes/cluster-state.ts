@@ -13,7 +13,7 @@ import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
 import { illegalArgument } from "../../../rest/errors.js";
 import { expandWildcardsOf, selectionParameters } from "../../../rest/index-expressions.js";
-import { selectIndices } from "../requests/index-selection.js";
+import { selectIndices, shownAliasNames } from "../requests/index-selection.js";
 import {
   lazyIfLarge,
   membersInSteps,
@@ -45,6 +45,7 @@ import { routingNodes, routingTable } from "../responses/shard-routing.js";
 import { shownExclusions } from "./voting-exclusions.js";
 import { publicUuidOf } from "../../../state/model/adopted-cluster.js";
 import { repositoriesBody } from "./repositories.js";
+import { streamMembers } from "./data-streams.js";
 
 /** In the order of the response. */
 const metrics = [
@@ -330,7 +331,7 @@ function metadataBody(
     ],
     ["templates", isFiltered ? {} : templatesOf(state, "legacy")],
     ["indices", new LazyJson("{}", bodies())],
-    ...(isFiltered ? [] : composableTemplateMembers(state)),
+    ...(isFiltered ? [] : [...composableTemplateMembers(state), ...streamMembers(state)]),
     ["repositories", isFiltered ? {} : repositoriesBody(state, "_all")],
     ["index-graveyard", { tombstones: isFiltered ? [] : tombstonesOf(state) }],
   ]);
@@ -364,7 +365,7 @@ function* indexBody(index: IndexRecord, query: Query): Steps<object> {
     state: index.state === "open" ? "open" : "close",
     settings: shownSettings(openSearchSettingsOf(index), query),
     mappings: Object.keys(mappings).length === 0 ? {} : { _doc: mappings },
-    aliases: Object.keys(index.aliases).sort(),
+    aliases: shownAliasNames(index).sort(),
     primary_terms: Object.fromEntries(
       shards.map(({ number, primaryTerm }) => [number, primaryTerm]),
     ),

@@ -2,10 +2,11 @@
 import { MasterError } from "../../../base/errors.js";
 import { invalidRequest } from "../../../rest/errors.js";
 import { selectionParameters } from "../../../rest/index-expressions.js";
-import { requireExplicitIndexNames, selectedIndices } from "../requests/index-selection.js";
+import { selectedIndices } from "../requests/index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";
 import { writeSettings } from "./index-settings.js";
+import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
 
 const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
 

@@ -135,7 +135,7 @@ interface Sum extends IndexTotals {
   readonly activeCount: number;
 }
 
-function* sumOf(
+export function* sumOf(
   indices: readonly IndexRecord[],
   shardStats: ShardStatsByIndex,
 ): Generator<undefined, Sum> {
@@ -158,7 +158,7 @@ function added(one: CopyStats, other: CopyStats): CopyStats {
   return { docsCount: one.docsCount + other.docsCount, bytes: one.bytes + other.bytes };
 }
 
-function shardsSummary({ copiesCount, activeCount }: Sum): object {
+export function shardsSummary({ copiesCount, activeCount }: Sum): object {
   return { total: copiesCount, successful: activeCount, failed: 0 };
 }
 

@@ -1,6 +1,6 @@
 /** `/{index}`: reads, creates, deletes, opens and closes indices. */
 import type { JsonObject } from "../../../base/canonical-json.js";
-import { hasErrorCode, MasterError } from "../../../base/errors.js";
+import { hasErrorCode, MasterError, throwIfRejected } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
 import { parseAliases, requireExactFilters } from "../../../state/indices/requested-aliases.js";
@@ -29,7 +29,6 @@ import { selectionParameters } from "../../../rest/index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
-  requireExplicitIndexNames,
   requireUnblocked,
   selectedIndices,
   selectNamedIndices,
@@ -60,6 +59,9 @@ import { aliasesOf } from "./aliases.js";
 import { settingsBody } from "./index-settings.js";
 import { shownMapping } from "../responses/shown-mappings.js";
 import { newMappingOf } from "../requests/requested-mappings.js";
+import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
+import { streamWriterProblem } from "../../../state/streams/stream-checks.js";
+import { isStream } from "../../../state/streams/streams.js";
 
 export const waitParameter = "wait_for_active_shards";
 const shardsAcknowledged = { acknowledged: flag, shards_acknowledged: flag };
@@ -71,7 +73,7 @@ export const indexRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "flat_settings", "include_defaults"],
     response: responseBody(
       "Indices",
-      mapOf(object({ aliases: mapOf(open), mappings: open, settings: open })),
+      mapOf(object({ aliases: mapOf(open), mappings: open, settings: open, "data_stream?": text })),
     ),
     respond: async (request) => {
       const indices = await selectedIndices(request, "read", { expand_wildcards: "open" });
@@ -80,6 +82,7 @@ export const indexRoutes: readonly ApiRoute[] = [
           aliases: yield* aliasesOf(index, () => true),
           mappings: yield* shownMapping(index.mappings),
           ...(yield* settingsBody(index, request.query, () => true)),
+          ...(index.stream && { data_stream: index.stream.name }),
         };
       });
     },
@@ -185,6 +188,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
   const steps = selectNamedIndices(expression, change.query, state);
   const indices = await change.slicer.runAll(steps);
   requireUnblocked(indices, "delete");
+  for (const index of indices) throwIfRejected(streamWriterProblem(index, "deleted"));
   await changeEach(indices, deps.clock, async ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     try {
@@ -213,6 +217,7 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
   const copiesMin = copiesMinOf(change.query);
   const selected = await indicesToChange(change, "open", deps);
   const indices = selected.filter(({ state }) => state === "open");
+  for (const index of indices) throwIfRejected(streamWriterProblem(index, "closed"));
   await changeEach(indices, deps.clock, ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     return deps.api.call("CloseIndex", request, change.context);
@@ -234,7 +239,9 @@ async function indicesToChange(
 ): Promise<readonly IndexRecord[]> {
   requireExplicitIndexNames(change.part("index"), deps.controlPlane.local().state);
   const view = await change.read();
-  return selectedIndices({ ...change, view }, "write", { expand_wildcards: defaultWildcards });
+  // A data stream can be opened as a whole, but its write index cannot be closed.
+  const selection = { ...change, view, hasStreams: defaultWildcards === "closed" };
+  return selectedIndices(selection, "write", { expand_wildcards: defaultWildcards });
 }
 
 /**
@@ -286,6 +293,13 @@ function nameProblem(name: string, state: ClusterState): Error | undefined {
     const { uuid: indexUuid } = existing;
     const text = `index [${name}/${indexUuid}] already exists`;
     return new MasterError("index_already_exists", text, { index: name, indexUuid });
+  }
+  if (isStream(state, name)) {
+    // A data node recognizes the words about the template, and then writes to the stream.
+    return illegalArgument(
+      `cannot create index [${name}], because a data stream has that name, and its template ` +
+        "creates data streams only; choose another name",
+    );
   }
   const isAlias = indexNamesOfAlias(state, name).length > 0;
   const problem = isAlias

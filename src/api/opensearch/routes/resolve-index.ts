@@ -1,4 +1,4 @@
-/** `/_resolve/index`: the indices and aliases that an expression names. */
+/** `/_resolve/index`: the indices, aliases and data streams that an expression names. */
 import { globOf } from "../../../base/glob.js";
 import { filterSteps } from "../../../base/steps.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
@@ -10,23 +10,33 @@ import {
   expandWildcardsOf,
   selectionParameters,
 } from "../../../rest/index-expressions.js";
-import { isHiddenAlias } from "../requests/index-selection.js";
+import { isHiddenAlias, shownAliasNames } from "../requests/index-selection.js";
 import { LazyJson, lazyObject, type Step } from "../../../rest/lazy-json.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
-import { listOf, object, open, responseBody, text } from "../../rest/schema.js";
+import { listOf, object, responseBody, text } from "../../rest/schema.js";
 import { missingIndex } from "../responses/shard-errors.js";
+import { findStream, isStream } from "../../../state/streams/streams.js";
 
 export const resolveIndexRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_resolve/index/:name"],
-    summary: "Indices and aliases that match an expression",
+    summary: "Indices, aliases and data streams that match an expression",
     parameters: selectionParameters,
     response: responseBody(
       "ResolvedNames",
       object({
-        indices: listOf(object({ name: text, "aliases?": listOf(text), attributes: listOf(text) })),
+        indices: listOf(
+          object({
+            name: text,
+            "aliases?": listOf(text),
+            attributes: listOf(text),
+            "data_stream?": text,
+          }),
+        ),
         aliases: listOf(object({ name: text, indices: listOf(text) })),
-        data_streams: listOf(open),
+        data_streams: listOf(
+          object({ name: text, backing_indices: listOf(text), timestamp_field: text }),
+        ),
       }),
     ),
     respond: async (request, { clock }) => {
@@ -34,7 +44,8 @@ export const resolveIndexRoutes: readonly ApiRoute[] = [
       const names = await request.slicer.runAll(selectedNames(request, clock.wallMs()));
       const indices = new LazyJson("[]", listOfIndices(names, state));
       const aliases = new LazyJson("[]", listOfAliases(names, state));
-      return { body: lazyObject({ indices, aliases, data_streams: [] }) };
+      const streams = new LazyJson("[]", listOfStreams(names, state));
+      return { body: lazyObject({ indices, aliases, data_streams: streams }) };
     },
   }),
 ];
@@ -107,17 +118,28 @@ function* listOfIndices(
 }
 
 function indexBody(index: IndexRecord): object {
-  const aliases = Object.keys(index.aliases).sort();
+  const aliases = shownAliasNames(index).sort();
   return {
     name: index.name,
     ...(aliases.length === 0 ? {} : { aliases }),
     attributes: [...(isHidden(index) ? ["hidden"] : []), index.state],
+    ...(index.stream && { data_stream: index.stream.name }),
   };
 }
 
 function* listOfAliases(names: readonly string[], state: ClusterState): Generator<Step, undefined> {
   for (const name of names) {
+    if (isStream(state, name)) continue;
     const indices = [...indexNamesOfAlias(state, name)].sort();
     if (indices.length > 0 && !state.indices.has(name)) yield ["", { name, indices }];
+  }
+}
+
+function* listOfStreams(names: readonly string[], state: ClusterState): Generator<Step, undefined> {
+  for (const name of names) {
+    const stream = findStream(state, name);
+    if (stream === undefined) continue;
+    const indices = stream.indices.map((index) => index.name);
+    yield ["", { name, backing_indices: indices, timestamp_field: stream.timestampField }];
   }
 }

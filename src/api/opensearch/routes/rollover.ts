@@ -1,16 +1,15 @@
 /**
- * `/{alias}/_rollover`: creates an index that replaces the write index of an alias. One log entry
- * both creates the index and changes the alias.
+ * `/{alias}/_rollover`: creates an index that replaces the write index of an alias or a data
+ * stream. One log entry both creates the index and changes the alias.
  */
 import { MasterError } from "../../../base/errors.js";
-import type { Steps } from "../../../base/steps.js";
-import { templateFor } from "../../../state/indices/apply-templates.js";
+import type { JsonObject } from "../../../base/canonical-json.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { isEnabled } from "../../../state/versions.js";
-import { providedNameKey } from "../../operations/indices.js";
-import { resolveNames } from "../../../rest/dated-names.js";
+import { makeIndex } from "../../operations/indices.js";
+import { nextIndex, requireAliasNotInTemplate } from "../../operations/streams/next-index.js";
 import { indexTotals } from "../../rest/stats.js";
 import { flagOf } from "../../../rest/parameters.js";
 import { rolloverBodyOf, type IndexAmounts } from "../requests/rollover-conditions.js";
@@ -39,7 +38,7 @@ export const rolloverRoutes: readonly ApiRoute[] = [
     methods: ["POST"],
     paths: ["/:index/_rollover", "/:index/_rollover/:newIndex"],
     operation: "CreateIndex",
-    summary: "Create an index that replaces the write index of an alias, if a condition is met",
+    summary: "Create the next write index of an alias or a data stream, if a condition is met",
     parameters: ["dry_run", waitParameter],
     body: optionalBody(
       object({
@@ -70,10 +69,12 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const { state } = await change.read();
   const alias = change.part("index");
   const old = oldIndexOf(alias, state);
-  const providedName = change.part("newIndex") || nextName(old, deps);
-  const name = resolveNames(providedName, deps.clock.wallMs());
+  const target = { alias, index: old, givenName: change.part("newIndex") || undefined };
+  const named = await change.slicer.runAll(nextIndex(state, target, deps.clock.wallMs()));
+  const { name, stream } = named;
+  if (stream !== undefined) requireOnlyConditions(indexBody, alias);
   requireFreeName(name, state);
-  await change.slicer.runAll(requireAliasNotInTemplate(alias, name, state));
+  await change.slicer.runAll(requireAliasNotInTemplate(alias, named, state));
   const amounts = await amountsOf(old, change, deps);
   const results = conditions.map(
     (one) => [`[${one.name}: ${one.value}]`, one.isMet(amounts)] as const,
@@ -94,21 +95,28 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
     .filter((condition) => condition.isMet(amounts))
     .map((condition) => [condition.name, condition.value] as const);
   const next = {
-    name,
+    ...named,
     asked: await change.slicer.runAll(indexBodyOf(indexBody, state)),
-    // `addIndex` does not wait for copies, because `areCopiesActive` does that below.
+    // The creation does not wait for copies, because `areCopiesActive` does that below.
     copiesMin: 0,
-    providedName: providedName === name ? undefined : providedName,
     rollover: {
       alias,
       indexName: old.name,
       ...(isEnabled(state, "rolloverRecords") && { metConditions: Object.fromEntries(met) }),
     },
   };
-  await addIndex(next, change, deps);
+  if (stream === undefined) await addIndex(next, change, deps);
+  else change.warn((await makeIndex(next, change.context, deps)).warnings);
   const index = deps.controlPlane.local().state.indices.get(name);
   const isActive = index !== undefined && (await areCopiesActive([index], copiesMin, change, deps));
   return { ...response, acknowledged: true, shards_acknowledged: isActive, rolled_over: true };
+}
+
+function requireOnlyConditions(indexBody: JsonObject, stream: string): void {
+  const field = Object.keys(indexBody).find((key) => Object.keys(indexBody[key] ?? {}).length > 0);
+  if (field === undefined) return;
+  const text = `the rollover of data stream [${stream}] cannot have [${field}]; change its index template instead`;
+  throw new MasterError("invalid_argument", text, { stream });
 }
 
 function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
@@ -120,33 +128,6 @@ function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
       ? "does not exist"
       : "does not point to a write index; set is_write_index on one of its indices";
   throw new MasterError("invalid_argument", `rollover target [${alias}] ${problem}`, { alias });
-}
-
-/**
- * Returns the name of the old index with its number increased by one and padded to six digits. If
- * the old name was given with date math, the result keeps the date math, so the new index gets the
- * current date.
- *
- * @throws MasterError if the name does not end with a number.
- */
-function nextName({ name, settings }: IndexRecord, { clock }: Pick<HttpDeps, "clock">): string {
-  const provided = settings.custom[providedNameKey] ?? name;
-  const [, start, number, end] = /^(.*-)(\d+)(>?)$/.exec(provided) ?? [];
-  if (start !== undefined && /-\d+$/.test(resolveNames(provided, clock.wallMs()))) {
-    return `${start}${String(BigInt(number ?? "0") + 1n).padStart(6, "0")}${end ?? ""}`;
-  }
-  const text =
-    `index name [${name}] does not match pattern '^.*-\\d+$'; name the new index in the path: ` +
-    "POST /{alias}/_rollover/{new_index}";
-  throw new MasterError("invalid_argument", text);
-}
-
-function* requireAliasNotInTemplate(alias: string, name: string, state: ClusterState): Steps<void> {
-  if (!Object.hasOwn((yield* templateFor(name, state)).aliases, alias)) return;
-  const text =
-    `Rollover alias [${alias}] can point to multiple indices, because a template adds it to ` +
-    `[${name}]; remove it from the template`;
-  throw new MasterError("invalid_argument", text, { alias });
 }
 
 /** A primary that does not respond counts with its last report, or as empty. */

@@ -66,6 +66,7 @@ const indexTemplate = object({
   ...template,
   "composed_of?": listOf(text),
   "priority?": count,
+  "data_stream?": object({ "timestamp_field?": object({ name: text }) }),
 });
 
 function writeRoutes(kind: TemplateKind, path: string, body: RequestBody): readonly ApiRoute[] {

@@ -5,9 +5,10 @@ import type { Steps } from "../../../base/steps.js";
 import { selectCandidates, snapshotCandidates } from "../../../data-nodes/controller.js";
 import type { SnapshotContent__Output as Content } from "../../../generated/quidditch/master/SnapshotContent.js";
 import { RestError } from "../../../rest/errors.js";
-import type { IndexCatalog } from "../../../rest/index-expressions.js";
+import type { CatalogIndex, IndexCatalog } from "../../../rest/index-expressions.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
+import { groupByStream } from "../streams/selection.js";
 import { expressionPartsCountMax, metadataBytesMax } from "./limits.js";
 
 type Selection = Pick<Content, "indices" | "ignore_unavailable">;
@@ -61,10 +62,16 @@ export function selectAmong(
   names: Iterable<string>,
 ): Steps<readonly string[]> {
   const index = { state: "open", settings: { custom: {} } } as const;
+  const indices = new Map<string, CatalogIndex>(Array.from(names, (name) => [name, index]));
+  const streams = groupByStream(indices.keys());
+  for (const [name, members] of streams) {
+    const backingIndex = { ...index, stream: { name } };
+    for (const member of members) indices.set(member, backingIndex);
+  }
   return select(selection, {
-    indices: new Map(Array.from(names, (name) => [name, index])),
-    aliasNames: () => [],
-    indexNamesOf: () => [],
+    indices,
+    aliasNames: () => streams.keys(),
+    indexNamesOf: (name) => streams.get(name) ?? [],
     isHiddenAlias: () => false,
   });
 }

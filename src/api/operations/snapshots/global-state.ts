@@ -2,9 +2,11 @@
 import { MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import type { StateLine } from "../../../repository/manifest.js";
+import type { LifecyclePolicySpec } from "../../../state/model/lifecycle-policy.js";
 import { recordPrefix } from "../../../state/model/rollout-record.js";
 import type { PolicySpec } from "../../../state/model/snapshot-policy.js";
 import { outlineOf, type Template } from "../../../state/model/template.js";
+import { repositoriesOf } from "../../../state/policies/proofs.js";
 import { checkSetting } from "../../../state/settings/requested-settings.js";
 import type { Author } from "../../../state/settings/settings-history.js";
 import { isHiddenEntry, layeredChanges } from "../../../state/settings/transient-settings.js";
@@ -23,6 +25,10 @@ export function* addGlobalState(
   for (const { policy } of lines.filter((line) => line.kind === "policy")) {
     if (skipsPolicies) draft.warn(["skipped the snapshot policies: they require the role admin"]);
     else addPolicy(draft, policy);
+    yield;
+  }
+  for (const { policy } of lines.filter((line) => line.kind === "lifecyclePolicy")) {
+    addLifecyclePolicy(draft, policy);
     yield;
   }
   // Settings come last, because they can block all further changes.
@@ -61,6 +67,22 @@ function addPolicy(draft: CommandDraft, policy: PolicySpec): void {
   draft.warn([
     `the restored snapshot policy [${policy.name}] is stopped; start it after the restore`,
   ]);
+}
+
+/** An existing policy stays, because an older version could delete its indices earlier. */
+function addLifecyclePolicy(draft: CommandDraft, policy: LifecyclePolicySpec): void {
+  const { lifecyclePolicies, repositories } = draft.before;
+  const missing = repositoriesOf(policy).find((name) => !repositories.has(name));
+  if (lifecyclePolicies.has(policy.name)) {
+    draft.warn([`kept the existing lifecycle policy [${policy.name}]`]);
+  } else if (missing === undefined) {
+    draft.add({ kind: "lifecyclePolicy.set", policy, expectedVersion: 0 });
+  } else {
+    draft.warn([
+      `skipped the lifecycle policy [${policy.name}]; register its repository [${missing}], and ` +
+        "restore the global state again",
+    ]);
+  }
 }
 
 function* addSettings(

@@ -98,7 +98,8 @@ function* namesIn(snapshots: readonly ListedSnapshot[]): Steps<ReadonlySet<strin
  * A pattern must not revive each index that was deleted long ago. So it searches the snapshots of
  * each policy only back to the first scheduled one with a match. Manual snapshots can take the
  * place of extra ones, so they are searched as far, or without a policy back to the first match.
- * A name searches all snapshots.
+ * The archive of a lifecycle policy has one index, so it ends no search. The name of an index
+ * searches all snapshots, and that of a data stream counts as a pattern.
  */
 function* selectIndices(
   { indices }: Request,
@@ -112,12 +113,12 @@ function* selectIndices(
   );
   const searchedPolicies = new Set<string>();
   const uuids = new Map<string, string>();
-  for (const { indices: stored, policy, isExtra } of snapshots) {
+  for (const { indices: stored, policy, isExtra, isArchive } of snapshots) {
     const matches = stored.filter(
       ({ name }) => selected.has(name) && (named.has(name) || !searchedPolicies.has(policy)),
     );
     for (const { name, uuid } of matches) if (!uuids.has(name)) uuids.set(name, uuid);
-    const isSupplement = isExtra || (hasPolicy && policy === "");
+    const isSupplement = isExtra || isArchive === true || (hasPolicy && policy === "");
     if (!isSupplement && matches.some(({ name }) => !named.has(name))) {
       searchedPolicies.add(policy).add("");
     }

@@ -40,7 +40,10 @@ function newestSuccess(
   const successes = entries
     .filter((entry) => entry.kind === "finished")
     .filter(({ result, isExtra }) => result === "SUCCESS" && !isExtra);
-  return successes.findLast((one) => one.clusterUuid === clusterUuid) ?? successes.at(-1);
+  const own = successes.filter((one) => one.clusterUuid === clusterUuid);
+  const candidates = own.length > 0 ? own : successes;
+  // The archive of a lifecycle policy has only one index.
+  return candidates.findLast(({ isArchive }) => isArchive !== true) ?? candidates.at(-1);
 }
 
 export async function getSnapshotTest(

@@ -16,6 +16,7 @@ import { withCustom } from "../../../state/settings/requested-settings.js";
 import { indexNameProblem } from "../../../state/validation.js";
 import { authorOf } from "../cluster-settings.js";
 import { providedNameKey } from "../indices.js";
+import { streamTemplate } from "../streams/template.js";
 import { freshSnapshots, unreadableWarnings } from "./catalog.js";
 import { CommandDraft } from "./command-draft.js";
 import { addGlobalState } from "./global-state.js";
@@ -51,6 +52,7 @@ export async function restoreSnapshot(
   const skipsPolicies = request.skip_policies ?? false;
   await call.run(addGlobalState(draft, globalState, { author, skipsPolicies }));
   draft.warn(sources.warnings);
+  await call.run(warnOfStreams(draft, targets));
 
   const uuids = request.dry_run ? new Map<string, string>() : await draft.commit();
   return {
@@ -98,7 +100,7 @@ function* addIndices(
     draft.warn(warnings);
     const aliases =
       request.include_aliases === false
-        ? existingAliases(draft.before.indices.get(name))
+        ? yield* existingAliases(draft.before.indices.get(name))
         : yield* renamedAliases(index, rename);
     commands.push({
       kind: "index.restore",
@@ -113,10 +115,14 @@ function* addIndices(
       createdAtMs: index.createdAtMs,
       formats: index.formats,
       rollovers: index.rollovers,
+      stream: index.stream,
+      lifecycle: index.lifecycle,
     });
     yield;
   }
   yield* warnOfSharedAliases(draft, commands);
+  // The newest index of a stream comes first, so that no older one receives writes meanwhile.
+  commands.sort((a, b) => (b.stream?.generation ?? 0) - (a.stream?.generation ?? 0));
   for (const command of commands) {
     const { name } = command;
     if (request.dry_run && draft.before.indices.get(name)?.state === "open") {
@@ -124,6 +130,23 @@ function* addIndices(
     }
     draft.add(command);
     yield;
+  }
+}
+
+function* warnOfStreams(draft: CommandDraft, targets: Targets): Steps<void> {
+  const streams = new Set<string>();
+  for (const [name, { index }] of targets) {
+    const { stream } = index;
+    if (stream === undefined) continue;
+    if (name === index.name) streams.add(stream.name);
+    else draft.warn([`a renamed index does not belong to its data stream [${stream.name}]`]);
+  }
+  for (const name of streams) {
+    if ((yield* streamTemplate(name, draft.state)) !== undefined) continue;
+    draft.warn([
+      `data stream [${name}] cannot roll over without its index template; store one, or ` +
+        "restore it with [include_global_state]",
+    ]);
   }
 }
 

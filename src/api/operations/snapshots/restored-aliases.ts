@@ -6,21 +6,22 @@ import type { NewIndex } from "../../../state/commands/indices.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import type { AliasOptions, IndexMetadata } from "../../../state/model/model.js";
 import type { CommandDraft } from "./command-draft.js";
-import type { Renamer } from "./renaming.js";
+import { type Renamer, renamerOf } from "./renaming.js";
 
 type Aliases = Pick<NewIndex, "aliases" | "aliasOptions">;
 
 /** A restore without aliases keeps those of the index that it replaces. */
-export function existingAliases(replaced: IndexMetadata | undefined): Aliases {
-  const { aliases = {}, aliasOptions } = replaced ?? {};
-  return { aliases, ...(aliasOptions && { aliasOptions }) };
+export function* existingAliases(replaced: IndexMetadata | undefined): Steps<Aliases> {
+  if (replaced === undefined) return { aliases: {} };
+  return yield* renamedAliases(replaced, renamerOf("rename_alias", "", ""));
 }
 
-/** @throws MasterError */
+/** Omits the alias of a data stream, which the command adds. @throws MasterError */
 export function* renamedAliases(index: IndexMetadata, rename: Renamer): Steps<Aliases> {
   const filters = new Map<string, string>();
   const options = new Map<string, AliasOptions>();
   for (const [alias, filter] of Object.entries(index.aliases)) {
+    if (alias === index.stream?.name) continue;
     const name = yield* rename(alias);
     if (filters.has(name)) {
       const text = `two aliases of [${index.name}] are renamed into [${name}]; change the pattern`;

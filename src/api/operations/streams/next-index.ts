@@ -1,0 +1,116 @@
+/** Derives the index that a rollover creates, for a request or for a lifecycle policy. */
+import { MasterError } from "../../../base/errors.js";
+import { type Steps, withConvertedErrors } from "../../../base/steps.js";
+import { resolveNames } from "../../../rest/dated-names.js";
+import { RestError } from "../../../rest/errors.js";
+import type { IndexCreate } from "../../../state/commands/indices.js";
+import { requireNodeWithoutOldFiles } from "../../../state/indices/allocation-forecast.js";
+import {
+  nextStreamMark,
+  type RequestedIndex,
+  templateFor,
+} from "../../../state/indices/apply-templates.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
+import type { RolloverRecord } from "../../../state/model/rollover-record.js";
+import { backingIndexName, type StreamMark } from "../../../state/model/stream.js";
+import { type NewIndex, planIndex, providedNameKey } from "../indices.js";
+
+export interface RolloverTarget {
+  /** An alias or a data stream. */
+  readonly alias: string;
+  /** Its write index. */
+  readonly index: IndexRecord;
+  /** The requested name of the next index. It can contain date math. */
+  readonly givenName?: string | undefined;
+}
+
+export interface NextBackingIndex extends NewIndex {
+  readonly stream: StreamMark;
+}
+
+const onlyTemplates: RequestedIndex = {
+  settings: { fields: {}, named: {} },
+  mappings: {},
+  aliases: {},
+};
+
+/** Returns the first index if the stream does not exist. @throws MasterError */
+export function* nextBackingIndex(name: string, state: ClusterState): Steps<NextBackingIndex> {
+  const stream = yield* nextStreamMark(name, state);
+  const indexName = backingIndexName(name, stream.generation);
+  return { name: indexName, stream, asked: onlyTemplates, copiesMin: 1 };
+}
+
+/** @throws MasterError or RestError */
+export function* nextIndex(
+  state: ClusterState,
+  { alias, index, givenName }: RolloverTarget,
+  nowMs: number,
+): Steps<NewIndex> {
+  const { stream } = index;
+  if (stream === undefined) {
+    const provided = givenName ?? nextName(index, nowMs);
+    const name = resolveNames(provided, nowMs);
+    const providedName = provided === name ? undefined : provided;
+    return { name, providedName, asked: onlyTemplates, copiesMin: 1 };
+  }
+  if (stream.name !== alias) {
+    const text = `alias [${alias}] writes to a backing index; roll over its data stream [${stream.name}]`;
+    throw new MasterError("invalid_argument", text, { alias });
+  }
+  if (givenName !== undefined) {
+    const text = `data stream [${alias}] names its indices itself; omit the name [${givenName}]`;
+    throw new MasterError("invalid_argument", text, { stream: alias });
+  }
+  return yield* nextBackingIndex(alias, state);
+}
+
+/** Returns the command with which a lifecycle policy rolls over. @throws MasterError */
+export function* nextIndexCommand(
+  state: ClusterState,
+  target: RolloverTarget & Pick<RolloverRecord, "metConditions">,
+  nowMs: number,
+): Steps<IndexCreate> {
+  const { alias, index, metConditions } = target;
+  const next = yield* withConvertedErrors(nextIndex(state, target, nowMs), (thrown) =>
+    thrown instanceof RestError ? new MasterError("invalid_argument", thrown.message) : thrown,
+  );
+  yield* requireAliasNotInTemplate(alias, next, state);
+  const rollover = { alias, indexName: index.name, metConditions };
+  const { command } = yield* planIndex({ ...next, rollover }, state);
+  requireNodeWithoutOldFiles(state, command);
+  return command;
+}
+
+/**
+ * Returns the name of the old index with its number increased by one and padded to six digits. If
+ * the old name was given with date math, the result keeps the date math, so the new index gets the
+ * current date.
+ *
+ * @throws MasterError if the name does not end with a number.
+ */
+function nextName({ name, settings }: IndexRecord, nowMs: number): string {
+  const provided = settings.custom[providedNameKey] ?? name;
+  const [, start, number, end] = /^(.*-)(\d+)(>?)$/.exec(provided) ?? [];
+  if (start !== undefined && /-\d+$/.test(resolveNames(provided, nowMs))) {
+    return `${start}${String(BigInt(number ?? "0") + 1n).padStart(6, "0")}${end ?? ""}`;
+  }
+  const text =
+    `index name [${name}] does not match pattern '^.*-\\d+$'; name the new index in the path: ` +
+    "POST /{alias}/_rollover/{new_index}";
+  throw new MasterError("invalid_argument", text);
+}
+
+/** @throws MasterError */
+export function* requireAliasNotInTemplate(
+  alias: string,
+  { name, stream }: NewIndex,
+  state: ClusterState,
+): Steps<void> {
+  if (stream !== undefined) return;
+  if (!Object.hasOwn((yield* templateFor(name, state)).aliases, alias)) return;
+  const text =
+    `Rollover alias [${alias}] can point to multiple indices, because a template adds it to ` +
+    `[${name}]; remove it from the template`;
+  throw new MasterError("invalid_argument", text, { alias });
+}
