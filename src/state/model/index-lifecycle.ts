@@ -11,7 +11,7 @@ export interface IndexLifecycle {
   /** The policy and its state exist, unless the index is paused. */
   readonly policy: string;
   readonly state: string;
-  /** If the state has another revision, its actions begin again. `positionOf` applies this rule. */
+  /** If the state has another revision, its actions restart. `positionOf` applies this rule. */
   readonly revision: number;
   /** From 0. The number of actions if only the transitions are left. */
   readonly nextAction: number;

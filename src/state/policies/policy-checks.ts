@@ -1,4 +1,5 @@
 /** Checks of a lifecycle policy that need no state. Messages name the fields of the REST API. */
+import { counted } from "../../base/counted.js";
 import { patchProblem } from "../commands/indices.js";
 import { limits } from "../limits.js";
 import {
@@ -60,7 +61,7 @@ export function unknownStateProblem(
 
 function countProblem(label: string, all: readonly unknown[], max: number): Rejection | undefined {
   if (all.length <= max) return undefined;
-  return invalid(label, `has ${String(all.length)} items; use at most ${String(max)}`);
+  return invalid(label, `has ${counted(all.length, "item")}; use at most ${String(max)}`);
 }
 
 interface Place {

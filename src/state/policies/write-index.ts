@@ -1,4 +1,5 @@
 /** Finds the names through which clients write to an index that a policy manages. */
+import { compareStrings } from "../../base/sorted.js";
 import { optionsOf } from "../commands/aliases.js";
 import { indexNamesOfAlias } from "../health.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
@@ -24,7 +25,9 @@ function declaredAliasOf({ stream, settings }: IndexRecord): string | undefined 
 export function rolloverAliasOf(state: ClusterState, index: IndexRecord): string | undefined {
   const declared = declaredAliasOf(index);
   if (declared !== undefined) return declared;
-  const [last] = Object.entries(index.rollovers ?? {}).sort(([, a], [, b]) => b.atMs - a.atMs);
+  const [last] = Object.entries(index.rollovers ?? {}).sort(
+    ([a, one], [b, other]) => other.atMs - one.atMs || compareStrings(a, b),
+  );
   if (last !== undefined) return last[0];
   const writing = Object.keys(index.aliases).filter((alias) => writesTo(state, alias, index));
   const marked = writing.filter((alias) => optionsOf(index, alias).isWriteIndex === true);

@@ -289,6 +289,7 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     1_800_000,
     "delay before rebuilding copies if a fifth of the data nodes, or a zone, is lost within a minute",
   ),
+  // The state machine reads this row and `rolloverAlias`, so a change needs a feature version.
   lifecycleEnabled: row(
     "plugins.index_state_management.enabled",
     switchForm,

@@ -1,8 +1,7 @@
 /** Puts an index into its data stream. The index with the highest generation gets the writes. */
 import { assertDefined } from "../../base/assert.js";
 import { recordedOptions } from "../commands/aliases.js";
-import type { IndexCreate } from "../commands/indices.js";
-import { withRolloverRecord } from "../commands/rollover.js";
+import { type Rollover, withRolloverRecord } from "../commands/rollover.js";
 import { type Draft, patchRecord, sortedRecord } from "../draft.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
 import { backingIndexName } from "../model/stream.js";
@@ -75,7 +74,7 @@ function retired(
 /** Checks the first or next index of a stream, and returns the engine kind to which it is bound. */
 export function backingEngine(
   state: ClusterState,
-  { name, stream, rollover }: IndexCreate,
+  { name, stream, rollover }: Member & { readonly rollover?: Rollover },
 ): WithEngineKind | Rejection {
   if (stream === undefined) return {};
   const expected = backingIndexName(stream.name, stream.generation);

@@ -224,7 +224,7 @@ describe("docs/settings.md", () => {
     const page = readFileSync(new URL("../../../docs/settings.md", import.meta.url), "utf8");
     const documented = page
       .split("\n")
-      .filter((line) => /^\| `(action|cluster|index)\./.test(line))
+      .filter((line) => /^\| `(action|cluster|index|plugins)\./.test(line))
       .map((line) =>
         line
           .split(/(?<!\\)\|/)
