@@ -19,6 +19,7 @@ const names = {
   listed: "a fixed list of unusual requests",
   details: "requests for fields, highlights and upserts",
   snapshots: "requests for repositories, snapshots and restores",
+  streams: "requests for data streams",
 };
 
 const namedParts = allRecordedParts.map((part) => ({

@@ -7,11 +7,16 @@ import { createIndices, deleteIndices, refresh } from "./indices.js";
 import { runSequence } from "./sequence.js";
 
 /** The requests in requests.txt or requests-PART.txt, or the seed of a random sequence. */
-export type Part = "listed" | "details" | "snapshots" | number;
+export type Part = "listed" | "details" | "snapshots" | "streams" | number;
 
 /** These parts also run on indices in format 1. */
 export const recordedParts: readonly Part[] = ["listed", 1, 2];
-export const allRecordedParts: readonly Part[] = [...recordedParts, "details", "snapshots"];
+export const allRecordedParts: readonly Part[] = [
+  ...recordedParts,
+  "details",
+  "snapshots",
+  "streams",
+];
 const stepsCount = 350;
 
 export function recordingUrl(part: Part): URL {
@@ -25,10 +30,10 @@ export async function transcriptOf(
 ): Promise<Exchange[]> {
   const client = new SequenceClient(
     urls,
-    part === "snapshots" ? comparableSnapshotText : undefined,
+    part === "snapshots" || part === "streams" ? comparableSnapshotText : undefined,
   );
   try {
-    if (part === "details" || part === "snapshots") {
+    if (typeof part === "string" && part !== "listed") {
       await runListed(client, `requests-${part}.txt`);
       return client.exchanges;
     }
