@@ -7,6 +7,8 @@ import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 
 import type { AuditLog } from "../security/audit/audit-log.js";
 import { TokenReader } from "../security/access/tokens.js";
+import { MemoryGuard } from "../api/memory-guard.js";
+import { nextIndexCommand } from "../api/operations/streams/next-index.js";
 import { createController, type Controller } from "../data-nodes/controller.js";
 import { createDataNodeClient } from "../data-nodes/requests/data-node-client.js";
 import {
@@ -260,7 +262,9 @@ async function startDaemon(
       ? await openRaftMember(running, { ...modeDeps, ...options })
       : openKubernetesMember(config, modeDeps);
   const { member } = opened;
-  const controller = startController(opened, { metrics, random, tls, log });
+  // The controller proposes nothing before a later iteration of the event loop.
+  const memoryOf = (): MemoryGuard => memory;
+  const controller = startController(opened, { metrics, random, tls, log }, memoryOf);
   tls.expose(metrics.registry);
   audit?.expose(metrics.registry);
   const onBug = modeDeps.onFatal;
@@ -268,6 +272,7 @@ async function startDaemon(
   const parts = { ...options, self, controller, metrics, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
+  const memory = new MemoryGuard(ofServers);
   const journal = new EventJournal(ofServers.newId());
   const deps = withFindings(withLeaderLink({ ...ofServers, journal }, tls.toLeader()), link);
   const recorder = new EventRecorder(deps, link);
@@ -422,6 +427,7 @@ function selfOf(config: MasterConfig, host: string, mode: Mode): SelfView {
 function startController(
   { member, electionTimeoutMs }: OpenedMember,
   deps: Pick<DaemonParts, "metrics" | "tls" | "log"> & Pick<ModeDeps, "random">,
+  memoryOf: () => MemoryGuard,
 ): Controller {
   const { metrics, random, tls, log } = deps;
   return createController(
@@ -440,6 +446,8 @@ function startController(
       newId: randomShortUuid,
       dialDataNode: (address, name, onDisconnect) =>
         createDataNodeClient(address, tls.toNode(name), onDisconnect),
+      nextIndex: nextIndexCommand,
+      admit: (command, propose) => memoryOf().admit(command, propose),
       startPlanner: () => new WorkerPlanner(soon),
       // The controller may postpone work during a major garbage collection, because creating
       // objects at that time slows down the main thread and delays writes.

@@ -41,6 +41,7 @@ import { ShardEvents } from "./requests/shard-events.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
 import { FormatSwitcher } from "./format-switcher.js";
 import { SnapshotDriver } from "./snapshots/snapshot-driver.js";
+import { LifecycleDriver } from "./lifecycle/lifecycle-driver.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -51,6 +52,7 @@ export class LeaderSession {
   readonly shared: Session;
   readonly freshReports: FreshReports;
   readonly snapshots: SnapshotDriver;
+  readonly lifecycle: LifecycleDriver;
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
   readonly #shardEvents: ShardEvents;
@@ -116,11 +118,21 @@ export class LeaderSession {
       this.#allocator.noteLateEffect(causeVersion, deps.clock.monotonicMs());
     });
     this.freshReports = new FreshReports(this.shared);
-    this.#prober = new Prober(this.shared, this.#checks);
+    this.#prober = new Prober(this.shared, {
+      noteStats: (tracker, stats) => {
+        this.#checks.noteStats(tracker, stats);
+        this.lifecycle.noteProbe(tracker, stats);
+      },
+      noteReport: (held, keys) => {
+        this.#checks.noteReport(held, keys);
+        this.lifecycle.noteReport(keys);
+      },
+    });
     this.#extraProbes = new ExtraProbes(this.shared);
     this.#switcher = new FormatSwitcher(this.shared);
     this.#roster = new NodeRoster(this.shared);
     this.snapshots = new SnapshotDriver(this.shared, options.snapshotTuning);
+    this.lifecycle = new LifecycleDriver(this.shared, this.snapshots.archives);
   }
 
   start(missed: MissedChanges): void {
@@ -287,6 +299,7 @@ export class LeaderSession {
     this.#prober.run(nowMs);
     this.#allocator.run(nowMs);
     this.snapshots.run(nowMs);
+    this.lifecycle.run();
   }
 
   #scheduleTick(): void {
@@ -306,6 +319,7 @@ export class LeaderSession {
     this.#extraProbes.tick(nowMs);
     this.#expander.run(nowMs);
     this.#switcher.tick(nowMs);
+    this.lifecycle.tick(nowMs);
     this.#checks.tick(nowMs);
     if (this.shared.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#shardRequestDriver.tick(nowMs);
@@ -369,6 +383,7 @@ export class LeaderSession {
       this.#roster.note(change, delta.after.version);
       this.#expander.note(change, delta.after.version);
       this.#switcher.note(change);
+      this.lifecycle.note(change);
       this.#checks.noteChange(change);
       this.shared.workloads.noteChange(change);
     }

@@ -18,6 +18,11 @@ import { WorkloadTracker } from "./health/workload-tracker.js";
 import type { ShardRequest } from "./requests/data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
 import type { SnapshotTuning } from "./snapshots/limits.js";
+import type { Steps } from "../base/steps.js";
+import type { Command } from "../state/commands.js";
+import type { IndexCreate } from "../state/commands/indices.js";
+import type { ClusterState, IndexRecord } from "../state/model/model.js";
+import type { RolloverRecord } from "../state/model/rollover-record.js";
 
 type SessionDeps = Omit<ControllerDeps, "startPlanner" | "defer">;
 
@@ -84,6 +89,12 @@ export interface ControllerOptions {
   readonly snapshotTuning?: Partial<SnapshotTuning>;
 }
 
+interface DueRollover extends Pick<RolloverRecord, "metConditions"> {
+  readonly alias: string;
+  /** The present write index. */
+  readonly index: IndexRecord;
+}
+
 export interface ControllerDeps {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
@@ -110,6 +121,10 @@ export interface ControllerDeps {
     tlsName?: string,
     onDisconnect?: () => void,
   ) => DataNodeClient;
+  /** Builds the next index of a rollover from the templates, or throws a `MasterError`. */
+  readonly nextIndex: (state: ClusterState, due: DueRollover, nowMs: number) => Steps<IndexCreate>;
+  /** Proposes the step of a policy if the masters have memory for it, or throws a `MasterError`. */
+  readonly admit?: <T>(command: Command, propose: (command: Command) => Promise<T>) => Promise<T>;
   /** The session closes the returned planner. */
   readonly startPlanner: () => PlannerPort;
   /** Returns true if work should be postponed briefly, for example during a garbage collection. */

@@ -73,7 +73,7 @@ export class NodeChecks {
     this.#session.changedStats.noteNode(tracker.nodeId, nowMs);
   }
 
-  noteReport(held: HeldShards, keys: Iterable<string>): void {
+  noteReport(held: HeldShards, keys: readonly string[]): void {
     const { sizes, changedStats, clock } = this.#session;
     for (const { key, beforeBytes, bytes } of sizes.refresh(held, keys)) {
       if (isSizeChanged(beforeBytes, bytes)) changedStats.noteShard(key, clock.monotonicMs());

@@ -47,6 +47,7 @@ export class FakeDataNode {
   cpuLoad: NodeCpuLoad | undefined;
   /** Returns the size that the node reports for a shard. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
+  docsOf: (shard: ReportedShard) => number = ({ docsCount }) => docsCount;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
   /** Shard limit of the Go data node, or 0 for no limit. */
@@ -179,7 +180,7 @@ export class FakeDataNode {
       coordinationCallAgeMs: this.coordinationCallAgeMs,
       stats: {
         totalShards: shards.length,
-        docsCount: 0,
+        docsCount: shards.reduce((sum, shard) => sum + this.docsOf(shard), 0),
         storeSizeBytes: 0,
         cpuUsagePercent: 0,
         memoryUsagePercent: 0,
@@ -190,7 +191,7 @@ export class FakeDataNode {
         cpuLoad: this.cpuLoad,
       },
       shards: includeShards
-        ? shards.map((shard) => ({ ...shard, sizeBytes: this.bytesOf(shard) }))
+        ? shards.map((shard) => ({ ...shard, docsCount: this.docsOf(shard), sizeBytes: this.bytesOf(shard) }))
         : [],
       workloads: includeWorkloads ? this.#workloads() : undefined,
     };

@@ -2,6 +2,7 @@
  * A leader in memory: the real controller, which manages data nodes and shards, with fakes for
  * Raft (`plane`), the clock and the data nodes. Tests change nodes, advance time, and read state.
  */
+import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
@@ -73,6 +74,7 @@ export class LeaderFixture {
           if (node === undefined) throw new Error(`no node at ${address}`);
           return node.client(onDisconnect);
         },
+        nextIndex: nextIndexCommand,
         startPlanner: startPlanner ?? (() => new InlinePlanner(this.clock.defer)),
         mayWait: () => this.isCollectingGarbage,
         defer: this.clock.defer,
