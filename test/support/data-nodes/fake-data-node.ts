@@ -191,7 +191,11 @@ export class FakeDataNode {
         cpuLoad: this.cpuLoad,
       },
       shards: includeShards
-        ? shards.map((shard) => ({ ...shard, docsCount: this.docsOf(shard), sizeBytes: this.bytesOf(shard) }))
+        ? shards.map((shard) => ({
+            ...shard,
+            docsCount: this.docsOf(shard),
+            sizeBytes: this.bytesOf(shard),
+          }))
         : [],
       workloads: includeWorkloads ? this.#workloads() : undefined,
     };
