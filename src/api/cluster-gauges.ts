@@ -46,7 +46,7 @@ export function exposeCluster(deps: Deps): void {
   exposeFindings(deps);
   exposeLossRisks(deps);
   exposeSnapshots(deps);
-  exposeLifecycle(deps);
+  exposeLifecycle(deps.metrics.registry, () => deps.leaderQueries.lifecycle()?.health());
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);

@@ -94,6 +94,17 @@ export class Archives {
     return "kind" in next ? { step: next } : { wait: { cause: need.kind, ...next } };
   }
 
+  /**
+   * True if this leader has recorded a proof, and its last listing of the repository has found that
+   * snapshot. A late deletion can come long after its proof.
+   */
+  isProven({ lifecycle }: IndexRecord): boolean {
+    const { proof, snapshot } = lifecycle ?? {};
+    if (snapshot === undefined || proof?.epoch !== this.#context.session.epoch) return false;
+    const catalog = this.#workers.get(snapshot.repository)?.catalog;
+    return catalog?.findOwn(snapshot.id) !== undefined && catalog.task.problem === undefined;
+  }
+
   /** Cancels the check of the index. A running snapshot continues. */
   forget(indexUuid: string): void {
     this.#attempts.delete(indexUuid);

@@ -6,7 +6,7 @@ import {
   type RetentionRules,
 } from "../../../../src/data-nodes/snapshots/retention.js";
 
-/** First letters: success, partial, failed, extra, manual, other policy. The number is the time. */
+/** Names: a letter (success, partial, failed, extra, manual, archive, other policy) and a time. */
 function expired(names: string, rules: Partial<RetentionRules>): string {
   const results = new Map<string, "PARTIAL" | "FAILED">([
     ["p", "PARTIAL"],
@@ -14,6 +14,7 @@ function expired(names: string, rules: Partial<RetentionRules>): string {
   ]);
   const policies = new Map([
     ["m", ""],
+    ["a", ""],
     ["o", "other"],
   ]);
   const listed = names.split(" ").map((name) => ({
@@ -22,6 +23,7 @@ function expired(names: string, rules: Partial<RetentionRules>): string {
     policy: policies.get(name.charAt(0)) ?? "own",
     result: results.get(name.charAt(0)) ?? ("SUCCESS" as const),
     isExtra: name.startsWith("e"),
+    isArchive: name.startsWith("a") || undefined,
     startedAtMs: Number(name.slice(1)),
   }));
   const defaults = { policy: "own", policyNames: ["own", "other"], countMin: 1, nowMs: 10 };
@@ -40,6 +42,9 @@ it.each<[string, string, Partial<RetentionRules>, string]>([
   ["deletes extras with their predecessor", "e0 s1 e2 s3 e4 e5 s6", { countMax: 2 }, "e0 s1 e2"],
   ["keeps extras after a failure", "s1 f2 e3 f4", { countMax: 1 }, "f2"],
   ["keeps extras that nothing replaces", "e1 e2 f3", { ageMsMax: 1 }, ""],
+  ["does not count archives", "s1 a2 s3 a4 a5", { countMax: 2, snapshotPattern: "a*" }, ""],
+  ["matches no archive with * alone", "a1 m2 s3", { ageMsMax: 1, snapshotPattern: "*,**" }, "m2"],
+  ["deletes matching archives by age", "a1 a9", { ageMsMax: 5, snapshotPattern: "a*" }, "a1"],
   ["ignores other snapshots", "m1 o2 s3", { countMax: 1 }, ""],
   [
     "keeps a success of each policy",
