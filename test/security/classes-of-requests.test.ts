@@ -41,6 +41,10 @@ const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
   [/^DELETE .*:snapshot$/, "DeleteSnapshots"],
   [/:snapshot\/_restore$/, "RestoreSnapshot CreateIndex DeleteIndex"],
   [/ \/_plugins\/_sm\//, "PutSnapshotPolicy EnableSnapshotPolicy DeleteSnapshotPolicy"],
+  [/^PUT \/_data_stream\//, "CreateDataStream CreateIndex"],
+  [/^DELETE \/_data_stream\//, "DeleteDataStreams DeleteIndex"],
+  [/ \/_plugins\/_ism\/policies\//, "PutLifecyclePolicy DeleteLifecyclePolicy"],
+  [/ \/_plugins\/_ism\/(add|change_policy|remove|retry)\//, "UpdateIndexLifecycle"],
 ];
 
 /** Calls that combine the effects of other calls. */
@@ -56,6 +60,9 @@ const callsOfCalls: readonly (readonly [string, string])[] = [
   ["SetExpiringSettings", "UpdateClusterSettings"],
   ["RevertSettings", "UpdateClusterSettings"],
   ["DiscardIndex", "DeleteIndex"],
+  ["RollOverDataStream", "CreateIndex"],
+  ["PutLifecyclePolicy", "CreateIndex DeleteIndex UpdateIndexSettings CloseIndex CreateSnapshot"],
+  ["UpdateIndexLifecycle", "PutLifecyclePolicy"],
   ["ReplaceMember", "AddMember RemoveMember"],
 ];
 

@@ -24,13 +24,16 @@ import { clusterSettingsRoutes } from "../opensearch/routes/cluster-settings.js"
 import { clusterStateRoutes } from "../opensearch/routes/cluster-state.js";
 import { clusterStatsRoutes } from "../opensearch/routes/cluster-stats.js";
 import { danglingRoutes } from "../opensearch/routes/dangling.js";
+import { dataStreamRoutes } from "../opensearch/routes/data-streams.js";
 import { emptyRoutes } from "../opensearch/routes/empty.js";
 import { flushRoutes } from "../opensearch/routes/flush.js";
 import { indexSettingsRoutes } from "../opensearch/routes/index-settings.js";
 import { indexStatsRoutes } from "../opensearch/routes/index-stats.js";
 import { indexBlockRoutes } from "../opensearch/routes/index-blocks.js";
 import { indexRoutes } from "../opensearch/routes/indices.js";
+import { lifecyclePolicyRoutes } from "../opensearch/routes/lifecycle-policies.js";
 import { listPageRoutes } from "../opensearch/routes/list-pages.js";
+import { managedIndexRoutes } from "../opensearch/routes/managed-indices.js";
 import { mappingRoutes } from "../opensearch/routes/mappings.js";
 import { nodeActionRoutes } from "../opensearch/routes/node-actions.js";
 import { nodeStatsRoutes } from "../opensearch/routes/node-stats.js";
@@ -136,5 +139,8 @@ export const routes: readonly ApiRoute[] = [
   ...repositoryRoutes,
   ...snapshotRoutes,
   ...snapshotPolicyRoutes,
+  ...dataStreamRoutes,
+  ...lifecyclePolicyRoutes,
+  ...managedIndexRoutes,
   ...emptyRoutes,
 ];

@@ -196,7 +196,7 @@ const alternatives: readonly (readonly [paths: string, text: string])[] = [
   ],
   ["_ingest", "coordination nodes manage pipelines at /api/v1/pipelines"],
   ["_snapshot", "snapshots cannot be cloned; take another one, which stores only the changes"],
-  ["_data_stream", "there are no data streams; use an index template and an alias"],
+  ["_ilm _slm", "use the policies at /_plugins/_ism/policies and /_plugins/_sm/policies"],
   [
     "_cache _forcemerge _upgrade",
     "data nodes manage segments and caches; GET /_cat/shards shows the size of each copy",
@@ -214,5 +214,6 @@ const alternativesByPath: ReadonlyMap<string, string> = new Map(
 /** Returns advice from `alternatives`. There is none for documents, searches and served paths. */
 function alternativeTo(parts: readonly string[]): string | undefined {
   if (parts[0] === "_snapshot" && !parts.includes("_clone")) return undefined;
+  if (parts[1] === "_ism") return "GET /_openapi.json lists the paths under /_plugins/_ism";
   return alternativesByPath.get(parts.find((part) => part.startsWith("_")) ?? "");
 }

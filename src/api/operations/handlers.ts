@@ -63,6 +63,13 @@ import { reroute, retryFailed } from "./reroute.js";
 import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
 import { createToken, listTokens, revokeToken } from "./tokens.js";
 import { addGuessedFields } from "./guessed-fields.js";
+import { explainLifecycle } from "./lifecycle/explain.js";
+import {
+  deleteLifecyclePolicy,
+  listLifecyclePolicies,
+  putLifecyclePolicy,
+} from "./lifecycle/policies.js";
+import { updateIndexLifecycle } from "./lifecycle/update-indices.js";
 import { listSnapshots } from "./snapshots/list-snapshots.js";
 import {
   deleteSnapshotPolicy,
@@ -82,6 +89,12 @@ import { getSnapshotTest, testSnapshot } from "./snapshots/restore-tests.js";
 import { restoreSnapshot } from "./snapshots/restore.js";
 import { withSnapshotCall } from "./snapshots/snapshot-call.js";
 import { createSnapshot, deleteSnapshots } from "./snapshots/snapshots.js";
+import {
+  createDataStream,
+  deleteDataStreams,
+  listDataStreams,
+  rollOverDataStream,
+} from "./streams/streams.js";
 
 export interface HandlerDeps extends AllocationDeps, NodeDeps, ReadDeps, AccessDeps {}
 
@@ -162,6 +175,15 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   ListSnapshotPolicies: withSnapshotCall(listSnapshotPolicies),
   EnableSnapshotPolicy: withSnapshotCall(enableSnapshotPolicy),
   DeleteSnapshotPolicy: withSnapshotCall(deleteSnapshotPolicy),
+  CreateDataStream: createDataStream,
+  ListDataStreams: listDataStreams,
+  RollOverDataStream: rollOverDataStream,
+  DeleteDataStreams: deleteDataStreams,
+  PutLifecyclePolicy: putLifecyclePolicy,
+  ListLifecyclePolicies: listLifecyclePolicies,
+  DeleteLifecyclePolicy: deleteLifecyclePolicy,
+  UpdateIndexLifecycle: updateIndexLifecycle,
+  ExplainLifecycle: explainLifecycle,
   ListMembers: listMembers,
   AddMember: addMember,
   PromoteMember: promoteMember,

@@ -17,7 +17,10 @@ export function* overlappingTemplates(
   return found;
 }
 
-function* doAnyOverlap(patterns: readonly string[], others: readonly string[]): Steps<boolean> {
+export function* doAnyOverlap(
+  patterns: readonly string[],
+  others: readonly string[],
+): Steps<boolean> {
   for (const one of patterns) {
     const overlapping = yield* filterSteps(others, (other) => doOverlap(one, other));
     if (overlapping.length > 0) return true;

@@ -207,6 +207,35 @@ function snapshotWrites(policySeqNo: number): readonly Write[] {
   ];
 }
 
+const ism = "/_plugins/_ism";
+const lifecyclePolicy = {
+  policy: {
+    default_state: "kept",
+    states: [{ name: "kept", actions: [{ replica_count: { number_of_replicas: 1 } }] }],
+  },
+};
+
+const lifecycleWrites: readonly Write[] = [
+  [`PUT ${ism}/policies/{name}`, `${ism}/policies/other`, lifecyclePolicy],
+  [`POST ${ism}/simulate`, `${ism}/simulate`, { policy_id: "other", indices: ["logs"] }],
+  [`POST ${ism}/add/{index}`, `${ism}/add/logs`, { policy_id: "other" }],
+  [`POST ${ism}/change_policy/{index}`, `${ism}/change_policy/logs`, { policy_id: "all" }],
+  [`POST ${ism}/explain`, `${ism}/explain`],
+  [`POST ${ism}/explain/{index}`, `${ism}/explain/logs`],
+  [`POST ${ism}/retry/{index}`, `${ism}/retry/logs`],
+  [`POST ${ism}/remove/{index}`, `${ism}/remove/logs`],
+  [`DELETE ${ism}/policies/{name}`, `${ism}/policies/other`],
+  ["PUT /_data_stream/{name}", "/_data_stream/events"],
+  ["DELETE /_data_stream/{name}", "/_data_stream/events"],
+];
+
+/** A new stream does not wait for shards that cannot be allocated. */
+const streamTemplate = {
+  index_patterns: ["events"],
+  data_stream: {},
+  template: { settings: { "index.routing.allocation.enable": "none" } },
+};
+
 /** Adds a repository, a snapshot and a policy. Returns the sequence number of the policy. */
 function addSnapshots({ controlPlane, deps }: HttpHarness): number {
   const fake = new FakeSnapshots(controlPlane.state.clusterUuid);
@@ -244,6 +273,8 @@ export async function requestEveryRoute(): Promise<{
     await send("PUT ", "/_component_template/part", { template: { settings: {} } });
     await send("PUT ", "/_index_template/t1", template);
     await send("PUT ", "/_template/old", { index_patterns: ["y*"] });
+    await send("PUT ", "/_index_template/events", streamTemplate);
+    await send("PUT ", `${ism}/policies/all`, lifecyclePolicy);
     const logsBody = {
       settings: { number_of_shards: 2, number_of_replicas: 1 },
       aliases: { all: {} },
@@ -252,7 +283,7 @@ export async function requestEveryRoute(): Promise<{
     const setup = new AllocationSetup(server.controlPlane);
     setup.startPrimary("logs");
     setup.assign("logs", 1, "n2"); // The replica of shard 0, which stays in recovery.
-    const allWrites = [...writes, ...snapshotWrites(addSnapshots(server))];
+    const allWrites = [...writes, ...snapshotWrites(addSnapshots(server)), ...lifecycleWrites];
     const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
     const responses: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {

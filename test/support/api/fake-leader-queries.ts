@@ -11,7 +11,11 @@ import {
   type RecoveringCopy,
   type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
-import type { LeaderQueries, LeaderSnapshots } from "../../../src/data-nodes/controller.js";
+import type {
+  LeaderLifecycle,
+  LeaderQueries,
+  LeaderSnapshots,
+} from "../../../src/data-nodes/controller.js";
 import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { ShardRef } from "../../../src/state/model/model.js";
@@ -28,6 +32,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     new Map();
   readonly clients: Map<string, DataNodeClient> = new Map<string, DataNodeClient>();
   leaderSnapshots: LeaderSnapshots | undefined;
+  leaderLifecycle: LeaderLifecycle | undefined;
   viewReadsCount = 0;
   /** Number of upcoming calls of `view` that return undefined, as on a newly elected leader. */
   viewCallsToFailCount = 0;
@@ -88,6 +93,10 @@ export class FakeLeaderQueries implements LeaderQueries {
 
   snapshots(): LeaderSnapshots | undefined {
     return this.leaderSnapshots;
+  }
+
+  lifecycle(): LeaderLifecycle | undefined {
+    return this.leaderLifecycle;
   }
 
   versionCounts(): ReadonlyMap<string, number> {

@@ -745,7 +745,9 @@ describe("OpenSearch APIs that masters do not serve", () => {
     ["PUT", "/_ingest/pipeline/p", "coordination nodes manage pipelines at /api/v1/pipelines"],
     ["PUT", "/_snapshot/r/s/_clone/copy", "snapshots cannot be cloned"],
     ["POST", "/logs/_forcemerge", "GET /_cat/shards"],
-    ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
+    ["GET", "/_plugins/_rollup/jobs", "Quidditch has no plugins"],
+    ["GET", "/_opendistro/_ism/policies", "paths under /_plugins/_ism"],
+    ["PUT", "/_ilm/policy/logs", "use the policies at /_plugins/_ism/policies"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
     ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
   ])("the error for %s %s helps the user with the text %j", async (method, path, text) => {

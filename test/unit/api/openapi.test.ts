@@ -40,6 +40,7 @@ const statuses: ReadonlyMap<string, number> = new Map([
   ["PUT /_cluster/routing/awareness/{attribute}/weights", 501],
   ["DELETE /_dangling/{index_uuid}", 202],
   ["POST /_plugins/_sm/policies/{name}", 201],
+  ["PUT /_plugins/_ism/policies/{name}", 201],
   // There are never tasks, pipelines and scripts.
   ["GET /_tasks/{task_id}", 404],
   ["GET /_ingest/pipeline", 404],

@@ -1,6 +1,6 @@
 /**
- * Reads an object in the body of a request for snapshots. Null counts as an absent field. Errors
- * name the field but never its value, because the body of a repository can contain secret keys.
+ * Reads an object in the body of a request. Null counts as an absent field. Errors name the field
+ * but never its value, because the body of a repository can contain secret keys.
  */
 import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { isJsonNumber } from "../../../base/exact-number.js";
@@ -10,6 +10,7 @@ import { illegalArgument, type RestError } from "../../../rest/errors.js";
 import { indexNamesPerRequestMax } from "../../limits.js";
 import type { Schema } from "../../rest/schema.js";
 
+const sectionsCountMax = 100;
 const noRemoteStore = "data nodes have no remote store";
 
 /** Fields of OpenSearch, with the reason for their rejection. */
@@ -95,6 +96,16 @@ export class BodySection {
   /** An absent section has no fields. */
   section(name: string): BodySection {
     return new BodySection(this.object(name), this.#known[name] ?? {}, `${this.#prefix}${name}.`);
+  }
+
+  /** An absent list is empty. */
+  sections(name: string): BodySection[] {
+    const list = this.#value(name) ?? [];
+    if (!Array.isArray(list) || list.length > sectionsCountMax || !list.every(isJsonObject)) {
+      throw this.#malformed(name, `a list of at most ${String(sectionsCountMax)} objects`);
+    }
+    const schema = this.#known[name]?.["items"] as Schema;
+    return list.map((one) => new BodySection(one, schema, `${this.#prefix}${name}.`));
   }
 
   #value(name: string): unknown {

@@ -18,6 +18,17 @@ export function documentFields({ name, seq_no: seqNo }: Policy): object {
   };
 }
 
+/** OpenSearch stores policies as documents, and returns the result of deleting one. */
+export function deletionFields(document: object): object {
+  return {
+    _index: ".opendistro-ism-config",
+    ...document,
+    result: "deleted",
+    forced_refresh: true,
+    _shards: { total: 1, successful: 1, failed: 0 },
+  };
+}
+
 export function policyBody(policy: Policy): object {
   const spec = specOf(policy);
   const fields = {

@@ -1,8 +1,6 @@
 /** `/_plugins/_sm/policies`: policies that take, test and delete snapshots on a schedule. */
 import { MasterError } from "../../../base/errors.js";
-import { globOf } from "../../../base/glob.js";
-import { illegalArgument, invalidRequest } from "../../../rest/errors.js";
-import { choiceOf, type Query } from "../../../rest/parameters.js";
+import { invalidRequest } from "../../../rest/errors.js";
 import { changeRoute, readRoute } from "../../rest/route.js";
 import type {
   ApiRoute,
@@ -23,17 +21,18 @@ import {
   responseBody,
   text,
 } from "../../rest/schema.js";
+import { expectedSeqNoOf, listedPolicies, listParameters } from "../requests/policy-parameters.js";
 import { policySchema, policySpecOf } from "../requests/snapshot-policy-body.js";
 import {
+  deletionFields,
   documentFields,
   explanationBody,
   policyBody,
-  policyPrimaryTerm,
 } from "../responses/snapshot-policies.js";
 
 const listPath = "/_plugins/_sm/policies";
 const policyPath = `${listPath}/:name`;
-const defaultPageSize = 20;
+const sortFields = ["sm_policy.name", "sm_policy.last_updated_time"] as const;
 
 const versionFields = { _id: text, ...all(count, "_version _seq_no _primary_term") };
 const documentSchema = object({ ...versionFields, sm_policy: policySchema });
@@ -49,7 +48,7 @@ export const snapshotPolicyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [listPath],
     summary: "Snapshot policies",
-    parameters: ["from", "size", "sortField", "sortOrder", "queryString"],
+    parameters: listParameters,
     response: responseBody(
       "SnapshotPolicies",
       object({ policies: listOf(documentSchema), total_policies: count }),
@@ -107,13 +106,10 @@ export const snapshotPolicyRoutes: readonly ApiRoute[] = [
     operation: "DeleteSnapshotPolicy",
     summary: "Delete a snapshot policy. Its snapshots stay",
     response: responseBody("SnapshotPolicyDeleted", object({ ...versionFields, result: text })),
-    respond: async ({ part, context }, { api }) => ({
-      _index: ".opendistro-ism-config",
-      ...documentFields(await api.call("DeleteSnapshotPolicy", { name: part("name") }, context)),
-      result: "deleted",
-      forced_refresh: true,
-      _shards: { total: 1, successful: 1, failed: 0 },
-    }),
+    respond: async ({ part, context }, { api }) => {
+      const deleted = await api.call("DeleteSnapshotPolicy", { name: part("name") }, context);
+      return deletionFields(documentFields(deleted));
+    },
   }),
 ];
 
@@ -136,37 +132,18 @@ async function listPolicies(
   { query, context }: ReadRequest,
   { api }: HttpDeps,
 ): Promise<RouteResponse> {
-  const from = countOf(query, "from") ?? 0;
-  const size = countOf(query, "size") ?? defaultPageSize;
-  const field = choiceOf(query, "sortField", ["sm_policy.name", "sm_policy.last_updated_time"]);
-  const order = choiceOf(query, "sortOrder", ["asc", "desc"]);
-  const { queryString: pattern = "" } = query;
-  if (/[\s:"()?~]/.test(pattern)) {
-    throw illegalArgument("[queryString] supports only a name with wildcards, such as [daily*]");
-  }
-  const matches = globOf(pattern || "*");
   const { policies } = await api.call("ListSnapshotPolicies", {}, context);
-  const found = policies.filter(({ name }) => matches(name));
-  if (field === "sm_policy.last_updated_time") {
-    found.sort((one, other) => one.updated_at_ms - other.updated_at_ms);
-  }
-  if (order === "desc") found.reverse();
-  const page = found.slice(from, from + size);
-  return { body: { policies: page.map(policyBody), total_policies: found.length } };
+  const { page, totalCount } = listedPolicies(policies, query, sortFields);
+  return { body: { policies: page.map(policyBody), total_policies: totalCount } };
 }
 
 function replacePolicy(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const name = change.part("name");
-  const seqNo = countOf(change.query, "if_seq_no");
-  const term = countOf(change.query, "if_primary_term");
-  if (seqNo === undefined || term === undefined) {
+  const seqNo = expectedSeqNoOf(change.query, `snapshot policy [${name}]`);
+  if (seqNo === undefined) {
     throw invalidRequest(
       `an update needs if_seq_no and if_primary_term from GET ${listPath}/${name}. POST creates a policy`,
     );
-  }
-  if (term !== policyPrimaryTerm) {
-    const reason = `snapshot policy [${name}] does not have the primary term [${term}]; read it again`;
-    throw new MasterError("version_conflict", reason);
   }
   return putPolicy(change, { if_seq_no: seqNo }, deps);
 }
@@ -183,11 +160,4 @@ async function putPolicy(
   }
   const request = { name: change.part("name"), spec, ...condition };
   return policyBody(await api.call("PutSnapshotPolicy", request, change.context));
-}
-
-function countOf(query: Query, name: string): number | undefined {
-  const given = query[name];
-  if (given === undefined) return undefined;
-  if (/^\d+$/.test(given) && Number.isSafeInteger(Number(given))) return Number(given);
-  throw illegalArgument(`invalid value [${given}] for [${name}]; use an integer of at least 0`);
 }

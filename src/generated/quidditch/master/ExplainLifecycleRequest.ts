@@ -8,6 +8,7 @@ export interface ExplainLifecycleRequest {
   'new_index_of_stream'?: (string);
   'offset'?: (number);
   'limit'?: (number);
+  'page_token'?: (string);
 }
 
 export interface ExplainLifecycleRequest__Output {
@@ -17,4 +18,5 @@ export interface ExplainLifecycleRequest__Output {
   'new_index_of_stream': (string);
   'offset': (number);
   'limit': (number);
+  'page_token': (string);
 }

@@ -10,6 +10,7 @@ export interface ExplainLifecycleResponse {
   'now_ms'?: (number | string | Long);
   'warnings'?: (string)[];
   'new_index'?: (_quidditch_master_IndexLifecycleInfo | null);
+  'next_page_token'?: (string);
 }
 
 export interface ExplainLifecycleResponse__Output {
@@ -19,4 +20,5 @@ export interface ExplainLifecycleResponse__Output {
   'now_ms': (number);
   'warnings': (string)[];
   'new_index': (_quidditch_master_IndexLifecycleInfo__Output | null);
+  'next_page_token': (string);
 }

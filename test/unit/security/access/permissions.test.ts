@@ -19,7 +19,7 @@ it("the gRPC permission table lists exactly the methods of the Quidditch service
     wire.AdminService,
     wire.AllocationAdmin,
     wire.SnapshotAdmin,
-      wire.LifecycleAdmin,
+    wire.LifecycleAdmin,
   ];
   const served = services.flatMap(({ service }) => Object.values(service).map(({ path }) => path));
   const known = [...grpcPermissions.keys()].filter((path) => path.startsWith("/quidditch."));
@@ -44,6 +44,9 @@ it("non-GET HTTP routes require more than read permission, except those that cha
     // These change nothing, because masters have neither a keystore nor tasks.
     "POST /_nodes/:nodeId/reload_secure_settings",
     "POST /_nodes/reload_secure_settings",
+    "POST /_plugins/_ism/explain",
+    "POST /_plugins/_ism/explain/:index",
+    "POST /_plugins/_ism/simulate",
     "POST /_refresh",
     "POST /_search",
     "POST /_tasks/:task_id/_cancel",

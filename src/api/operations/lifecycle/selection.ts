@@ -1,0 +1,43 @@
+/** Selects the policies and indices that a request names. */
+import { rejectionError, throwIfRejected } from "../../../base/errors.js";
+import { filterSteps, type Steps } from "../../../base/steps.js";
+import { shortened } from "../../../base/text.js";
+import { selectNames } from "../../../rest/index-expressions.js";
+import type { LifecyclePolicy } from "../../../state/model/lifecycle-policy.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
+import { lifecyclePolicyNotFound, policiesGate } from "../../../state/policies/policy-checks.js";
+import { catalogOf, withMasterErrors } from "../index-catalog.js";
+import { expressionParts } from "../snapshots/content.js";
+import { quotedLengthMax } from "./limits.js";
+
+/** @throws MasterError */
+export function findPolicy(name: string, state: ClusterState): LifecyclePolicy {
+  throwIfRejected(policiesGate(state));
+  const policy = state.lifecyclePolicies.get(name);
+  if (policy !== undefined) return policy;
+  throw rejectionError(lifecyclePolicyNotFound(shortened(name, quotedLengthMax)));
+}
+
+/**
+ * Sorted by name. Patterns match closed indices and data streams, but no other hidden indices.
+ *
+ * @throws MasterError
+ */
+export function* namedIndices(names: readonly string[], state: ClusterState): Steps<IndexRecord[]> {
+  const scope = { catalog: catalogOf(state), hasAliases: true };
+  const found = yield* withMasterErrors(selectNames(expressionParts(names).join(), {}, scope));
+  return found.flatMap((name) => state.indices.get(name) ?? []);
+}
+
+/** Returns the indices of one policy, or of all, sorted by name. */
+export function managedIndices(state: ClusterState, policy?: string): Steps<IndexRecord[]> {
+  return filterSteps(
+    state.indices.sortedValues(),
+    ({ lifecycle }) => lifecycle !== undefined && lifecycle.policy === (policy ?? lifecycle.policy),
+  );
+}
+
+/** Returns the records in `state`, without those of deleted indices. */
+export function recordsIn(state: ClusterState, indices: readonly IndexRecord[]): IndexRecord[] {
+  return indices.flatMap(({ name }) => state.indices.get(name) ?? []);
+}

@@ -1,0 +1,49 @@
+/** The warnings for a request that stores or attaches a policy. Its preview returns the same. */
+import { filterSteps, type Steps } from "../../../base/steps.js";
+import { citedCommand, shellWord } from "../../../base/text.js";
+import { indexWarnings, policyWarnings } from "../../../state/lifecycle/warnings.js";
+import type { LifecyclePolicy } from "../../../state/model/lifecycle-policy.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
+import { matchingPolicy, matchPriority } from "../../../state/policies/position.js";
+import { writesTo } from "../../../state/policies/write-index.js";
+import { listed } from "../../words.js";
+import type { Basis } from "./basis.js";
+
+/** The state of `basis` contains the policy. */
+export function* storingWarnings(policy: LifecyclePolicy, { state }: Basis): Steps<string[]> {
+  const unmanaged = yield* filterSteps(
+    state.indices.sortedValues(),
+    (index) => index.lifecycle === undefined && matchPriority(policy, index) >= 0,
+  );
+  if (unmanaged.length === 0) return policyWarnings(policy);
+  const names = listed(unmanaged.map(({ name }) => `[${name}]`));
+  const command = citedCommand(`quidditch-admin lifecycle add ${shellWord(policy.name)} INDEX`);
+  const text = `[ism_template] applies only to new indices, not to ${names}; to add them: ${command}`;
+  return [text, ...policyWarnings(policy)];
+}
+
+/** The indices already have their new policy. Coming deletions are first in the result. */
+export function* attachingWarnings(
+  indices: readonly IndexRecord[],
+  { state, sizesOf, nowMs }: Basis,
+): Steps<string[]> {
+  const warnings = yield* indexWarnings(state, indices, sizesOf, nowMs);
+  for (const index of indices) {
+    const ofSuccessor = successorWarnings(index, state);
+    if (ofSuccessor.length > 0) return [...warnings, ...ofSuccessor];
+    yield;
+  }
+  return warnings;
+}
+
+/** Warns if the next rollover of a stream reverts the choice of its policy. */
+function successorWarnings(index: IndexRecord, state: ClusterState): string[] {
+  const { stream, lifecycle } = index;
+  if (stream === undefined || !writesTo(state, stream.name, index)) return [];
+  const next = matchingPolicy(state, index);
+  if (next === undefined || next.name === lifecycle?.policy) return [];
+  return [
+    `new indices of data stream [${stream.name}] get the policy [${next.name}]; ` +
+      "to prevent that, change its [ism_template]",
+  ];
+}
