@@ -103,6 +103,8 @@ export interface StateDelta {
   readonly changes: readonly Change[];
   /** Time stamp of the log entry. Absent if no entry made the change, as in a preview. */
   readonly atMs?: number;
+  /** Set if the entry is a step of a lifecycle policy. `kind` is that of its `Step`. */
+  readonly policyStep?: { readonly indexName: string; readonly kind: string } | undefined;
 }
 
 export type StateHead = Omit<

@@ -15,7 +15,7 @@ import type {
   Subscription,
   WatchSink,
 } from "../../src/cluster/control-plane.js";
-import { ClusterTime } from "../../src/cluster/machine/machine.js";
+import { ClusterTime, policyStepOf } from "../../src/cluster/machine/machine.js";
 import { apply, type Command } from "../../src/state/commands.js";
 import type { StateDelta } from "../../src/state/changes.js";
 import type { CommandResult } from "../../src/state/outcome.js";
@@ -105,7 +105,7 @@ export class FakeControlPlane implements ControlPlane {
     const { state, changes, result } = this.#applyToState(command);
     this.#clusterTime?.update();
     if (state !== before) {
-      const delta = { before, after: state, changes };
+      const delta = { before, after: state, changes, policyStep: policyStepOf(command) };
       if (state.version >= this.historyStartVersion) this.#history.push(delta);
       for (const sink of [...this.#watchers]) sink.onDelta(delta);
     }

@@ -15,6 +15,7 @@ import type { ServerDeps } from "../deps.js";
 import { type EventJournal, journalKinds, noVersions } from "../event-journal.js";
 import { eventsPerKindMax, eventsPerPageMax } from "../limits.js";
 import { MemberEvents } from "./member-events.js";
+import { auditEntryOf, takenStep } from "./policy-steps.js";
 import { eventsOfDelta } from "./state-events.js";
 
 export interface JournalLink {
@@ -29,6 +30,7 @@ export interface JournalLink {
 interface Deps extends Pick<ServerDeps, "controlPlane" | "memberAdmin" | "clock" | "log"> {
   readonly self: Pick<ServerDeps["self"], "nodeId" | "version">;
   readonly journal: EventJournal;
+  readonly audit?: ServerDeps["audit"];
 }
 
 const checkIntervalMs = 1_000;
@@ -100,6 +102,7 @@ export class EventRecorder {
       return this.#deps.controlPlane.watch(undefined, {
         onDelta: (delta) => {
           this.#onDelta(delta);
+          this.#auditStep(delta);
         },
         // The skipped events arrive with the journals of the other masters.
         onSnapshot: () => {
@@ -132,6 +135,12 @@ export class EventRecorder {
       }
       journal.add(event, version);
     }
+  }
+
+  /** Like a request, the step of a policy has one line, on the master that has proposed it. */
+  #auditStep(delta: StateDelta): void {
+    const step = this.#leader.isSelf ? takenStep(delta) : undefined;
+    if (step !== undefined) this.#deps.audit?.write(auditEntryOf(step, delta.after.version));
   }
 
   #onLeader(leader: LeaderView): void {

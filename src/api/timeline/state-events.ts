@@ -7,6 +7,7 @@ import type { ClusterState, IndexRecord, NodeIntent, NodeRecord } from "../../st
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { JournalEvent } from "../event-journal.js";
 import { flatSettingsOf } from "../operations/flat-settings.js";
+import { type TakenStep, takenStep } from "./policy-steps.js";
 
 /** A long old value must leave space for the new one in the text of an event. */
 const valueLengthMax = 150;
@@ -15,17 +16,21 @@ type ChangeOf<Kind> = Extract<Change, { readonly kind: Kind }>;
 
 /** The result depends only on the arguments, so all masters describe a log entry alike. */
 export function* eventsOfDelta(
-  { before, after, changes }: StateDelta,
+  delta: StateDelta,
   atMs: number,
 ): Generator<JournalEvent, undefined> {
+  const { before, after, changes } = delta;
+  const step = takenStep(delta);
   if (after.featureVersion > before.featureVersion) {
     const text = `activated feature version ${String(after.featureVersion)}`;
     yield { atMs, kind: "master", subject: "", text };
   }
   for (const change of changes) {
     if (change.kind === "index") {
-      const text = indexChangeText(change, before);
+      const text = step ? stepText(change, step, before) : indexChangeText(change, before);
       if (text !== "") yield { atMs, kind: "index", subject: change.name, text };
+    } else if (change.kind === "lifecyclePolicy") {
+      yield { atMs, kind: "index", subject: "", text: policyChangeText(change) };
     } else if (change.kind === "node" || change.kind === "absence" || change.kind === "intent") {
       const [subject, text] = nodeChange(change, after);
       if (text !== "") yield { atMs, kind: "node", subject, text };
@@ -80,6 +85,28 @@ export function intentText({ kind, owner, reason }: NodeIntent): string {
   return `is ${intentWords[kind]}${request}${reason === "" ? "" : `: ${reason}`}`;
 }
 
+function policyChangeText({ name, before, after }: ChangeOf<"lifecyclePolicy">): string {
+  if (after === undefined) return `deleted lifecycle policy ${name}`;
+  return `${before === undefined ? "created" : "changed"} lifecycle policy ${name}`;
+}
+
+function stepText(change: ChangeOf<"index">, step: TakenStep, earlier: ClusterState): string {
+  if (change.name === step.indexName && change.after !== undefined) {
+    return `followed policy ${step.policy}: ${step.text}`;
+  }
+  const text = indexChangeText(change, earlier);
+  return text === "" ? "" : `${text} by policy ${step.policy}`;
+}
+
+/** Describes an operator's change of the policy of an index. */
+function lifecycleChanges({ lifecycle: old }: IndexRecord, { lifecycle }: IndexRecord): string[] {
+  if (lifecycle === undefined) return old === undefined ? [] : [`left policy ${old.policy}`];
+  const position = `policy ${lifecycle.policy} in state ${lifecycle.state}`;
+  if (old?.policy !== lifecycle.policy || old.state !== lifecycle.state)
+    return [`began ${position}`];
+  return old.paused && !lifecycle.paused ? [`resumed ${position}`] : [];
+}
+
 function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterState): string {
   if (after === undefined) return "was deleted";
   if (before?.uuid !== after.uuid)
@@ -89,6 +116,7 @@ function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterS
     ...(before.settings === after.settings ? [] : settingChanges(before, after)),
     ...(before.mappings === after.mappings ? [] : ["changed its mapping"]),
     ...(before.aliases === after.aliases ? [] : ["changed its aliases"]),
+    ...lifecycleChanges(before, after),
   ].join("; ");
 }
 

@@ -86,7 +86,7 @@ const noEffect: AppliedEntry = {
   isMembership: false,
 };
 
-interface Outcome {
+interface Outcome extends Pick<StateDelta, "policyStep"> {
   readonly applied: Applied;
   readonly timeMs: number;
   readonly tag: ProposalTag;
@@ -235,10 +235,10 @@ export class Machine {
     const applied = yield* applySteps(cluster, command, context, (nodeId) =>
       this.#holdings.heldBy(nodeId),
     );
-    return { applied, timeMs, tag };
+    return { applied, timeMs, tag, policyStep: policyStepOf(command) };
   }
 
-  #adopt(entry: Entry, { applied, timeMs, tag }: Outcome): AppliedEntry {
+  #adopt(entry: Entry, { applied, timeMs, tag, policyStep }: Outcome): AppliedEntry {
     this.commands.forget(entry.data);
     const before = this.#state.cluster;
     this.#holdings.follow(applied.changes);
@@ -256,6 +256,7 @@ export class Machine {
       after: applied.state,
       changes: applied.changes,
       atMs: timeMs,
+      policyStep,
     };
     this.#hash.add(delta);
     this.#advance(entry, { timeMs, cluster: applied.state });
@@ -270,6 +271,11 @@ export class Machine {
     const state = { cluster, leader, timeMs, directory, logIndex, term };
     this.#state = new LazyHashState(state, this.#hash.reader());
   }
+}
+
+export function policyStepOf(command: Command): StateDelta["policyStep"] {
+  if (command.kind !== "lifecycle.step") return undefined;
+  return { indexName: command.name, kind: command.step.kind };
 }
 
 /** All instances share one getter, because V8 is slow for objects that each have their own. */
