@@ -2,6 +2,7 @@
  * The services that a master runs on either control plane: the controller of data nodes, and the
  * API for data nodes and other masters. They are connected as in the daemon.
  */
+import { nextIndexCommand } from "../../src/api/operations/streams/next-index.js";
 import type { Logger } from "../../src/base/log.js";
 import type { Random } from "../../src/base/random.js";
 import { createController, type Controller } from "../../src/data-nodes/controller.js";
@@ -53,6 +54,7 @@ export function openServices(deps: ServicesDeps): Services {
       onShardRequestFinished: () => undefined,
       newId: newUuid,
       defer: loop.soon,
+      nextIndex: nextIndexCommand,
       startPlanner: () => new InlinePlanner(loop.soon),
       dialDataNode: (address) => deps.dialDataNode(place, loop, address),
     },

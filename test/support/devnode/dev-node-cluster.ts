@@ -5,6 +5,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Logger } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -165,6 +166,7 @@ export class DevNodeCluster {
         newId,
         dialDataNode: (address) =>
           createNetworkDataNodeClient(address, { network, clock: leaderClock }),
+        nextIndex: nextIndexCommand,
         startPlanner: () => new InlinePlanner(defer),
         defer,
       },
