@@ -3,6 +3,8 @@ import { accessCommands } from "../access/access-commands.js";
 import { clusterCommands } from "../cluster/cluster-commands.js";
 import type { Command, GroupName } from "./command.js";
 import { indexCommands } from "../indices/index-commands.js";
+import { lifecycleCommands } from "../lifecycle/lifecycle-commands.js";
+import { streamCommands } from "../lifecycle/stream-commands.js";
 import { memberCommands } from "../members/member-commands.js";
 import { nodeCommands } from "../nodes/node-commands.js";
 import { shardCommands } from "../shards/shard-commands.js";
@@ -16,6 +18,8 @@ export const commands: readonly Command[] = [
   ...shardCommands,
   ...indexCommands,
   ...transferCommands,
+  ...streamCommands,
+  ...lifecycleCommands,
   ...snapshotCommands,
   ...clusterCommands,
   ...accessCommands,

@@ -1,11 +1,15 @@
 /** Defines the help and arguments of the `settings` and `index` commands. */
-import { durationMs, wholeNumber } from "../../config/values.js";
+import { wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
-import { settingOf, settingsOf, type SettingChange } from "../command-line/setting-arguments.js";
+import {
+  newIndexSettings,
+  settingsOf,
+  settingsOptions,
+  withCounts,
+} from "../command-line/setting-arguments.js";
 import type { Consent, DanglingRequest } from "./dangling-indices.js";
 import type { IndexSettings } from "../../generated/quidditch/master/IndexSettings.js";
-import type { SettingsOptions } from "./settings.js";
 
 const expiresText = "time until the old values are restored, such as 30m or 2h (never)";
 const deletedIndex = "INDEX is a name or a UUID from 'index deleted'.";
@@ -99,14 +103,7 @@ export const indexCommands: readonly Command[] = [
       "waits up to 5 s for the primaries to start, and warns about copies that cannot be",
       "allocated.",
     ],
-    read: (line) => {
-      const counts = (["shards", "replicas"] as const).flatMap((name) => {
-        const value = line.text(name);
-        return value === undefined ? [] : [{ key: `index.number_of_${name}`, value }];
-      });
-      const others = line.texts("set").map((word) => settingOf(line, "--set", word));
-      return { indexName: line.operand(0), settings: withCounts(line, [...counts, ...others]) };
-    },
+    read: (line) => ({ indexName: line.operand(0), settings: newIndexSettings(line) }),
     run: async (options, context) => (await import("./indices.js")).createIndex(options, context),
   }),
   online({
@@ -300,29 +297,4 @@ function adoptionOf(
     settings,
     ...(newName !== undefined && { new_name: newName }),
   };
-}
-
-function settingsOptions(line: CommandLine, changes: readonly SettingChange[]): SettingsOptions {
-  const expiresInMs = line.value("expires", durationMs(1_000, limits.settingExpiryMsMax));
-  return { changes, owner: line.text("owner"), expiresInMs };
-}
-
-/** Validates the numbers of shards and replicas, and accepts their names without `index.`. */
-function withCounts(line: CommandLine, settings: readonly SettingChange[]): SettingChange[] {
-  const keys = new Set<string>();
-  return settings.map((setting) => {
-    const { value } = setting;
-    const [, count] = /^(?:index\.)?number_of_(shards|replicas)$/.exec(setting.key) ?? [];
-    const key = count === undefined ? setting.key : `index.number_of_${count}`;
-    if (keys.has(key)) throw line.error(`${key} is given twice`);
-    keys.add(key);
-    if (count !== undefined && value !== undefined) {
-      const isShards = count === "shards";
-      const max = isShards ? limits.shardsPerIndexCountMax : Number.MAX_SAFE_INTEGER;
-      line.parse(key, value, wholeNumber(isShards ? 1 : 0, max));
-    }
-    // A reset (no value) sends the key as the user typed it, because an older release may have
-    // stored the setting without the prefix `index.`.
-    return value === undefined ? setting : { key, value };
-  });
 }

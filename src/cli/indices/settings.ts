@@ -3,7 +3,7 @@
 import type { ClusterSetting__Output } from "../../generated/quidditch/master/ClusterSetting.js";
 import type { PastSettingChange__Output } from "../../generated/quidditch/master/PastSettingChange.js";
 import { callBudgetMs, changeCall, type CommandContext, show, warn } from "../context.js";
-import type { SettingChange } from "../command-line/setting-arguments.js";
+import type { SettingsOptions } from "../command-line/setting-arguments.js";
 import { orDash, renderTable, timeText } from "../output/table.js";
 
 export async function showSettings(
@@ -15,12 +15,6 @@ export async function showSettings(
   const { settings } = response;
   const none = `no setting starts with ${prefixes.join(" or ")}`;
   show(response, () => (settings.length === 0 ? [none] : renderSettings(settings)), context);
-}
-
-export interface SettingsOptions {
-  readonly changes: readonly SettingChange[];
-  readonly owner: string | undefined;
-  readonly expiresInMs: number | undefined;
 }
 
 export async function changeSettings(

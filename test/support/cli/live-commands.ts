@@ -133,6 +133,22 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "wal inspect {data}", output: /segment/ },
   { line: "wal verify {data}", output: /intact|a write in progress/ },
   { line: "cluster revive {data}", output: /is running: stop it first/, exit: refused },
+  // These data nodes serve no streams. test/e2e/lifecycle-commands.test.ts has the successes.
+  { line: "stream create logs --keep 30d", output: /quidditch-node/, exit: refused },
+  { line: "stream list", output: /^no data streams/ },
+  ...["show nope", "update nope --keep 7d", "rollover nope", "delete nope"].map((args) => ({
+    line: `stream ${args}`,
+    output: /nope/,
+    exit: refused,
+  })),
+  { line: "lifecycle list", output: /^no lifecycle policies/ },
+  { line: "lifecycle plan", output: /^no index has a policy/ },
+  { line: "lifecycle put month {scratch}/nope", output: /nope/, exit: exitCode.config },
+  ...["show nope", "delete nope", "add nope a", "change nope a", "remove nope", "retry nope"].map(
+    (args) => ({ line: `lifecycle ${args}`, output: /nope/, exit: refused }),
+  ),
+  { line: "lifecycle stop", output: /management\.enabled +false/ },
+  { line: "lifecycle start", output: /management\.enabled +true/ },
   // These data nodes allow no repository. test/e2e/snapshot-commands.test.ts has the successes.
   ...["protect", "register"].map((name) => ({
     line: `snapshot ${name} {scratch}`,

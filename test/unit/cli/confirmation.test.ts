@@ -89,6 +89,8 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ["snapshot remove-cluster dead --accept-data-loss", /^Permanently delete .* of cluster dead/],
   ["snapshot restore logs --snapshot first --replace --timeout 1s", /^Replace index logs/],
   ["snapshot unschedule daily", /^Delete policy daily, and stop its backups/],
+  ["stream delete events", /^Delete stream events and all its documents/],
+  ["lifecycle delete month", /^Delete lifecycle policy month/],
   ["token revoke ci", /^Revoke token ci and all its secrets/],
   ["tls revoke n1 --dir {directory}/tls", /^Revoke all certificates of n1 permanently/],
 ];

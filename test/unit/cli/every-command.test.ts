@@ -1,5 +1,5 @@
 /** Rules that hold for every command: its output formats, and its time limit. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,6 +36,7 @@ const sockets: Socket[] = [];
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "every-command-"));
+  writeFileSync(join(directory, "policy.json"), "{}");
   const members = new FakeMemberAdmin();
   for (const memberId of [101, 102, 103]) members.edit(memberId, { grpcAddress: "" });
   const piece = { bytes: Buffer.from(""), itemsCount: 0 };
@@ -106,6 +107,18 @@ const operands: Readonly<Record<string, string>> = {
   "index discard": "none --accept-data-loss",
   "index export": "logs {directory}/logs --url 127.0.0.1:{silent} --ca {directory}/none",
   "index import": "logs {directory}/logs --url 127.0.0.1:{silent} --ca {directory}/none",
+  "stream create": "events --keep 30d",
+  "stream update": "events --keep 7d",
+  "stream show": "events",
+  "stream rollover": "events",
+  "stream delete": "events",
+  "lifecycle show": "none",
+  "lifecycle put": "month {directory}/policy.json",
+  "lifecycle delete": "none",
+  "lifecycle add": "none logs",
+  "lifecycle change": "none logs",
+  "lifecycle remove": "logs",
+  "lifecycle retry": "logs",
   "wal inspect": "{directory}",
   "wal verify": "{directory}",
   "snapshot protect": "/mnt/snapshots",
