@@ -21,6 +21,7 @@ import { HealthSection, showInTab } from "./overview/health.js";
 import { OverviewPage } from "./overview/overview-page.js";
 import { IsOld } from "./parts/section.js";
 import { SignIn } from "./sign-in.js";
+import { StreamsPage } from "./streams/stream-list.js";
 import { nameOf, oldDataText, TopBar } from "./top-bar.js";
 
 export function App(): JSX.Element {
@@ -86,6 +87,7 @@ function Page(props: {
   // Empty lists would suggest that the cluster has lost its nodes and indices.
   if (overview?.clusterUuid === "") return <HealthSection overview={overview} />;
   if (page === "nodes" && name !== undefined) return <NodePage nodeId={name} />;
+  if (page === "streams") return <StreamsPage />;
   if (page === "timeline") return <TimelinePage query={address.query} />;
   if (page !== "indices") return overview && <PageOfCluster page={page} overview={overview} />;
   if (name === undefined) return <IndicesPage />;

@@ -13,6 +13,7 @@ const pages = [
   ["", "Overview"],
   ["nodes", "Nodes"],
   ["indices", "Indices"],
+  ["streams", "Streams"],
   ["recoveries", "Recoveries"],
   ["masters", "Masters"],
   ["timeline", "Timeline"],

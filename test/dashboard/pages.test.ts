@@ -3,13 +3,9 @@
  * leader, each wide and narrow, light and dark. The tests run in order on one cluster of real
  * processes. With `SCREENSHOTS=FOLDER`, they also save each view.
  */
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
-
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { parseAdminArguments } from "../../src/cli/command-line/arguments.js";
 import {
   noBrowser,
   openDashboard,
@@ -19,11 +15,10 @@ import {
 } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
 import { visit } from "./navigation.js";
-import { accessibilityProblems, cutOffElements, oddTimes } from "./page-checks.js";
 import { fillShop, loseZone } from "./shop-cluster.js";
+import { checkViews, commandsOfPage } from "./view-checks.js";
 
 const patienceMs = 60_000;
-const { SCREENSHOTS: screenshotFolder } = globalThis.process.env;
 
 const markup = `<img src=x onerror="document.title='owned'">`;
 /** Has characters that mean something in a URL or a shell, and is too long for a narrow screen. */
@@ -42,10 +37,6 @@ const pages = [
   ["timeline", "#/timeline", /Index old-orders was deleted|copies \(/],
   ["settings", "#/settings", /awareness\.attributes.*by ann.*undelete old-orders.*s ago|min ago/s],
 ] as const;
-
-const views = [1400, 400].flatMap((width) =>
-  (["light", "dark"] as const).map((colorScheme) => ({ width, colorScheme })),
-);
 
 let scene: DashboardScene;
 let browser: Browser;
@@ -82,41 +73,13 @@ async function shows(selector: string, text: string | RegExp): Promise<void> {
     .toMatch(text);
 }
 
-/** Returns the commands of the page, split into words by a real shell. */
-async function commandsOfPage(): Promise<string[][]> {
-  const lines = await page.locator(".command code").allTextContents();
-  const script = `set -f; ${lines.map((line) => `printf '%s\\0' ${line}; echo`).join("; ")}`;
-  const output = execFileSync("sh", ["-c", script], { encoding: "utf8" });
-  return output
-    .split("\0\n")
-    .slice(0, -1)
-    .map((line) => line.split("\0").slice(1));
-}
-
-async function checkViews(picture: string): Promise<void> {
-  for (const { width, colorScheme } of views) {
-    await page.setViewportSize({ width, height: 900 });
-    await page.emulateMedia({ colorScheme });
-    const view = `${picture}-${String(width)}-${colorScheme}`;
-    const problems = await accessibilityProblems(page);
-    if (screenshotFolder !== undefined)
-      await page.screenshot({ path: join(screenshotFolder, `${view}.png`), fullPage: true });
-    expect(problems, view).toEqual([]);
-    expect(await cutOffElements(page), view).toEqual([]);
-  }
-  expect(await oddTimes(page)).toEqual([]);
-  for (const words of await commandsOfPage())
-    expect(() => parseAdminArguments(words)).not.toThrow();
-  expect([watched.complaints, watched.strayRequests]).toEqual([[], []]);
-}
-
 function testEveryPage(state: string, isOld: boolean): void {
   for (const [name, address, text] of pages) {
     const result = isOld ? "with a stale-data warning" : "without layout or accessibility errors";
     browserTest(`renders the ${name} page (URL ${address}) ${result}`, async () => {
       await visit(page, address);
       await shows("main", text);
-      await checkViews(`${state}-${name}`);
+      await checkViews(watched, `${state}-${name}`);
       expect(await page.locator(".old-data").count()).toBe(isOld ? 1 : 0);
       const unmarked = await page.locator("section:not(#health):not(.old)").count();
       expect(isOld ? unmarked : await page.locator("section.old").count()).toBe(0);
@@ -154,7 +117,7 @@ describe("the dashboard of a healthy cluster", () => {
     await page.getByRole("link", { name: oddIndex }).click();
     await shows("#index h2", `Index ${oddIndex}`);
     await untilLoaded(page);
-    expect(await commandsOfPage()).toContainEqual(["index", "delete", oddIndex]);
+    expect(await commandsOfPage(page)).toContainEqual(["index", "delete", oddIndex]);
     const addresses = [
       new URL(page.url()).hash,
       "#/",
@@ -165,7 +128,7 @@ describe("the dashboard of a healthy cluster", () => {
     for (const [position, address] of addresses.entries()) {
       await visit(page, address);
       await shows("main", "<img src=x onerror=");
-      await checkViews(`names-${String(position)}`);
+      await checkViews(watched, `names-${String(position)}`);
       expect(await page.locator("img").count()).toBe(0);
     }
     await scene.run("node", "include", "node-1");
@@ -198,7 +161,7 @@ describe("the dashboard of a cluster that has lost a zone", () => {
       "#shard",
       /Replica unassigned for.*because its node left \(node-[25]\).*What to do/s,
     );
-    await checkViews("lost-zone-unassigned");
+    await checkViews(watched, "lost-zone-unassigned");
   });
 
   testEveryPage("lost-zone", false);

@@ -29,6 +29,8 @@ import {
   movesListedMax,
   leaderLoadPercentMax,
 } from "./limits.js";
+import type { IndexPlans } from "./responses.js";
+import { toIndexPlan } from "./streams.js";
 
 /** A value from the leader, and the wall clock time at which this master received it. */
 export interface Reported<T> {
@@ -120,12 +122,26 @@ export class DashboardStats {
   }
 
   /** Returns the leader's explanation, or the reason why there is none. */
-  async explain(indexName: string, shard: number): Promise<ExplainShardResponse__Output | string> {
+  explain(indexName: string, shard: number): Promise<ExplainShardResponse__Output | string> {
+    const request = { index_name: indexName, shard_id: shard, nodes_max: nodesExplainedMax };
+    return this.#orReason((context) => this.#deps.api.call("ExplainShard", request, context));
+  }
+
+  async plans(indices: string[]): Promise<Omit<IndexPlans, "nowMs">> {
+    // An empty list would select all indices.
+    if (indices.length === 0) return { plans: [], problem: "" };
+    const response = await this.#orReason((context) =>
+      this.#deps.api.call("ExplainLifecycle", { indices }, context),
+    );
+    if (typeof response === "string") return { plans: [], problem: response };
+    return { plans: response.indices.map(toIndexPlan), problem: "" };
+  }
+
+  async #orReason<T>(call: (context: CallContext) => Promise<T>): Promise<T | string> {
     const { signal } = this.#leaderAborter;
     if (signal.aborted) return "there is no leader";
-    const request = { index_name: indexName, shard_id: shard, nodes_max: nodesExplainedMax };
     try {
-      return await this.#deps.api.call("ExplainShard", request, this.#context(signal));
+      return await call(this.#context(signal));
     } catch (thrown) {
       if (thrown instanceof MasterError) return thrown.message;
       throw thrown;

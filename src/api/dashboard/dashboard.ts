@@ -28,6 +28,7 @@ import { OverviewFeed } from "./overview.js";
 import { PageFiles } from "./page-files.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
 import { type DataNodeRow, timelineKinds, type UnassignedGroup } from "./responses.js";
+import { streamPage } from "./streams.js";
 import { timelinePage } from "./timeline.js";
 import { type CopiesByNode, countCopies, zoneMap } from "./zone-map.js";
 
@@ -97,6 +98,22 @@ export class Dashboard {
       this.overview.findingsAbout("index", name),
     ]);
     return { ...indexDetails(this.#index(name), known), findings };
+  }
+
+  async streams(query: Query): Promise<object> {
+    const known = await this.#stats.shardStats();
+    const page = await this.#runSliced(streamPage(this.#state, selectionOf(query), known));
+    const names = page.rows.flatMap(({ leadingNames }) => leadingNames);
+    const { plans, problem } = await this.#stats.plans(names);
+    const rows = page.rows.map(({ leadingNames, ...row }) => ({
+      ...row,
+      plans: plans.filter(({ indexName }) => leadingNames.includes(indexName)),
+    }));
+    return { ...page, rows, problem };
+  }
+
+  lifecycle({ index: name = "" }: Query): Promise<object> {
+    return this.#stats.plans([this.#index(name).name]);
   }
 
   fields(query: Query): Promise<object> {

@@ -20,7 +20,8 @@ export function indexDetails(
   index: IndexRecord,
   known: KnownStats,
 ): Omit<IndexDetails, "nowMs" | "findings"> {
-  const aliases = sortedStrings(Object.keys(index.aliases));
+  const { stream, lifecycle } = index;
+  const aliases = sortedStrings(Object.keys(index.aliases)).filter((name) => name !== stream?.name);
   const settings = sortedBy(settingsOf(index), ([name]) => name);
   return {
     ...toIndexRow(index, known),
@@ -29,6 +30,8 @@ export function indexDetails(
     settings: settings.map(([name, value]) => ({ name, value: shortened(value, valueLengthMax) })),
     aliases: aliases.slice(0, aliasesListedMax).map((name) => aliasOf(index, name)),
     aliasesCount: aliases.length,
+    ...(stream && { stream: stream.name }),
+    ...(lifecycle && { lifecycle: { policy: lifecycle.policy, state: lifecycle.state } }),
   };
 }
 

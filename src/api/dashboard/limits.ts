@@ -21,6 +21,9 @@ export const eventsListedCount = 40;
 export const pendingListedCountMax = 20;
 export const findingsPerKindMax = 5;
 export const aliasesListedMax = 50;
+/** The row of a data stream draws its newest indices, and has the next steps of a few. */
+export const streamBarsMax = 120;
+export const streamIndicesExplainedMax = 6;
 /** Longer values of settings, filters of aliases and parameters of fields are shortened. */
 export const valueLengthMax = 300;
 /** Maximum number of nodes whose decisions the explanation of a copy lists. */

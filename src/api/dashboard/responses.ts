@@ -356,6 +356,8 @@ export interface IndexDetails extends IndexRow, Pick<Overview, "findings"> {
   /** The first of `aliasesCount` aliases. The value describes the options and the filter. */
   readonly aliases: readonly NamedValue[];
   readonly aliasesCount: number;
+  readonly stream?: string;
+  readonly lifecycle?: { readonly policy: string; readonly state: string };
 }
 
 /** A field of a mapping. The name is its path, and the value lists its other parameters. */
@@ -424,3 +426,51 @@ export interface DeletedIndexRow {
   /** Arguments of `quidditch-admin`. */
   readonly restoreCommand: string;
 }
+
+/** See `LifecycleStepInfo` in lifecycle.proto. */
+export interface PlannedStep {
+  readonly text: string;
+  readonly atMs: number | null;
+  readonly afterMs: number;
+  readonly condition: string;
+  readonly earlierIf: string;
+  readonly problem: string;
+}
+
+/** See `IndexLifecycleInfo` in lifecycle.proto. */
+export interface IndexPlan {
+  readonly indexName: string;
+  readonly status: string;
+  readonly message: string;
+  readonly remedy: string;
+  readonly steps: readonly PlannedStep[];
+  readonly finalWait: string;
+}
+
+export interface IndexPlans {
+  readonly nowMs: number;
+  readonly plans: readonly IndexPlan[];
+  /** The reason why the leader sent no plans, or empty. */
+  readonly problem: string;
+}
+
+/** An index of a data stream, with the period in which it received the writes. */
+export interface StreamBar {
+  readonly name: string;
+  readonly state: string;
+  readonly fromMs: number;
+  /** Null for the write index. */
+  readonly untilMs: number | null;
+}
+
+export interface StreamRow extends Pick<IndexRow, "name" | "health" | "docsCount" | "totalBytes"> {
+  /** The policy of the write index, or empty. */
+  readonly policy: string;
+  readonly indicesCount: number;
+  /** The newest indices, oldest first. */
+  readonly bars: readonly StreamBar[];
+  /** The plans of the write index, and of the oldest index in each state. */
+  readonly plans: readonly IndexPlan[];
+}
+
+export type StreamList = Page<StreamRow> & Pick<IndexPlans, "problem">;

@@ -19,6 +19,7 @@ import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable, ValueTable } from "../parts/table.js";
 import { Actions, Facts, ShardLink, Status, When } from "../parts/widgets.js";
+import { LifecycleSection } from "../streams/plans.js";
 import { Copies } from "./copy.js";
 import { activeCopiesText, IndexHealth } from "./index-list.js";
 
@@ -43,11 +44,17 @@ export function IndexPage({ name }: { readonly name: string }): JSX.Element {
           </p>
         )}
         {index !== undefined && <IndexFacts index={index} />}
+        {index?.stream !== undefined && (
+          <p>
+            It belongs to the data stream <a href={linkTo("streams")}>{index.stream}</a>.
+          </p>
+        )}
         {index !== undefined && <Findings findings={index.findings} nowMs={index.nowMs} />}
         {index !== undefined && <Actions actions={actionsOf(index)} />}
       </Section>
       {index !== undefined && (
         <>
+          {index.lifecycle && <LifecycleSection name={name} {...index.lifecycle} />}
           <ShardsSection index={index} />
           <Section
             id="index-settings"
