@@ -1,0 +1,147 @@
+/** The commands of docs/lifecycle.md with real processes. The tests build on each other. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, expect, it } from "vitest";
+
+import { exitCode } from "../../src/base/errors.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
+import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { type BlockOptions, runBlock } from "../support/page-commands.js";
+
+const patience = { timeout: 45_000, interval: 250 };
+const first = ".ds-logs-000001";
+let cluster: NodeCluster;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1, 2);
+  await admin(`snapshot register ${pathOf("repositories")}`);
+  await cluster.createIndex("audit-1", {});
+});
+
+afterAll(() => cluster.close());
+
+function pathOf(name: string): string {
+  return join(cluster.masters.directory, name);
+}
+
+/** Checks the exit status, and returns all output. */
+async function admin(line: string, exit = 0): Promise<string> {
+  const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+  const { code, stdout, stderr } = await runAdminInProcess(...endpoint, ...line.split(" "));
+  expect(code, `${line}\n${stdout}\n${stderr}`).toBe(exit);
+  return `${stdout}\n${stderr}`;
+}
+
+function shell(replaced: Record<string, string> = {}): BlockOptions {
+  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.masters.grpcAddress(0) };
+  return { replaced, variables, directory: cluster.masters.directory, timeoutMs: 60_000 };
+}
+
+/** Runs `change`, and returns the output of `status` once it announces a deletion in an hour. */
+async function announcedAfter(change: string, index: string): Promise<string> {
+  const startMs = Date.now();
+  await admin(change);
+  await expect.poll(() => admin("status"), patience).toMatch(/overdue/);
+  const status = await admin("status");
+  const [, time = ""] = /will delete.*?(\d{4}-\S+Z)/s.exec(status) ?? [];
+  // The output has whole seconds.
+  expect(Date.parse(time) + 1_000).toBeGreaterThan(startMs + 3_600_000);
+  expect(status).toContain(index);
+  expect(await admin(`lifecycle plan ${index}`)).toMatch(new RegExp(`${time} .* delete`));
+  return status;
+}
+
+it("stores nothing in a dry run, or if a part of the request is invalid", async () => {
+  const preview = await admin("stream create logs --keep 30d --dry-run");
+  expect(preview).toMatch(/in 24 h +roll over.*in 31 days +delete/s);
+  expect(await admin("stream create Logs --keep 30d", 1)).toMatch(/lower/);
+  expect(await admin("stream create logs --keep 30d --archive nope", 1)).toContain("nope");
+  expect(await admin("stream create logs --archive backups", 1)).toContain("add --keep");
+  expect(await admin("lifecycle list")).toMatch(/^no lifecycle policies/);
+  expect(await admin("stream list")).toMatch(/^no data streams/);
+});
+
+it("creates a stream with one command", async () => {
+  const options = shell({ "localhost:9200": cluster.node().url });
+  const { stdout } = await runBlock("docs/lifecycle.md", "stream create", options);
+  expect(stdout).toMatch(/"result":"created".*logs-000001 .* hot +\S+Z roll over/s);
+  expect(await admin("stream create logs --keep 1h", 1)).toMatch(/exists/);
+  expect(await admin("lifecycle list")).toMatch(/^logs +1 +logs .* keep for 30d$/m);
+});
+
+it("changes the rules of a stream, and keeps the omitted ones", async () => {
+  await admin("stream update logs --rollover-size 1.5GB");
+  const { stdout } = await runBlock("docs/lifecycle.md", "--warm-after", shell());
+  expect(stdout).toContain("after 1d or 1536mb");
+  expect(stdout).toMatch(/in 8 days .*not possible now.*in 91 days .*snapshot.*delete/s);
+  expect(await admin("stream update logs --keep 2d --dry-run")).toMatch(/in 3 days +delete/);
+  expect(await admin("stream update logs --warm-after never")).toContain("keep for 90d");
+});
+
+it("announces a deletion after the time was shortened, and cancels it after the correction", async () => {
+  expect(await admin("stream rollover logs")).toContain("writes to .ds-logs-000002");
+  await sleep(1_100);
+  await announcedAfter("stream update logs --keep 1s", first);
+  await runBlock("docs/lifecycle.md", "lifecycle stop", shell());
+  await expect.poll(() => admin("status"), patience).not.toMatch(/overdue/);
+  expect(await admin(`lifecycle plan ${first}`)).toMatch(/in 30 days +delete/);
+});
+
+it("previews, stores and adds a policy from a file", async () => {
+  const { stdout } = await runBlock("docs/lifecycle.md", "cat >audit.json", shell());
+  expect(stdout).toMatch(/in 365 days +delete.*created policy audit\nattached .* 1 index/s);
+  expect(await admin("lifecycle add audit audit-1", 1)).toMatch(/not changed:\n {2}audit-1: /);
+  expect(await admin("lifecycle remove adit-*", 1)).toContain("no index matches");
+  await admin("lifecycle delete audit", 1);
+  await admin("lifecycle remove audit-1");
+});
+
+it("reads a file from a Windows editor, and names the line of a syntax error", async () => {
+  const file = pathOf("edited.json");
+  const text = (await admin("lifecycle show audit")).replace("365d", "1s");
+  writeFileSync(file, text.replace(":", ""));
+  expect(await admin(`lifecycle put audit ${file}`, exitCode.config)).toMatch(/edited.*line 2/);
+  writeFileSync(file, `\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
+  await admin(`lifecycle put audit ${file} --dry-run`);
+  expect(await admin("lifecycle show audit")).toContain("365d");
+  expect(await admin(`lifecycle put audit ${file}`)).toContain("replaced policy audit");
+});
+
+it("announces the deletion of an old index that gets a policy, with a command that stops it", async () => {
+  const status = await announcedAfter("lifecycle add audit audit-1", "audit-1");
+  const [command = ""] = /(?<=quidditch-admin )lifecycle .*/.exec(status) ?? [];
+  await admin(command);
+  await expect.poll(() => admin("status"), patience).toContain("policies are stopped");
+  await admin("lifecycle start");
+});
+
+it("adds a policy to a stream without one, but leaves a detached index alone", async () => {
+  expect(await admin("stream create events --replicas 0")).toContain("no policy applies");
+  await admin("stream rollover events");
+  await admin("stream update events --keep 7d");
+  expect(await admin("lifecycle list")).toMatch(/^events +2 /m);
+  await admin("lifecycle remove .ds-events-000001");
+  await admin("stream update events --keep 8d");
+  expect(await admin("lifecycle list")).toMatch(/^events +1 /m);
+  await admin("lifecycle change logs .ds-events-000002");
+  expect(await admin("stream update events --keep 1d", 1)).toContain("has the policy logs");
+});
+
+it("shows how to apply a longer time to an index that has already expired", async () => {
+  await admin("lifecycle stop");
+  await admin(`lifecycle change logs ${first} --state delete`);
+  const output = await admin("stream update logs --keep 40d");
+  await admin(/lifecycle change.*/.exec(output)?.[0] ?? "");
+  await admin("lifecycle start");
+  expect(await admin(`lifecycle plan ${first}`)).toMatch(/in 40 days +delete/);
+});
+
+it("deletes a stream, and resumes an undeleted index only on request", async () => {
+  expect(await admin("stream delete logs")).toContain("with 2 indices");
+  expect((await send(cluster.master(), "GET /_data_stream/logs")).status).toBe(404);
+  await admin(`index undelete ${first}`);
+  expect(await admin("stream show logs")).toContain("paused");
+  expect(await admin("lifecycle retry logs")).toContain("resumed 1 index");
+  expect(await admin("stream list -o name")).toBe("events\nlogs\n");
+});
