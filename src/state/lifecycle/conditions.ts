@@ -5,6 +5,7 @@ import type {
   Action,
   Condition,
   LifecyclePolicy,
+  LifecyclePolicySpec,
   StateSpec,
   Transition,
 } from "../model/lifecycle-policy.js";
@@ -35,6 +36,22 @@ export function subjectOf(
 
 export function hasAction({ actions }: StateSpec, kind: Action["kind"]): boolean {
   return actions.some((action) => action.kind === kind);
+}
+
+/** Returns the last condition on each path to a state. */
+export function entryConditions({ states }: LifecyclePolicySpec, state: string): Condition[] {
+  const targets = new Set([state]);
+  const conditions: Condition[] = [];
+  for (const target of targets) {
+    const entries = states.flatMap(({ name, transitions }) =>
+      transitions.filter(({ to }) => to === target).map(({ condition }) => ({ name, condition })),
+    );
+    for (const { name, condition } of entries) {
+      if (condition === undefined) targets.add(name);
+      else conditions.push(condition);
+    }
+  }
+  return conditions;
 }
 
 /** Returns the lowest age at which a rollover of these states is due, or Infinity. */
@@ -97,7 +114,7 @@ export function isMet(subject: Subject, condition: Condition | undefined): boole
   return metAtMs(subject, condition) <= subject.nowMs;
 }
 
-/** Returns the transition that wins if the sizes stay, with its time, which is never in the past. */
+/** Returns the transition that wins if the sizes stay, with its time, `nowMs` or later. */
 export function comingTransition(
   subject: Subject,
   { transitions }: StateSpec,

@@ -15,7 +15,7 @@ import type { IndexSizes } from "./timeline.js";
 export interface ReportedFacts {
   /** Undefined if unknown. */
   readonly sizes: IndexSizes | undefined;
-  /** True if the index has a proof of the current leader. */
+  /** True if the current leader has checked the snapshot of the index, and it still exists. */
   readonly isProven: boolean;
 }
 

@@ -10,6 +10,7 @@ import { assertDefined } from "../../base/assert.js";
 import { type Condition, stateNamed, type StateSpec } from "../model/lifecycle-policy.js";
 import {
   comingTransition,
+  entryConditions,
   hasAction,
   metAtMs,
   rolledOverAtMs,
@@ -51,9 +52,24 @@ export function comingDeletion(subject: Subject, from: StateSpec): Deletion | un
   return { state: state.name, dueAtMs, atMs: ahead.nowMs };
 }
 
-export function isLate({ policy, record }: Subject, { dueAtMs, atMs }: Deletion): boolean {
-  const changedAtMs = Math.max(policy.updatedAtMs, record.resumedAtMs);
-  return dueAtMs <= changedAtMs || atMs - dueAtMs > deletionLatenessMsMax;
+export function isLate(subject: Subject, { dueAtMs, atMs }: Deletion): boolean {
+  return dueAtMs <= changedAtMs(subject) || atMs - dueAtMs > deletionLatenessMsMax;
+}
+
+/**
+ * Returns the ages that lead to the present state, if an operator has raised them all above the age
+ * of the index. So a longer retention also saves an index that has already reached `delete`.
+ */
+export function raisedAges(subject: Subject): readonly Condition[] {
+  const { policy, record, nowMs } = subject;
+  if (changedAtMs(subject) <= record.enteredAtMs) return [];
+  const conditions = entryConditions(policy, record.state);
+  const isTooYoung = conditions.every((one) => isIndexAge(one) && metAtMs(subject, one) > nowMs);
+  return isTooYoung ? conditions : [];
+}
+
+function changedAtMs({ policy, record }: Subject): number {
+  return Math.max(policy.updatedAtMs, record.resumedAtMs);
 }
 
 /**
@@ -62,6 +78,8 @@ export function isLate({ policy, record }: Subject, { dueAtMs, atMs }: Deletion)
  */
 export function announcementEndMs({ policy, record, facts, nowMs }: Subject): number | undefined {
   if (record.announced?.policyVersion !== policy.version) return undefined;
+  // Restored masters can have an announcement from a clock that was ahead.
+  if (record.announced.atMs - nowMs > deletionLatenessMsMax) return undefined;
   const endMs = record.announced.atMs + facts.lateDeleteDelayMs;
   return nowMs - endMs > deletionLatenessMsMax ? undefined : endMs;
 }
@@ -83,16 +101,9 @@ function actionsDueAtMs(subject: Subject, state: StateSpec): number {
  */
 function entryDueAtMs(subject: Subject): number {
   const { policy, record } = subject;
-  const targets = new Set([record.state]);
-  const times: number[] = [];
-  for (const target of targets) {
-    for (const { name, transitions } of policy.states) {
-      for (const { condition } of transitions.filter(({ to }) => to === target)) {
-        if (condition === undefined) targets.add(name);
-        else if (isIndexAge(condition)) times.push(metAtMs(subject, condition));
-      }
-    }
-  }
-  const reached = times.filter((atMs) => atMs <= record.enteredAtMs);
+  const reached = entryConditions(policy, record.state)
+    .filter(isIndexAge)
+    .map((condition) => metAtMs(subject, condition))
+    .filter((atMs) => atMs <= record.enteredAtMs);
   return reached.length === 0 ? record.enteredAtMs : Math.max(...reached);
 }

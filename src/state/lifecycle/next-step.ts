@@ -11,7 +11,7 @@ import { type Position, positionOf } from "../policies/position.js";
 import { indexSettings, settingValue } from "../settings/settings-table.js";
 import { isMet, type RolloverAction, type Subject, subjectOf } from "./conditions.js";
 import type { Facts } from "./facts.js";
-import { announcementEndMs, comingDeletion, isLate } from "./late-deletion.js";
+import { announcementEndMs, comingDeletion, isLate, raisedAges } from "./late-deletion.js";
 import { isSizeCondition, unsupportedAction, unsupportedCondition } from "./support.js";
 import type { Wait } from "./wait.js";
 import * as waits from "./waits.js";
@@ -152,6 +152,8 @@ function awaitConditions(subject: Subject, conditions: readonly Condition[]): Wa
 /** The announcement comes after the proof. Otherwise it would expire during a long outage. */
 function decideDeletion(subject: Subject, state: StateSpec): Decision {
   const { index, record, facts, nowMs } = subject;
+  const ages = raisedAges(subject);
+  if (ages.length > 0) return awaitConditions(subject, ages);
   const endMs = announcementEndMs(subject);
   if (endMs !== undefined && nowMs < endMs) return waiting(waits.lateDeletionWait(index, endMs));
   if (record.snapshot !== undefined && !facts.isProven) {

@@ -1,5 +1,5 @@
 /**
- * Predicts the steps of an index: it runs `nextStep` with an advancing clock on a copy of the index.
+ * Predicts the steps of an index: it runs `nextStep` on a copy, with an advancing clock.
  * It assumes that moves, snapshots and proofs take no time, and that the index has a document by
  * the time of a future rollover.
  */

@@ -5,7 +5,7 @@ import { durationText } from "../../base/text.js";
 import { type LifecyclePolicySpec, stateNamed } from "../model/lifecycle-policy.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
 import { stopsWrites } from "../policies/actions.js";
-import { hasAction, rolloverAgeMs } from "./conditions.js";
+import { entryConditions, hasAction, rolloverAgeMs } from "./conditions.js";
 import { deletionWarningMs } from "./limits.js";
 import { previewIndex } from "./preview.js";
 import { nodeKindOf } from "./support.js";
@@ -36,16 +36,11 @@ export function policyWarnings(policy: LifecyclePolicySpec): string[] {
   return [...warnings, ...earlyActionWarnings(policy)];
 }
 
-function deletesByIndexAge({ states }: LifecyclePolicySpec): boolean {
-  const targets = new Set(states.filter((state) => hasAction(state, "delete")));
-  for (const target of targets) {
-    for (const state of states) {
-      const entries = state.transitions.filter(({ to }) => to === target.name);
-      if (entries.some(({ condition }) => condition?.kind === "min_index_age")) return true;
-      if (entries.some(({ condition }) => condition === undefined)) targets.add(state);
-    }
-  }
-  return false;
+function deletesByIndexAge(policy: LifecyclePolicySpec): boolean {
+  return policy.states
+    .filter((state) => hasAction(state, "delete"))
+    .flatMap(({ name }) => entryConditions(policy, name))
+    .some(({ kind }) => kind === "min_index_age");
 }
 
 /** Finds an action that stops writes, and that an index can reach before its rollover. */

@@ -75,7 +75,7 @@ class Managed {
     return nextStep(policyOf(state, index), index, facts, this.nowMs);
   }
 
-  /** Returns steps such as "delete 1h", with times since the call, and the cause of the last wait. */
+  /** Returns steps such as "delete 1h", timed from the call, and the cause of the last wait. */
   run(forMs = Infinity): string[] {
     const startMs = this.nowMs;
     const lines: string[] = [];
@@ -250,13 +250,15 @@ describe("a deletion", () => {
     expect(index.warnings()).toEqual([]);
   });
 
-  it("is announced again after an edit, and after a jump of the clock", () => {
+  it("is announced again after an edit, and after jumps of the clock", () => {
     const index = new Managed(keep(minuteMs));
     index.nowMs += dayMs;
     index.run(0);
     index.nowMs += 59 * minuteMs;
     index.ok(chain(...keep(2 * minuteMs)));
     expect(index.run(0)).toEqual(["announce 0d", "late_deletion"]);
+    index.nowMs -= hourMs;
+    expect(index.decide().kind).toBe("announce");
     index.nowMs += dayMs;
     expect(index.run()).toEqual(announced);
   });
@@ -278,6 +280,21 @@ describe("a deletion", () => {
     index.ok({ kind: "index.undelete", uuid, withoutAliases: false });
     expect(index.run()).toEqual(["paused"]);
     index.ok({ kind: "lifecycle.retry", indices: [{ name }] });
+    expect(index.run()).toEqual(["announce 0d", "delete 1h"]);
+  });
+
+  it("waits for an age that was raised after the transition", () => {
+    const index = new Managed(keep(minuteMs));
+    index.nowMs += minuteMs;
+    index.step({ kind: "transition", to: "s1" });
+    index.nowMs += 59 * minuteMs;
+    index.ok(chain(...keep(dayMs)));
+    expect(index.run()).toEqual(["announce 23h", "delete 1d"]);
+  });
+
+  it("waits for no age if an operator has chosen its state", () => {
+    const index = new Managed(keep(dayMs));
+    index.ok({ kind: "lifecycle.change", indices: [{ name }], policy: "p", state: "s1" });
     expect(index.run()).toEqual(["announce 0d", "delete 1h"]);
   });
 
