@@ -42,6 +42,7 @@ import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
 import { FormatSwitcher } from "./format-switcher.js";
 import { SnapshotDriver } from "./snapshots/snapshot-driver.js";
 import { LifecycleDriver } from "./lifecycle/lifecycle-driver.js";
+import { mapCreation } from "./lifecycle/propose-step.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -154,7 +155,7 @@ export class LeaderSession {
     }
     this.#watch = watch;
     this.#commandHook = controlPlane.completeCommands?.((command) =>
-      this.#newIndexPlacer.complete(command),
+      mapCreation(command, (create) => this.#newIndexPlacer.complete(create)),
     );
     this.#scheduleTick();
     wake();

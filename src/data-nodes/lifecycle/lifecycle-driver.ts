@@ -161,8 +161,8 @@ export class LifecycleDriver implements LeaderLifecycle {
   }
 
   #decide(index: IndexRecord): { readonly step: PlannedStep } | { readonly wait: Wait } {
-    const { view, controlPlane, epoch } = this.#session;
-    const isProven = index.lifecycle?.proof?.epoch === epoch;
+    const { view, controlPlane } = this.#session;
+    const isProven = this.#archives.isProven(index);
     const facts = factsOf(view.state, index, { sizes: this.sizesOf(index), isProven });
     const decision = nextStep(policyOf(view.state, index), index, facts, controlPlane.nowMs());
     if (decision.kind === "snapshot" || decision.kind === "proof") {

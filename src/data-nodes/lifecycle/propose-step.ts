@@ -1,10 +1,11 @@
 /** Builds and proposes the log entry for a step of a lifecycle policy. */
-import { assertDefined } from "../../base/assert.js";
+import { assert, assertDefined } from "../../base/assert.js";
 import { MasterError, rejectionError } from "../../base/errors.js";
 import type { Steps } from "../../base/steps.js";
 import { pause } from "../../host/pause.js";
 import { applySteps, type Command } from "../../state/commands.js";
 import type { DueStep } from "../../state/lifecycle/next-step.js";
+import { needsWholeMapping, withMappingSource } from "../../state/mappings/mapping-source.js";
 import type { IndexRecord } from "../../state/model/model.js";
 import { heldIn } from "../../state/nodes/shards-by-node.js";
 import type { CommandResult } from "../../state/outcome.js";
@@ -13,10 +14,10 @@ import type { Step } from "../../state/policies/step.js";
 import type { Session } from "../session.js";
 import { limits } from "./limits.js";
 
-type Rollover = { readonly kind: "rollover" };
+type DueRollover = Extract<DueStep, { readonly kind: "rollover" }>;
 
 /** A step of the log, except that a rollover does not have its next index yet. */
-export type PlannedStep = Step | Extract<DueStep, Rollover>;
+export type PlannedStep = Step | DueRollover;
 
 export type StepOutcome =
   | { readonly kind: "applied" | "unknown" }
@@ -31,9 +32,9 @@ export async function proposeStep(
   index: IndexRecord,
   step: PlannedStep,
 ): Promise<StepOutcome> {
-  const { proposer, admit } = session;
+  const { admit } = session;
   const propose = (command: Command): Promise<CommandResult | undefined> =>
-    proposer.propose(command);
+    proposeShortened(session, command);
   try {
     requireNewestRecord(session, index);
     const command = await runInSlices(session, checkedCommand(session, index, step));
@@ -44,6 +45,24 @@ export async function proposeStep(
     if (!(thrown instanceof MasterError)) throw thrown;
     return { kind: "rejected", message: thrown.message };
   }
+}
+
+/** Applies `change` to the `index.create` inside a rollover step, or else to the command itself. */
+export function mapCreation(command: Command, change: (command: Command) => Command): Command {
+  if (command.kind !== "lifecycle.step" || command.step.kind !== "rollover") return change(command);
+  const create = change(command.step.create);
+  if (create === command.step.create) return command;
+  assert(create.kind === "index.create", "the change keeps the kind of the command");
+  return { ...command, step: { kind: "rollover", create } };
+}
+
+async function proposeShortened(
+  { view, proposer }: Session,
+  command: Command,
+): Promise<CommandResult | undefined> {
+  const short = mapCreation(command, (create) => withMappingSource(view.state, create));
+  const result = await proposer.propose(short);
+  return result !== undefined && needsWholeMapping(result) ? proposer.propose(command) : result;
 }
 
 /** After a restore of the masters, a step would make a node's newer record look outdated. */
@@ -86,7 +105,7 @@ function* checkedCommand(session: Session, index: IndexRecord, step: PlannedStep
 function* rolloverStep(
   { view, controlPlane, nextIndex }: Session,
   index: IndexRecord,
-  { alias, met }: Extract<DueStep, Rollover>,
+  { alias, met }: DueRollover,
 ): Steps<Step> {
   const metConditions = Object.fromEntries(
     met.map(({ kind, text }) => [recordedNames[kind] ?? kind, text]),

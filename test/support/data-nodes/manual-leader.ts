@@ -3,6 +3,7 @@
  * timers. A new report or state change marks the affected shards for a check. A test decides when
  * reports are requested, when they arrive, and when marked shards are checked.
  */
+import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -57,6 +58,7 @@ export class ManualLeader {
       // A process pause longer than `gapMs` would suspend the requests to nodes.
       gapMs: Infinity,
       onConfirmed: markUnfinishedShards,
+      nextIndex: nextIndexCommand,
       wake: () => undefined,
     };
     this.#session = createSession(sessionDeps, scanned);

@@ -1,4 +1,4 @@
-/** Tests when the leader proposes the steps of lifecycle policies, and what it reports meanwhile. */
+/** Tests when the leader proposes the steps of lifecycle policies, and what it reports. */
 import { describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
@@ -54,7 +54,7 @@ function fill(leader: LeaderFixture, name: string, count: number): void {
 const keepOneDay: Stage[] = [[[], age(dayMs)], deletion];
 
 describe("the leader", () => {
-  it("proposes nothing before a step is due, and each step once across leader changes", async () => {
+  it("proposes each step once and only when it is due, across leader changes", async () => {
     const leader = await start([[[], age(hourMs)], ...keepOneDay]);
     await skip(leader, hourMs - 5_000);
     expect(proposedSteps(leader)).toEqual([]);
@@ -80,6 +80,9 @@ describe("the leader", () => {
       const { rollovers } = leader.plane.fixture.index(name);
       expect(rollovers).toMatchObject({ logs: { metConditions: { max_docs: "9" } } });
     }
+    // The entry of a rollover also assigns the copies, so that writes need not wait for another.
+    const first = leader.plane.appliedCommands.find(({ kind }) => kind === "lifecycle.step");
+    expect(first).toHaveProperty("step.create.places.0.nodeId");
   });
 
   it("requests no further reports while the sizes do not change", async () => {
