@@ -94,7 +94,7 @@ function describeDaemons(): void {
     expect((await send(node, "GET /books/_source/1")).body).toEqual({ title: "saved" });
   }, 180_000);
 
-  it("roll a data stream over, and archive and delete its first index under a new leader", async () => {
+  it("roll over, archive and delete an index of a stream under a new leader", async () => {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const masters = await startedOn(server);

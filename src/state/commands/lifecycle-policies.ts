@@ -116,7 +116,7 @@ function removedStateProblem(
   if (users === undefined) return undefined;
   const text =
     `policy [${known.name}] would lose the state of ${users}; keep the states ` +
-    `[${removed.join(", ")}], or first move their indices with \`quidditch-admin lifecycle change\``;
+    `[${removed.join(", ")}], or move their indices with \`quidditch-admin lifecycle change\``;
   return rejection("wrong_state", text, { policy: known.name });
 }
 
@@ -124,7 +124,9 @@ function remove(draft: Draft, { name }: LifecyclePolicyDelete): CommandResult {
   if (!draft.before.lifecyclePolicies.has(name)) return rejected(lifecyclePolicyNotFound(name));
   const users = usersText(draft.before, name, () => true);
   if (users !== undefined) {
-    const text = `policy [${name}] is in use by ${users}; first detach it with \`quidditch-admin lifecycle remove\``;
+    const text =
+      `policy [${name}] is in use by ${users}; ` +
+      "first detach it with `quidditch-admin lifecycle remove`";
     return rejected(rejection("wrong_state", text, { policy: name }));
   }
   draft.setLifecyclePolicy(name, undefined);

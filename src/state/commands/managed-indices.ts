@@ -162,7 +162,8 @@ function resumed(draft: Draft, index: IndexRecord, state?: string): IndexLifecyc
 
 function managedProblem({ name, lifecycle }: IndexRecord): Rejection | undefined {
   if (lifecycle === undefined) return undefined;
-  const text = `index [${name}] already has the policy [${lifecycle.policy}]; change its policy instead`;
+  const text =
+    `index [${name}] already has the policy [${lifecycle.policy}]; ` + "change its policy instead";
   return rejection("wrong_state", text, { index: name, policy: lifecycle.policy });
 }
 

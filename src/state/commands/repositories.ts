@@ -97,7 +97,9 @@ function policyConflict(state: ClusterState, repository: string): Rejection | un
   const policies = state.lifecyclePolicies.sortedValues();
   const user = policies.find((policy) => repositoriesOf(policy).includes(repository));
   if (user === undefined) return undefined;
-  const text = `repository [${repository}] is in use by lifecycle policy [${user.name}]; change or delete that policy first`;
+  const text =
+    `repository [${repository}] is in use by lifecycle policy [${user.name}]; ` +
+    "change or delete that policy first";
   return rejection("wrong_state", text, { repository, policy: user.name });
 }
 

@@ -109,7 +109,8 @@ export function* nextStreamMark(name: string, state: ClusterState): Steps<Stream
   const field = best && outlineOf(best).timestampField;
   if (best === undefined || field === undefined) {
     const text = best
-      ? `matching index template [${best.name}] for data stream [${name}] has no data stream template; add [data_stream] to it`
+      ? `matching index template [${best.name}] for data stream [${name}] has no data stream template; ` +
+        "add [data_stream] to it"
       : `no matching index template found for data stream [${name}]; store one with [data_stream]`;
     throw new MasterError("invalid_argument", text, { stream: name });
   }

@@ -21,7 +21,9 @@ export const policiesGate: (state: Versioned) => Rejection | undefined = introdu
 );
 
 export function lifecyclePolicyNotFound(name: string): Rejection {
-  const text = `lifecycle policy [${name}] not found; to list the policies: \`quidditch-admin lifecycle list\``;
+  const text =
+    `lifecycle policy [${name}] not found; ` +
+    "to list the policies: `quidditch-admin lifecycle list`";
   return rejection("policy_not_found", text, { policy: name });
 }
 

@@ -69,7 +69,9 @@ export function streamConflict(
   const isIndex = state.indices.has(stream.name);
   if (!isIndex && indexNamesOfAlias(state, stream.name).length === 0) return undefined;
   const owner = isIndex ? "index" : "alias";
-  const text = `data stream [${stream.name}] has the name of an ${owner}; remove that ${owner}, or choose another name`;
+  const text =
+    `data stream [${stream.name}] has the name of an ${owner}; ` +
+    `remove that ${owner}, or choose another name`;
   return rejection("invalid_argument", text, { stream: stream.name });
 }
 
@@ -99,7 +101,8 @@ export function streamEngine(state: ClusterState): { readonly engineKind: string
   if (engineKind !== undefined) return { engineKind };
   const [first] = older;
   const text = first
-    ? `node [${first.nodeId}] does not support data streams; upgrade it, or remove it from the cluster`
+    ? `node [${first.nodeId}] does not support data streams; ` +
+      "upgrade it, or remove it from the cluster"
     : "no data node supports data streams; start a quidditch-node";
   return rejection("wrong_state", text, { capability: "data_streams" });
 }

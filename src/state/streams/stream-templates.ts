@@ -26,7 +26,8 @@ export function* streamTemplateProblem(
     const next = yield* bestTemplate(stream, { ...state, templates });
     if (isDeletion ? next === used : createsStreams(next)) continue;
     const text = isDeletion
-      ? `index template [${used.name}] is in use by data stream [${stream}]; delete the stream first`
+      ? `index template [${used.name}] is in use by data stream [${stream}]; ` +
+        "delete the stream first"
       : `data stream [${stream}] would no longer match a template with [data_stream], and could ` +
         "not roll over; add [data_stream], or change [index_patterns] or [priority]";
     return rejection("invalid_argument", text, { template: used.name, stream });

@@ -20,7 +20,9 @@ export function withTimestamp(mapping: MappingTree, field: string): Steps<Mappin
     }
     const type = typeOf(known);
     if (type === "date" || type === "date_nanos") return mapping;
-    const text = `the timestamp field [${field}] of a data stream has the type [${type}]; map it as [date] in the template`;
+    const text =
+      `the timestamp field [${field}] of a data stream has the type [${type}]; ` +
+      "map it as [date] in the template";
     throw new MasterError("invalid_argument", text, { field });
   });
 }

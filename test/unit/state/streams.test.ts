@@ -1,4 +1,4 @@
-/** Data streams in the state. The fixture checks after each command that the newest index writes. */
+/** Data streams in the state. After each command, the fixture checks the write index. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
