@@ -143,7 +143,9 @@ function* namesOf(name: string, rules: SelectionRules): Generator<undefined, rea
   if (!rules.skipsMissing && !exists(name, rules)) {
     throw missingOrAliasError(name, rules.catalog, "index_or_alias");
   }
-  return [name];
+  // A stream becomes its indices here, so that an exclusion can name either.
+  const { catalog, hasStreams } = rules;
+  return hasStreams && isStream(name, catalog) ? catalog.indexNamesOf(name) : [name];
 }
 
 function exists(name: string, { catalog, hasAliases, hasStreams }: SelectionRules): boolean {

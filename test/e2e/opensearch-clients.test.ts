@@ -60,8 +60,7 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
     ...["indices.forcemerge", "indices.clear_cache", "indices.upgrade", "indices.get_upgrade"],
     ...["indices.clone", "indices.shrink", "indices.split"],
     // Masters have no such features.
-    ...["indices.create_data_stream", "indices.delete_data_stream"],
-    ...["data_stream.create", "data_stream.delete", "cluster.put_weighted_routing"],
+    "cluster.put_weighted_routing",
     ...["cluster.put_decommission", "cluster.put_decommission_awareness"],
   ],
   // OpenSearch 2 does not have these calls either.
@@ -71,6 +70,8 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
   "400": [
     ...["cat.pit_segments", "dangling.import", "dangling.delete"],
     ...["dangling_indices.import_dangling_index", "dangling_indices.delete_dangling_index"],
+    // No template matches the name of the stream.
+    ...["indices.create_data_stream", "data_stream.create"],
   ],
 };
 

@@ -114,7 +114,7 @@ function isEmpty(record: object): boolean {
   return Object.keys(record).length === 0;
 }
 
-export interface PlannedIndex {
+interface PlannedIndex {
   readonly command: IndexCreate;
   readonly warnings: readonly string[];
 }

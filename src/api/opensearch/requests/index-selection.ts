@@ -6,14 +6,14 @@ import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
 import { globOf } from "../../../base/glob.js";
 import type { Steps } from "../../../base/steps.js";
-import { optionsOf } from "../../../state/commands/aliases.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
-import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
+import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
+import { catalogOf } from "../../operations/index-catalog.js";
 import { nextIteration } from "../../slicer.js";
 import { indexChangesCountMax, longValidationMs } from "../../limits.js";
 import { RestError } from "../../../rest/errors.js";
-import { type IndexCatalog, selectNames } from "../../../rest/index-expressions.js";
+import { selectNames } from "../../../rest/index-expressions.js";
 import { LazyJson, membersInSteps } from "../../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../../rest/parameters.js";
 import type { ReadRequest, RouteResponse } from "../../rest/route.js";
@@ -130,15 +130,6 @@ export function* selectNamedIndices(
   return recordsOf(yield* selectNames(expression, query, scope), state);
 }
 
-function catalogOf(state: ClusterState): IndexCatalog {
-  return {
-    indices: state.indices,
-    aliasNames: () => aliasNames(state),
-    indexNamesOf: (alias) => indexNamesOfAlias(state, alias),
-    isHiddenAlias: (alias) => isHiddenAlias(alias, state),
-  };
-}
-
 function recordsOf(names: readonly string[], state: ClusterState): readonly IndexRecord[] {
   return names.flatMap((name) => state.indices.get(name) ?? []);
 }
@@ -160,12 +151,6 @@ export function writeIndexNameOf(name: string, state: ClusterState): string {
 export function shownAliasNames({ aliases, stream }: IndexRecord): string[] {
   const names = Object.keys(aliases);
   return stream === undefined ? names : names.filter((name) => name !== stream.name);
-}
-
-/** An alias is hidden on all of its indices or on none. */
-export function isHiddenAlias(alias: string, state: ClusterState): boolean {
-  const [name = ""] = indexNamesOfAlias(state, alias);
-  return optionsOf(state.indices.get(name) ?? {}, alias).isHidden === true;
 }
 
 export function matcherOf(expression: string): (name: string) => boolean {

@@ -10,7 +10,8 @@ import {
   expandWildcardsOf,
   selectionParameters,
 } from "../../../rest/index-expressions.js";
-import { isHiddenAlias, shownAliasNames } from "../requests/index-selection.js";
+import { isHiddenAlias } from "../../operations/index-catalog.js";
+import { shownAliasNames } from "../requests/index-selection.js";
 import { LazyJson, lazyObject, type Step } from "../../../rest/lazy-json.js";
 import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
 import { listOf, object, responseBody, text } from "../../rest/schema.js";

@@ -115,7 +115,9 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
 function requireOnlyConditions(indexBody: JsonObject, stream: string): void {
   const field = Object.keys(indexBody).find((key) => Object.keys(indexBody[key] ?? {}).length > 0);
   if (field === undefined) return;
-  const text = `the rollover of data stream [${stream}] cannot have [${field}]; change its index template instead`;
+  const text =
+    `the rollover of data stream [${stream}] cannot have [${field}]; ` +
+    "change its index template instead";
   throw new MasterError("invalid_argument", text, { stream });
 }
 

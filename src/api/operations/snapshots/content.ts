@@ -1,13 +1,13 @@
 /** Checks the content that a snapshot or a policy requests, and resolves index expressions. */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { invalidField, MasterError } from "../../../base/errors.js";
+import { invalidField } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import { selectCandidates, snapshotCandidates } from "../../../data-nodes/controller.js";
 import type { SnapshotContent__Output as Content } from "../../../generated/quidditch/master/SnapshotContent.js";
-import { RestError } from "../../../rest/errors.js";
 import type { CatalogIndex, IndexCatalog } from "../../../rest/index-expressions.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
+import { withMasterErrors } from "../index-catalog.js";
 import { groupByStream } from "../streams/selection.js";
 import { expressionPartsCountMax, metadataBytesMax } from "./limits.js";
 
@@ -79,13 +79,5 @@ export function selectAmong(
 function* select(selection: Selection, catalog: IndexCatalog): Steps<readonly string[]> {
   const indices = expressionParts(selection.indices);
   const ignoresUnavailable = selection.ignore_unavailable;
-  try {
-    return yield* selectCandidates({ indices, ignoresUnavailable }, catalog);
-  } catch (thrown) {
-    if (!(thrown instanceof RestError)) throw thrown;
-    const { index } = thrown.details;
-    const code = thrown.statusCode === 404 ? "index_not_found" : "invalid_argument";
-    const details = typeof index === "string" ? { index, indexUuid: "_na_" } : {};
-    throw new MasterError(code, thrown.message, details);
-  }
+  return yield* withMasterErrors(selectCandidates({ indices, ignoresUnavailable }, catalog));
 }

@@ -1,6 +1,6 @@
 /** Plans the restore of templates, policies and persistent settings. It removes none of them. */
 import { MasterError } from "../../../base/errors.js";
-import type { Steps } from "../../../base/steps.js";
+import { mapSteps, type Steps } from "../../../base/steps.js";
 import type { StateLine } from "../../../repository/manifest.js";
 import type { LifecyclePolicySpec } from "../../../state/model/lifecycle-policy.js";
 import { recordPrefix } from "../../../state/model/rollout-record.js";
@@ -37,6 +37,10 @@ export function* addGlobalState(
 
 function* addTemplates(draft: CommandDraft, templates: readonly Template[]): Steps<void> {
   const composed = templates.filter(({ kind }) => kind === "index");
+  // Fills the cache of outlines, because the sort cannot pause.
+  yield* mapSteps(composed, outlineOf);
+  // The highest priority comes first, so that no template takes a data stream from an earlier one.
+  composed.sort((a, b) => outlineOf(b).priority - outlineOf(a).priority);
   const others = templates.filter(({ kind }) => kind !== "index");
   for (const { kind, name, body } of [...others, ...composed]) {
     draft.add({ kind: "template.set", template: kind, name, body, mustBeNew: false });

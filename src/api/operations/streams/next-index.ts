@@ -10,12 +10,13 @@ import {
   type RequestedIndex,
   templateFor,
 } from "../../../state/indices/apply-templates.js";
+import { metadataFields } from "../../../state/mappings/requested-mapping.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import type { RolloverRecord } from "../../../state/model/rollover-record.js";
 import { backingIndexName, type StreamMark } from "../../../state/model/stream.js";
 import { type NewIndex, planIndex, providedNameKey } from "../indices.js";
 
-export interface RolloverTarget {
+interface RolloverTarget {
   /** An alias or a data stream. */
   readonly alias: string;
   /** Its write index. */
@@ -37,8 +38,19 @@ const onlyTemplates: RequestedIndex = {
 /** Returns the first index if the stream does not exist. @throws MasterError */
 export function* nextBackingIndex(name: string, state: ClusterState): Steps<NextBackingIndex> {
   const stream = yield* nextStreamMark(name, state);
+  requireTimestampField(stream.timestampField);
   const indexName = backingIndexName(name, stream.generation);
   return { name: indexName, stream, asked: onlyTemplates, copiesMin: 1 };
+}
+
+/** No document could have such a field, so the stream would reject all writes. */
+function requireTimestampField(field: string): void {
+  const parts = field.split(".");
+  if (!metadataFields.has(parts[0] ?? "") && parts.every((part) => part.trim() !== "")) return;
+  const text =
+    `[${field}] cannot be a timestamp field; ` +
+    "name a field of the documents, such as [@timestamp]";
+  throw new MasterError("invalid_argument", text);
 }
 
 /** @throws MasterError or RestError */
@@ -55,7 +67,8 @@ export function* nextIndex(
     return { name, providedName, asked: onlyTemplates, copiesMin: 1 };
   }
   if (stream.name !== alias) {
-    const text = `alias [${alias}] writes to a backing index; roll over its data stream [${stream.name}]`;
+    const text =
+      `alias [${alias}] writes to a backing index; ` + `roll over its data stream [${stream.name}]`;
     throw new MasterError("invalid_argument", text, { alias });
   }
   if (givenName !== undefined) {

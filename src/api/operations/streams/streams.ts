@@ -7,6 +7,7 @@ import { wire } from "../../../net/protocol/load.js";
 import type { HandlerRequest, ResponseOf } from "../../../net/protocol/methods.js";
 import { type Command, dryRun, requireValid } from "../../../state/commands.js";
 import { newIndexWarnings } from "../../../state/indices/allocation-forecast.js";
+import { indexWarnings } from "../../../state/lifecycle/warnings.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { streamNameProblem, streamsGate } from "../../../state/streams/stream-checks.js";
 import { findStream, isStream } from "../../../state/streams/streams.js";
@@ -83,7 +84,12 @@ function* planStream(
   const after = stateAfter(command, state, nowMs);
   const record = assertDefined(after.indices.get(first.name), "the command creates the index");
   if (requested !== null && !needsTemplate) requireRequestedValues(requested, record);
-  return { template, first, record, warnings: [...warnings, ...newIndexWarnings(after, command)] };
+  const managed = record.lifecycle === undefined ? [] : [record];
+  const outlook = [
+    ...newIndexWarnings(after, command),
+    ...(yield* indexWarnings(after, managed, () => undefined, nowMs)),
+  ];
+  return { template, first, record, warnings: [...warnings, ...outlook] };
 }
 
 function stateAfter(command: Command, before: ClusterState, nowMs: number): ClusterState {
@@ -147,6 +153,7 @@ function requireStreams(names: readonly string[], state: ClusterState): void {
 
 function streamNotFound(given: string): MasterError {
   const name = shortened(given, nameBytesMax);
-  const text = `data stream not found: ${name}; to list the streams: \`quidditch-admin stream list\``;
+  const text =
+    `data stream not found: ${name}; ` + "to list the streams: `quidditch-admin stream list`";
   return new MasterError("index_not_found", text, { stream: name });
 }
