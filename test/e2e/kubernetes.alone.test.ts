@@ -110,12 +110,15 @@ function describeDaemons(): void {
     const actions = [
       { rollover: { min_doc_count: 2 } },
       { snapshot: { repository: "backups", snapshot: "archive" } },
-      { delete: {} },
     ];
+    const transitions = [{ state_name: "old", conditions: { min_rollover_age: "1s" } }];
     const matching = { index_patterns: ["logs"] };
     const policy = {
       default_state: "hot",
-      states: [{ name: "hot", actions }],
+      states: [
+        { name: "hot", actions, transitions },
+        { name: "old", actions: [{ delete: {} }] },
+      ],
       ism_template: matching,
     };
     const line = { "@timestamp": "2020-01-01T00:00:00Z" };
@@ -131,7 +134,8 @@ function describeDaemons(): void {
       "the first index is deleted",
       async () => {
         const text = await call("GET /_data_stream/logs");
-        return text.includes(first) ? undefined : text;
+        if (!text.includes(first)) return text;
+        throw new Error(await call(`GET /_plugins/_ism/explain/${first}`));
       },
       90_000,
     );
