@@ -38,7 +38,7 @@ export interface SimArguments {
 export const usage: string = [
   "npm run sim -- [options]",
   "  --mode M        raft (default), lost-masters, kubernetes, move, disaster, chart, system,",
-  "                  documents or snapshots",
+  "                  documents, snapshots or lifecycle",
   "  --seeds N       run N seeds (default 400)",
   "  --from S        the first of them (default 1), or 'random'",
   "  --seed S        run this seed alone and print what happened in it",

@@ -1,7 +1,8 @@
 /**
  * The modes of the simulator: masters over Raft, the same with lost masters that are replaced,
  * masters on the Kubernetes API, both kinds of masters with moves or with disasters, the Jobs of
- * the chart, the operations on data nodes, the replication of documents, and their snapshots.
+ * the chart, the operations on data nodes, the replication of documents, their snapshots, and
+ * lifecycle policies.
  */
 import type { Plan } from "./plan.js";
 import type { Violation } from "./violation.js";
@@ -17,6 +18,7 @@ export const modeNames = [
   "system",
   "documents",
   "snapshots",
+  "lifecycle",
 ] as const;
 
 export type ModeName = (typeof modeNames)[number];

@@ -5,6 +5,7 @@ import { requiredOfLostMasters, requiredOfRaft } from "./coverage.js";
 import { drawKubernetesConfig } from "./kubernetes/config.js";
 import { requiredOfKubernetes } from "./kubernetes/coverage.js";
 import { simulateKubernetes } from "./kubernetes/simulation.js";
+import { lifecycleMode } from "./lifecycle/simulation.js";
 import { drawLostMastersConfig, drawLostMastersPlan } from "./lost-masters/config.js";
 import type { ModeName, SimMode } from "./mode.js";
 import { disasterMode } from "./disaster/parts.js";
@@ -53,4 +54,5 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
   system: systemMode,
   documents: documentsMode,
   snapshots: snapshotsMode,
+  lifecycle: lifecycleMode,
 };

@@ -124,6 +124,7 @@ export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
     seedsCount: 64,
     rare: ["snapshot: partial", "snapshot: failed", "second manifest", "primary forced"],
   },
+  lifecycle: { seedsCount: 100, rare: ["command: lifecyclePolicy.delete", "outdated step"] },
 };
 
 /** Returns the events that a batch with this many seeds must contain. */

@@ -4,6 +4,7 @@ import { coreMutants } from "./core-mutants.js";
 import { countMutants } from "./count-mutants.js";
 import { incarnationMutants } from "./incarnation-mutants.js";
 import { kubernetesMutants } from "./kubernetes-mutants.js";
+import { lifecycleMutants } from "./lifecycle-mutants.js";
 import { lostMastersMutants } from "./lost-masters-mutants.js";
 import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
@@ -32,6 +33,7 @@ export const allMutants: readonly Mutant[] = [
   ...queryMutants,
   ...countMutants,
   ...snapshotMutants,
+  ...lifecycleMutants,
   ...recoveryMutants,
   ...timelineMutants,
 ];

@@ -4,9 +4,11 @@ import { chance, pick } from "../seeded.js";
 import { keepDeletedMs, minuteMs } from "./config.js";
 import type { Rule } from "./faulty-store.js";
 import { skipTime } from "./operator.js";
+import type { Site, SiteConfig } from "./site.js";
 import type { Stage } from "./stage.js";
 
-type Action = (stage: Stage, step: Fault<string>) => Promise<unknown>;
+type Parts = Pick<Stage, "store" | "random"> & { readonly home: Site<SiteConfig> };
+type Action = (stage: Parts, step: Fault<string>) => Promise<unknown>;
 
 /** The other faults of that mode need a longer storm, or a replica of each index. */
 export const nodeFaultKinds: readonly string[] = [
@@ -73,7 +75,7 @@ export const snapshotFaults: Readonly<Record<string, Action>> = {
   },
 };
 
-async function applyRule({ home, store }: Stage, ms: number, rule: Rule): Promise<void> {
+async function applyRule({ home, store }: Parts, ms: number, rule: Rule): Promise<void> {
   store.rules.add(rule);
   await home.wait(ms);
   store.rules.delete(rule);

@@ -5,7 +5,7 @@ import type { IndexRecord } from "../../../src/state/model/model.js";
 import { anyTier, indexCreate } from "../../support/state/commands.js";
 import { coordinatorOf } from "../replication/queries/coordinator.js";
 import { ObservedChange } from "../replication/queries/observed-change.js";
-import { indexName } from "../replication/scene.js";
+import { indexName, type Scene } from "../replication/scene.js";
 import { chance, pick } from "../seeded.js";
 import { policyName, repository } from "./config.js";
 import type { CheckedSnapshot } from "./repository-checker.js";
@@ -156,7 +156,7 @@ export async function untilIdle(site: Site): Promise<void> {
 }
 
 /** Moves the wall clock of all machines, because simulating this time would take too long. */
-export function skipTime({ home }: Stage, ms: number): void {
+export function skipTime({ home }: { readonly home: Scene }, ms: number): void {
   home.note(`the clocks skip ${ms / 1000} s`);
   home.cluster.clock.wallOffsetMs += ms;
 }

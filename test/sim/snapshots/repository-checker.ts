@@ -206,7 +206,7 @@ export class RepositoryChecker {
 const clockLeadMsMax = 10_000;
 
 /** The manifest with the highest rank counts, if it is complete and has no marker. */
-function listedFolderOf(keys: ReadonlySet<string>): string | undefined {
+export function listedFolderOf(keys: ReadonlySet<string>): string | undefined {
   const parsed = [...keys].flatMap((key) => parseSnapshotKey(key) ?? []);
   if (!parsed.every((one) => one.kind === "manifest")) return undefined;
   const [best] = parsed.sort(

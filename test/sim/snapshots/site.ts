@@ -1,4 +1,4 @@
-/** One of the two clusters of a run. Both have the same clock, violations and timeline. */
+/** A cluster with real handlers. Two of them can share the clock, violations and timeline. */
 import { status } from "@grpc/grpc-js";
 
 import { firstNumberOf } from "../../../src/base/unused-numbers.js";
@@ -11,6 +11,7 @@ import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { Logger } from "../../../src/base/log.js";
 import { Client, documentIds, type History } from "../replication/clients.js";
+import type { DocumentsConfig } from "../replication/config.js";
 import { Scene } from "../replication/scene.js";
 import { streamOf } from "../seeded.js";
 import type { SnapshotsConfig } from "./config.js";
@@ -19,14 +20,16 @@ import { deposablePlane } from "./deposable-plane.js";
 const callDeadlineMs = 20_000;
 const waitMsMax = 200_000;
 
-export class Site extends Scene {
-  declare readonly config: SnapshotsConfig;
+export type SiteConfig = DocumentsConfig & Pick<SnapshotsConfig, "leaderTuning">;
+
+export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
+  declare readonly config: Config;
   /** The text of the last error that a call has returned. */
   lastError = "";
   #depose: () => void;
   #clientsCount = 100;
 
-  constructor(cluster: DevNodeCluster, config: SnapshotsConfig, other?: Site) {
+  constructor(cluster: DevNodeCluster, config: Config, other?: Site) {
     super(cluster, config, other ? "m" : "n");
     const { findings, coverage, timeline } = other ?? this;
     Object.assign(this, { findings, coverage, timeline });
@@ -78,6 +81,15 @@ export class Site extends Scene {
       const waitedMs = this.nowMs - startMs;
       if (waitedMs > waitMsMax) this.findings.add("liveness", `waited in vain until ${what}`);
       await this.wait(50 + waitedMs / 4);
+    }
+  }
+
+  /** The product would take the error of a check for a fault, and continue. */
+  observe(check: () => void): void {
+    try {
+      check();
+    } catch (error) {
+      this.findings.add("crash", String(error instanceof Error ? error.stack : error));
     }
   }
 

@@ -51,7 +51,7 @@ export async function openStage(seed: number, config: SnapshotsConfig): Promise<
     keysPerPage: config.keysPerPage,
     onChange: (request, content) => {
       home.note(`    ${request.nodeId}: ${request.action} ${request.key}`);
-      observe(home, () => {
+      home.observe(() => {
         checker.onChange(request, content);
       });
     },
@@ -84,7 +84,7 @@ export async function startSite(site: Site, history: History): Promise<void> {
 
 function connectNodes({ store, model, config }: Stage, site: Site): void {
   site.onAcknowledged = (node, request) => {
-    observe(site, () => {
+    site.observe(() => {
       model.onAcknowledged(node, request);
     });
   };
@@ -92,7 +92,7 @@ function connectNodes({ store, model, config }: Stage, site: Site): void {
     const access = store.accessOf({ clusterUuid: site.state.clusterUuid, nodeId: node.nodeId });
     node.snapshots = { findStore: () => access, snapshotTuning: config.nodeTuning };
     node.onBatch = (...parameters) => {
-      observe(site, () => {
+      site.observe(() => {
         model.onBatch(...parameters);
       });
     };
@@ -107,7 +107,7 @@ function connectState(stage: Stage, site: Site): void {
       if (command === undefined) return;
       site.coverage.count(`command: ${command.kind}`);
       if (command.kind.startsWith("snapshot")) site.note(`  ${JSON.stringify(command)}`);
-      observe(site, () => {
+      site.observe(() => {
         for (const change of changes) onChange(stage, change, command);
         stage.checker.onCommand(command, after);
       });
@@ -135,13 +135,4 @@ function isForcing(command: Command): boolean {
   return command.assignments.some(
     ({ action }) => action === "stalePrimary" || action === "emptyPrimary",
   );
-}
-
-/** The product would take the error of a check for a fault, and continue. */
-function observe({ findings }: Site, check: () => void): void {
-  try {
-    check();
-  } catch (error) {
-    findings.add("crash", String(error instanceof Error ? error.stack : error));
-  }
 }

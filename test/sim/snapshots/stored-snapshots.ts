@@ -1,5 +1,6 @@
 /** Reads manifests and chains at once, independently of the readers of the product. */
 import { assertDefined } from "../../../src/base/assert.js";
+import type { StoredDocument } from "../../../src/node-library/engine.js";
 import {
   decodeEntry,
   type LogEntry,
@@ -41,11 +42,17 @@ export class SnapshotReader {
     return { head, indices: lines.map((line) => JSON.parse(line) as IndexShards) };
   }
 
+  /** Returns the documents of the chain in this folder, without its log. */
+  base(folder: string): StoredDocument[] {
+    const { partsCount } = decodeChainHead(this.#read(folder + headName));
+    const parts = Array.from({ length: partsCount }, (_, at) => this.#read(folder + partName(at)));
+    return parts.flatMap(decodeItems).flatMap(decodePage).map(storedDocument);
+  }
+
   /** Returns a line for each document that the chain in this folder has at the mark. */
   restore(folder: string, mark: Point): string[] {
-    const { partsCount, start } = decodeChainHead(this.#read(folder + headName));
-    const parts = Array.from({ length: partsCount }, (_, at) => this.#read(folder + partName(at)));
-    const writes = parts.flatMap(decodeItems).flatMap(decodePage);
+    const { start } = decodeChainHead(this.#read(folder + headName));
+    const writes = this.base(folder);
     const path = pathTo(mark).filter(({ position }) => position >= start.position);
     if (path[0]?.runId !== start.runId) throw new Error(`${folder} begins in another history`);
     const logs = logObjectsIn(this.#objects, folder);
@@ -57,9 +64,10 @@ export class SnapshotReader {
       );
       if (log === undefined) throw new Error(`${folder} lacks the entry ${nameOf(point)}`);
       const entry = entriesOf(this.#read(log.key))[position - log.first];
-      writes.push(...assertDefined(entry, "an object has the entries in its key").documents);
+      const { documents } = assertDefined(entry, "an object has the entries in its key");
+      writes.push(...documents.map(storedDocument));
     }
-    return linesAfter(writes.map(storedDocument));
+    return linesAfter(writes);
   }
 
   #text(keys: readonly string[]): string {

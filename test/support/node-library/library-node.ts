@@ -93,6 +93,13 @@ export class LibraryNode {
   /** The data of all shard copies that this node has ever had. It survives crashes. */
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
+  /** Both take effect at the next start. */
+  tier = "";
+  servesStreams = false;
+  /** The load that the node reports if it has no `hardware`. */
+  load: HostLoad = idleMachine;
+  /** Calls of this method do not reach the node. */
+  refusedMethod: string | undefined;
   diskMsMax: number;
   /** Added to the duration of each disk operation. */
   diskMsMin = 0;
@@ -225,16 +232,17 @@ export class LibraryNode {
         ...(this.preparerOf && { preparerOf: this.preparerOf }),
       },
       view,
+      servesStreams: this.servesStreams,
       ...(this.snapshots && whileAlive(this.snapshots, lifetime)),
       peers: linksOver(network, clock),
       problems: { all: [] }, // No connection problems to report.
-      hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
+      hostLoad: () => Promise.resolve(hardware?.load() ?? this.load),
       isDiskFull: () => Promise.resolve(this.isDiskFull),
     });
     if (lifetime.hasEnded) return;
     this.#runningNode = node;
     if (format2 !== undefined) this.#followState(view, node, clock);
-    const identity = { nodeId, address, labels, version: "1" };
+    const identity = { nodeId, address, labels, tier: this.tier, version: "1" };
     const { loop: membershipLoop, stop } = joinCluster(node, { ...identity, masters, clock });
     this.#stopGracefully = async () => {
       await stop();
@@ -267,7 +275,7 @@ export class LibraryNode {
   async handle(method: string, request: object): Promise<object> {
     const lifetime = this.#lifetime;
     const node = this.#runningNode;
-    if (lifetime === undefined || node === undefined) {
+    if (lifetime === undefined || node === undefined || method === this.refusedMethod) {
       throw new CallError(status.UNAVAILABLE, "connection refused");
     }
     // Only requests of the replication service have the field `target`.

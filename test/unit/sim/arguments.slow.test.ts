@@ -64,7 +64,7 @@ describe("the simulator's command line", () => {
       args: ["--mode", "paxos"],
       problem:
         "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, " +
-        "documents, snapshots",
+        "documents, snapshots, lifecycle",
     },
     ...["0/6", "7/6", "half"].map((share) => ({
       label: `the share ${share}`,

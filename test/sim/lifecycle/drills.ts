@@ -1,0 +1,157 @@
+/** Sequences that put one rule for deleting to the test. Afterwards, the index must be deleted. */
+import { encodeItems, partName } from "../../../src/node-library/snapshots/chain-format.js";
+import { pick } from "../seeded.js";
+import { minuteMs, repository } from "../snapshots/config.js";
+import type { Rule } from "../snapshots/faulty-store.js";
+import { dayMs } from "./config.js";
+import type { DrillIndex } from "./drill-index.js";
+import { withFullDisks } from "./faults.js";
+import { resumeAll, rollOver, setBlock } from "./operator.js";
+import { backUp, type Stage } from "./stage.js";
+
+type Drills = Readonly<Record<string, (index: DrillIndex, stage: Stage) => Promise<void>>>;
+
+const ofProtections: Drills = {
+  writeIndex: async (index, { scene }) => {
+    await index.create({ rollsOver: false });
+    index.skipToNextStep();
+    await index.untilWait("write_index");
+    await rollOver(scene, index.target);
+  },
+  deleteBlock: async (index, { scene }) => {
+    await index.retire();
+    await setBlock(scene, index.name, "delete", true);
+    await index.untilWait("condition");
+    index.skipToNextStep();
+    await index.untilWait("delete_block");
+    scene.cluster.clock.stall(16 * minuteMs);
+    await scene.wait(1000);
+    await index.expectFinding("lifecycle_blocked");
+    await setBlock(scene, index.name, "delete", false);
+  },
+  emptyMonth: async (index, { scene }) => {
+    await index.create();
+    scene.skip(40 * dayMs);
+    await index.untilWait("empty");
+    await index.fill();
+  },
+  undeletedIndex: async (index, { scene }) => {
+    await index.retire();
+    await index.untilDeleted();
+    await scene.insist("UndeleteIndex", { index: index.name });
+    await index.untilWait("paused");
+    await index.expectFinding("lifecycle_paused");
+    await resumeAll(scene);
+  },
+  restoredIndex: async (index, { scene }) => {
+    await index.retire({ archives: true });
+    const snapshot = index.record.lifecycle?.snapshot?.id ?? "";
+    await index.untilDeleted();
+    await scene.insist("RestoreSnapshot", { repository, snapshot });
+    await index.untilWait("paused");
+    await resumeAll(scene);
+  },
+};
+
+const ofLateness: Drills = {
+  /** The reverted policy must save the index, and the next mistake needs a new announcement. */
+  mistypedAge: async (index, { scene }) => {
+    await index.retire();
+    await index.putPolicy({ keep: "30m" });
+    await index.untilWait("late_deletion");
+    await index.expectFinding("late_deletion");
+    scene.skip(50 * minuteMs);
+    await index.putPolicy();
+    const isSaved = index.record.lifecycle?.state === "hot";
+    scene.findings.expect(isSaved, "late", () => "the reverted policy does not save the index");
+    await index.putPolicy({ keep: "30m" });
+  },
+  raisedAge: async (index, { scene }) => {
+    await index.prove();
+    await index.putPolicy({ archives: true, keep: "90d" });
+    const isSaved = scene.waitOf(index.name)?.cause === "condition";
+    scene.findings.expect(isSaved, "late", () => "the longer retention does not save the index");
+  },
+  barelyOverdue: async (index) => {
+    await index.retire();
+    await index.putPolicy({ keep: "1438m" });
+  },
+  /** The second jump skips the hour of the announcement. */
+  twoJumps: async (index, { scene }) => {
+    await index.retire();
+    scene.skip(60 * dayMs);
+    await index.untilWait("late_deletion");
+    scene.skip(dayMs);
+  },
+};
+
+const ofProofs: Drills = {
+  /** The next policy has no `snapshot` action, but the index has passed one. */
+  updateAfterSnapshot: async (index, { scene }) => {
+    await index.retire({ archives: true });
+    await index.update();
+    await index.putPolicy({}, "other");
+    const request = { action: "change_policy", indices: [index.name], policy: "other" };
+    await scene.insist("UpdateIndexLifecycle", request);
+  },
+  updateDuringSnapshot: async (index, { scene }) => {
+    const rule: Rule = ({ action, key }) => {
+      if (action !== "write" || !key.includes("/chains/")) return undefined;
+      scene.store.rules.delete(rule);
+      return { kind: "slow", until: index.update() };
+    };
+    scene.store.rules.add(rule);
+    await index.retire({ archives: true });
+  },
+  damagedObject: async (index, { scene: { store, random } }) => {
+    await index.retire({ archives: true });
+    const keys = [...store.objects.keys()].filter((key) => /\/(chains|snapshots)\//.test(key));
+    store.damagedKeys.add(pick(random, keys));
+  },
+  /** The parts have valid checksums, but no documents. */
+  lostDocuments: async (index, { scene: { store } }) => {
+    await index.retire({ archives: true });
+    for (const key of store.objects.keys()) {
+      const isPart = key.includes("/chains/") && key.endsWith(partName(0));
+      if (isPart) store.objects.set(key, encodeItems([]));
+    }
+  },
+  /** The primaries receive the block late, and accept a write until then. */
+  lateBlock: async (index, { scene, shipper }) => {
+    await index.retire({ archives: true });
+    for (const node of scene.nodes) node.refusedMethod = "UpdateShard";
+    await index.delayProof();
+    await scene.wait(3000);
+    await shipper.update(index.name);
+    for (const node of scene.nodes) node.refusedMethod = undefined;
+  },
+  liftedBlock: async (index, { scene }) => {
+    await index.prove();
+    await setBlock(scene, index.name, "write", false);
+    await index.update();
+    await setBlock(scene, index.name, "write", true);
+  },
+  deletedSnapshot: async (index, { scene }) => {
+    await index.prove();
+    await scene.insist("DeleteSnapshots", { repository, names: ["*"] });
+  },
+  /** The backup of the masters has a proof, whose snapshot was deleted later. */
+  restoredProof: async (index, stage) => {
+    const { scene } = stage;
+    await index.prove();
+    const restore = backUp(stage);
+    await scene.insist("DeleteSnapshots", { repository, names: ["*"] });
+    await scene.until("the deletion ends", () => scene.state.snapshotJobs.size === 0);
+    await restore();
+  },
+  fullCluster: async (index, { scene }) => {
+    await index.retire({ archives: true });
+    await index.update();
+    await withFullDisks(scene.nodes, async () => {
+      await scene.wait(3000);
+      await index.untilDeleted();
+    });
+  },
+};
+
+export const drills: Drills = { ...ofProtections, ...ofLateness, ...ofProofs };
