@@ -62,8 +62,9 @@ export class DeletionChecker {
     if (step.kind !== "transition") return;
     const times = state.transitions
       .filter(({ to, condition }) => to === step.to && mayBeMet(taken, condition))
-      .map(({ condition }) => dueMsOf(taken, condition) ?? Math.max(atMs, proposedAtMs));
-    this.#update(index, { dueMs: Math.max(...times) });
+      .map(({ condition }) => dueMsOf(taken, condition) ?? proposedAtMs);
+    // A jump of the clock during the commit does not make a timely decision late.
+    this.#update(index, { dueMs: Math.max(...times) + Math.max(0, atMs - proposedAtMs) });
   }
 
   #checkDeletion(taken: TakenStep): void {

@@ -66,6 +66,10 @@ export class DrillIndex {
   async retire(retention?: Retention): Promise<void> {
     await this.create(retention);
     await this.fill();
+    await this.rollOver();
+  }
+
+  async rollOver(): Promise<void> {
     this.skipToNextStep();
     await this.#scene.until("the index rolls over", () => this.record.rollovers);
     await this.#scene.wait(200);

@@ -6,7 +6,7 @@ import type { Rule } from "../snapshots/faulty-store.js";
 import { dayMs } from "./config.js";
 import type { DrillIndex } from "./drill-index.js";
 import { withFullDisks } from "./faults.js";
-import { resumeAll, rollOver, setBlock } from "./operator.js";
+import { resumeAll, rollOver, setBlock, writeIndexOf } from "./operator.js";
 import { backUp, type Stage } from "./stage.js";
 
 type Drills = Readonly<Record<string, (index: DrillIndex, stage: Stage) => Promise<void>>>;
@@ -33,6 +33,20 @@ const ofProtections: Drills = {
     await index.create();
     scene.skip(40 * dayMs);
     await index.untilWait("empty");
+    await index.fill();
+  },
+  /** The masters forget a rollover, whose index then dangles on all nodes. */
+  forgottenRollover: async (index, stage) => {
+    const { scene } = stage;
+    await index.create();
+    await index.fill();
+    const restore = backUp(stage);
+    await index.rollOver();
+    const name = writeIndexOf(scene, index.target)?.name ?? "";
+    await scene.cluster.setReplicas(name, scene.nodes.length - 1);
+    await scene.until("the replicas start", () => scene.cluster.isComplete(name));
+    await restore();
+    await scene.until("the index rolls over again", () => index.record.rollovers);
     await index.fill();
   },
   undeletedIndex: async (index, { scene }) => {

@@ -39,8 +39,10 @@ async function repair({ scene, deletions }: Stage): Promise<boolean> {
   );
   await scene.call("RetryFailed", {});
   const isLost = (index: IndexRecord): boolean =>
-    deletions.deletedUuids.has(index.uuid) || (isRestoring(index) && hasFailed(index));
+    deletions.deletedUuids.has(index.uuid) || needsForcedPrimary(index) || (isRestoring(index) && hasFailed(index));
   for (const { name } of broken.filter(isLost)) {
+    const target = scene.config.targets.find((one) => writeIndexOf(scene, one)?.name === name);
+    if (target !== undefined) await rollOver(scene, target);
     await setBlock(scene, name, "delete", false);
     await scene.call("DeleteIndex", { index_name: name });
   }
@@ -49,6 +51,11 @@ async function repair({ scene, deletions }: Stage): Promise<boolean> {
     ({ nodeId, isUp }) => isUp && leader.reportedCopies(nodeId, "") !== undefined,
   );
   return isOnline && broken.length === 0;
+}
+
+/** Restored masters trust no copy if they find a term without its primary. */
+function needsForcedPrimary({ shards }: IndexRecord): boolean {
+  return shards.some(({ inSync }) => inSync.includes("lost-after-the-backup"));
 }
 
 function hasFailed({ shards }: IndexRecord): boolean {
@@ -60,6 +67,10 @@ function hasFailed({ shards }: IndexRecord): boolean {
 async function endIntendedWaits({ scene, shipper }: Stage): Promise<void> {
   for (const { name, settings } of scene.indices) {
     if ("index.blocks.delete" in settings.custom) await setBlock(scene, name, "delete", false);
+  }
+  for (const { name, lifecycle } of scene.indices) {
+    if (lifecycle === undefined || scene.state.lifecyclePolicies.has(lifecycle.policy)) continue;
+    await scene.insist("UpdateIndexLifecycle", { action: "remove", indices: [name] });
   }
   await resumeAll(scene);
   for (const target of scene.config.targets) {

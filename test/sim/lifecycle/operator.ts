@@ -86,7 +86,9 @@ export async function rollOver(scene: LifecycleScene, target: Target): Promise<v
   const index = writeIndexOf(scene, target);
   if (target === "logs") await scene.call("RollOverDataStream", { name: target });
   else if (index !== undefined) {
-    const name = `app-${String(Number(index.name.slice(-6)) + 1).padStart(6, "0")}`;
+    // The gap avoids the names of dangling and adopted indices.
+    const number = Number(index.name.slice(-6)) + 100 + scene.random.below(1000);
+    const name = `app-${String(number).padStart(6, "0")}`;
     const rollover = { alias: target, indexName: index.name };
     await scene.propose(indexCreate(name, { ...index.settings, custom: {} }, { rollover }));
   }
