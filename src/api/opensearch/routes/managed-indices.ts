@@ -6,7 +6,7 @@ import { illegalArgument } from "../../../rest/errors.js";
 import { flagOf } from "../../../rest/parameters.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState } from "../../../state/model/model.js";
-import type { CallContext } from "../../call-context.js";
+import { type CallContext, withLimits } from "../../call-context.js";
 import { pageIndicesCountMax } from "../../operations/lifecycle/limits.js";
 import { policyDocument } from "../../operations/lifecycle/print-policy.js";
 import { changeRoute, readRoute } from "../../rest/route.js";
@@ -158,12 +158,13 @@ function isMissing(name: string, state: ClusterState): boolean {
   return !isExpression && !state.indices.has(name) && indexNamesOfAlias(state, name).length === 0;
 }
 
-/** Joins pages until it has `limit` indices. */
+/** Joins pages until it has `limit` indices. Each page gets the full timeout. */
 async function explainAll(
   request: Partial<HandlerRequest<"ExplainLifecycle">> & { offset: number; limit: number },
   context: CallContext,
-  { api }: HttpDeps,
+  { api, clock }: HttpDeps,
 ): Promise<ResponseOf<"ExplainLifecycle">> {
+  const budgetMs = context.deadlineMs - clock.monotonicMs();
   const limit = Math.max(1, Math.min(request.limit, pageIndicesCountMax));
   const offset = Math.min(request.offset, 2 ** 32 - 1);
   const first = await api.call("ExplainLifecycle", { ...request, offset, limit }, context);
@@ -171,7 +172,8 @@ async function explainAll(
   let token = first.next_page_token;
   while (token !== "" && indices.length < request.limit) {
     const next = { ...request, offset: 0, limit, page_token: token };
-    const page = await api.call("ExplainLifecycle", next, context);
+    const deadlineMs = clock.monotonicMs() + budgetMs;
+    const page = await api.call("ExplainLifecycle", next, withLimits(context, { deadlineMs }));
     indices.push(...page.indices);
     token = page.next_page_token;
   }

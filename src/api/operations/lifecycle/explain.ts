@@ -1,6 +1,6 @@
 /**
- * The handler of ExplainLifecycle. To preview a policy, it applies the commands of the real requests
- * to a copy of the state, so a preview fails and warns as they would.
+ * The handler of ExplainLifecycle. To preview a policy, it applies the commands of the real
+ * requests to a copy of the state, so a preview fails and warns as they would.
  */
 import { throwIfRejected } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
@@ -56,12 +56,12 @@ function* explain(request: Request, current: Basis, view: ClusterView): Steps<Re
   const page = remaining.slice(0, Math.min(request.limit || Infinity, pageIndicesCountMax));
   const isFirstPage = offset === 0 && token === "";
   // The warnings of the first page cover all pages.
-  const attached = isFirstPage ? selected : page;
+  const attached = isFirstPage && policy ? selected : page;
   const basis = policy ? yield* assumingAttached(stored, policy, attached) : stored;
   const scene = { basis, policy };
-  const indices = yield* pageInfos(recordsIn(basis.state, page), scene, view);
+  const indices = yield* pageInfos(yield* recordsIn(basis.state, page), scene, view);
   const newIndex = stream === "" ? undefined : futureIndex(stream, scene);
-  const subjects = [...recordsIn(basis.state, attached), ...(newIndex ? [newIndex] : [])];
+  const subjects = (yield* recordsIn(basis.state, attached)).concat(newIndex ?? []);
   return {
     indices,
     total: selected.length,

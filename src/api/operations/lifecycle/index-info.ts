@@ -152,7 +152,7 @@ function stepInfo(step: TimelineStep, view: ClusterView): StepInfo {
   };
 }
 
-/** Applies the allocator's rules for the present nodes. It ignores disks, whose usage will change. */
+/** Applies the allocator's rules to the present nodes, except for disks, whose usage changes. */
 function placementProblem(index: IndexRecord, view: ClusterView): string {
   if (eligibleNodes({ view, index }).nodes.length > 0) {
     return replicaWarnings(view.state, index)[0] ?? "";

@@ -44,7 +44,7 @@ function conditionOf(request: PutRequest): Pick<LifecyclePolicySet, "expectedVer
   if (version === undefined) return mustBeNew ? { expectedVersion: 0 } : {};
   if (mustBeNew) throw invalidField("if_version", "a new policy has no version; omit if_version");
   if (version > 0) return { expectedVersion: version };
-  const text = `policy [${name}] does not have the sequence number [${String(version)}]; read it again`;
+  const text = `policy [${name}] has no sequence number [${String(version)}]; read it again`;
   throw new MasterError("version_conflict", text);
 }
 

@@ -28,7 +28,7 @@ const unsupported: Readonly<Record<string, string>> = {
   phases: "it belongs to Elasticsearch's ILM; describe the policy with [states]",
 };
 
-/** All methods throw a MasterError for an invalid value, and for a missing one without a default. */
+/** All methods throw a MasterError for an invalid value, or a missing one without a default. */
 export class PolicySection {
   readonly #fields: JsonObject;
   readonly #path: string;

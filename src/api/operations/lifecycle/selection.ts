@@ -1,6 +1,7 @@
 /** Selects the policies and indices that a request names. */
 import { rejectionError, throwIfRejected } from "../../../base/errors.js";
-import { filterSteps, type Steps } from "../../../base/steps.js";
+import { compareStrings, sortSteps } from "../../../base/sorted.js";
+import { filterSteps, mapSteps, type Steps } from "../../../base/steps.js";
 import { shortened } from "../../../base/text.js";
 import { selectNames } from "../../../rest/index-expressions.js";
 import type { LifecyclePolicy } from "../../../state/model/lifecycle-policy.js";
@@ -26,18 +27,33 @@ export function findPolicy(name: string, state: ClusterState): LifecyclePolicy {
 export function* namedIndices(names: readonly string[], state: ClusterState): Steps<IndexRecord[]> {
   const scope = { catalog: catalogOf(state), hasAliases: true };
   const found = yield* withMasterErrors(selectNames(expressionParts(names).join(), {}, scope));
-  return found.flatMap((name) => state.indices.get(name) ?? []);
+  return yield* recordsIn(
+    state,
+    found.map((name) => ({ name })),
+  );
 }
 
 /** Returns the indices of one policy, or of all, sorted by name. */
 export function managedIndices(state: ClusterState, policy?: string): Steps<IndexRecord[]> {
-  return filterSteps(
-    state.indices.sortedValues(),
+  return sortedIndices(
+    state,
     ({ lifecycle }) => lifecycle !== undefined && lifecycle.policy === (policy ?? lifecycle.policy),
   );
 }
 
+export function* sortedIndices(
+  { indices }: ClusterState,
+  isSelected: (index: IndexRecord) => boolean,
+): Steps<IndexRecord[]> {
+  const selected = yield* filterSteps([...indices.values()], isSelected);
+  return yield* sortSteps(selected, (one, other) => compareStrings(one.name, other.name));
+}
+
 /** Returns the records in `state`, without those of deleted indices. */
-export function recordsIn(state: ClusterState, indices: readonly IndexRecord[]): IndexRecord[] {
-  return indices.flatMap(({ name }) => state.indices.get(name) ?? []);
+export function* recordsIn(
+  state: ClusterState,
+  indices: readonly Pick<IndexRecord, "name">[],
+): Steps<IndexRecord[]> {
+  const records = yield* mapSteps(indices, ({ name }) => state.indices.get(name));
+  return records.filter((index) => index !== undefined);
 }

@@ -54,8 +54,8 @@ export async function updateIndexLifecycle(
     }
   }
   const basis = currentBasis(deps);
-  const steps = attachingWarnings(recordsIn(basis.state, updated), basis);
-  const warnings = await runInSlicesIfLong(steps, deps.clock);
+  const records = await runInSlicesIfLong(recordsIn(basis.state, updated), deps.clock);
+  const warnings = await runInSlicesIfLong(attachingWarnings(records, basis), deps.clock);
   if (updated.length + failures.length === 0) warnings.push("the request selects no index");
   return { updated_indices: updated.length, failures, warnings };
 }

@@ -1,6 +1,6 @@
 /** The warnings for a request that stores or attaches a policy. Its preview returns the same. */
-import { filterSteps, type Steps } from "../../../base/steps.js";
-import { citedCommand, shellWord } from "../../../base/text.js";
+import type { Steps } from "../../../base/steps.js";
+import { shellWord } from "../../../base/text.js";
 import { indexWarnings, policyWarnings } from "../../../state/lifecycle/warnings.js";
 import type { LifecyclePolicy } from "../../../state/model/lifecycle-policy.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
@@ -8,17 +8,19 @@ import { matchingPolicy, matchPriority } from "../../../state/policies/position.
 import { writesTo } from "../../../state/policies/write-index.js";
 import { listed } from "../../words.js";
 import type { Basis } from "./basis.js";
+import { sortedIndices } from "./selection.js";
 
 /** The state of `basis` contains the policy. */
 export function* storingWarnings(policy: LifecyclePolicy, { state }: Basis): Steps<string[]> {
-  const unmanaged = yield* filterSteps(
-    state.indices.sortedValues(),
+  const unmanaged = yield* sortedIndices(
+    state,
     (index) => index.lifecycle === undefined && matchPriority(policy, index) >= 0,
   );
   if (unmanaged.length === 0) return policyWarnings(policy);
   const names = listed(unmanaged.map(({ name }) => `[${name}]`));
-  const command = citedCommand(`quidditch-admin lifecycle add ${shellWord(policy.name)} INDEX`);
-  const text = `[ism_template] applies only to new indices, not to ${names}; to add them: ${command}`;
+  const command = `quidditch-admin lifecycle add ${shellWord(policy.name)} INDEX`;
+  const text =
+    `[ism_template] applies only to new indices, not to ${names}; ` + `to add them: \`${command}\``;
   return [text, ...policyWarnings(policy)];
 }
 
