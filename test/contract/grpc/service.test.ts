@@ -87,7 +87,13 @@ describe("the gRPC API", () => {
 
   describe("the health service", () => {
     it("reports SERVING for each service only while the master accepts calls", async () => {
-      const services = ["MasterService", "AdminService", "AllocationAdmin", "SnapshotAdmin", "LifecycleAdmin"];
+      const services = [
+        "MasterService",
+        "AdminService",
+        "AllocationAdmin",
+        "SnapshotAdmin",
+        "LifecycleAdmin",
+      ];
       for (const name of ["", ...services.map((one) => `quidditch.master.${one}`)]) {
         expect(await healthOf(name)).toMatchObject({ status: "SERVING" });
       }
@@ -111,8 +117,8 @@ describe("the gRPC API", () => {
             { name: "quidditch.master.AdminService" },
             { name: "quidditch.master.MasterService" },
             { name: "quidditch.master.AllocationAdmin" },
-            { name: "quidditch.master.SnapshotAdmin" },
             { name: "quidditch.master.LifecycleAdmin" },
+            { name: "quidditch.master.SnapshotAdmin" },
             { name: "grpc.health.v1.Health" },
           ],
         },

@@ -5,6 +5,8 @@ import { EventJournal, type JournalKind } from "../../../../src/api/event-journa
 import { eventsPerPageMax } from "../../../../src/api/limits.js";
 import { EventRecorder, type JournalLink } from "../../../../src/api/timeline/recorder.js";
 import { unknownLeader } from "../../../../src/cluster/control-plane.js";
+import type { Audit, AuditEntry } from "../../../../src/security/audit/audit-log.js";
+import type { Step } from "../../../../src/state/policies/step.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { AllocationSetup } from "../../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
@@ -13,9 +15,11 @@ import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import {
   aliasAdd,
   indexAliases,
+  indexCreate,
   intentSet,
   nodeRegister,
 } from "../../../support/state/commands.js";
+import { lifecycleSet, lifecycleStep } from "../../../support/state/lifecycle-commands.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 let clock: VirtualClock;
@@ -23,6 +27,7 @@ let controlPlane: FakeControlPlane;
 let setup: AllocationSetup;
 let journal: EventJournal;
 let recorder: EventRecorder;
+let auditLines: AuditEntry[];
 /** The master m2. The master m3 never responds, like one of a release without a journal. */
 let peer: { journal: EventJournal; clusterUuid: string; callsCount: number; sentCount: number };
 
@@ -57,7 +62,12 @@ beforeEach(() => {
   const self = { nodeId: "m1", version: "1.2.3" };
   const memberAdmin = new FakeMemberAdmin();
   memberAdmin.edit(103, { lastContactMs: 0 });
-  const deps = { controlPlane, memberAdmin, clock, log: new FakeLog(), self, journal };
+  auditLines = [];
+  const audit: Audit = {
+    write: (line) => void auditLines.push(line),
+    beforeChange: () => undefined,
+  };
+  const deps = { controlPlane, memberAdmin, clock, log: new FakeLog(), self, journal, audit };
   recorder = new EventRecorder(deps, link);
   recorder.start();
 });
@@ -75,6 +85,29 @@ function linesOf(kind: JournalKind): string[] {
 describe("a master's event recorder", () => {
   it("records the start of the master", () => {
     expect(linesOf("master")).toEqual(["m1 started with release 1.2.3"]);
+  });
+
+  it("names the policy as the author of its steps, which only the leader audits", () => {
+    const take = (step: Step): void => {
+      setup.commit(lifecycleStep(controlPlane.fixture, "logs", step));
+    };
+    const policy = lifecycleSet({ kept: [{ kind: "read_only" }], gone: [{ kind: "delete" }] });
+    setup.commit(indexCreate("logs"), policy);
+    setup.commit({ kind: "lifecycle.add", policy: "p", indices: [{ name: "logs" }] });
+    take({ kind: "action" });
+    const { version } = controlPlane.state;
+    controlPlane.setLeader({ ...controlPlane.leader(), isSelf: false });
+    take({ kind: "transition", to: "gone" });
+    take({ kind: "delete" });
+    expect(linesOf("index").slice(1)).toEqual([
+      " created lifecycle policy p",
+      "logs began policy p in state kept",
+      "logs followed policy p: block writes",
+      "logs followed policy p: enter state gone",
+      "logs was deleted by policy p",
+    ]);
+    const request = { index: "logs", action: "block writes" };
+    expect(auditLines).toMatchObject([{ caller: { name: "p", via: "policy" }, request, version }]);
   });
 
   it("records each election and each loss of the leader once", () => {
