@@ -166,6 +166,16 @@ describe("the rollover of a policy", () => {
     expect(commandFor("writes").name).toBe("a-2031-000003");
   });
 
+  it.each(["a-2031-1", "<a-{now{yyyy}}-1>"])("skips names that are in use after %s", (name) => {
+    createWriter(name);
+    setup.commit(indexCreate("a-2031-000002", {}, { aliases: { "a-2031-000003": "" } }));
+    const dangling = [{ indexName: "a-2031-000004", indexUuid: "lost", shard: 0 }];
+    const { epoch } = harness.controlPlane.leader();
+    setup.commit({ kind: "node.dangling", epoch, nodeId: "n1", dangling });
+    setup.commit(commandFor("writes"));
+    expect(writeIndexOf(state(), "writes")?.name).toBe("a-2031-000005");
+  });
+
   it.each(["old", "<a-{never}-1>"])("throws an expected error for the name %s", (name) => {
     createWriter(name);
     expect(() => commandFor("writes")).toThrow(MasterError);
@@ -175,7 +185,7 @@ describe("the rollover of a policy", () => {
     const template = { aliases: { all: {} } };
     storeTemplate("logs", { data_stream: {}, index_patterns: ["logs"], template });
     await create("logs");
-    expect(() => commandFor("all")).toThrow("roll over its data stream [logs]");
+    expect(() => commandFor("all")).toThrow("roll over [logs]");
   });
 });
 

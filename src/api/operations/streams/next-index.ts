@@ -4,6 +4,7 @@ import { type Steps, withConvertedErrors } from "../../../base/steps.js";
 import { resolveNames } from "../../../rest/dated-names.js";
 import { RestError } from "../../../rest/errors.js";
 import type { IndexCreate } from "../../../state/commands/indices.js";
+import { indexNamesOfAlias } from "../../../state/health.js";
 import { requireNodeWithoutOldFiles } from "../../../state/indices/allocation-forecast.js";
 import {
   nextStreamMark,
@@ -67,8 +68,7 @@ export function* nextIndex(
     return { name, providedName, asked: onlyTemplates, copiesMin: 1 };
   }
   if (stream.name !== alias) {
-    const text =
-      `alias [${alias}] writes to a backing index; ` + `roll over its data stream [${stream.name}]`;
+    const text = `alias [${alias}] writes to a backing index; roll over [${stream.name}]`;
     throw new MasterError("invalid_argument", text, { alias });
   }
   if (givenName !== undefined) {
@@ -85,7 +85,7 @@ export function* nextIndexCommand(
   nowMs: number,
 ): Steps<IndexCreate> {
   const { alias, index, metConditions } = target;
-  const next = yield* withConvertedErrors(nextIndex(state, target, nowMs), (thrown) =>
+  const next = yield* withConvertedErrors(nextFreeIndex(state, target, nowMs), (thrown) =>
     thrown instanceof RestError ? new MasterError("invalid_argument", thrown.message) : thrown,
   );
   yield* requireAliasNotInTemplate(alias, next, state);
@@ -96,17 +96,42 @@ export function* nextIndexCommand(
 }
 
 /**
- * Returns the name of the old index with its number increased by one and padded to six digits. If
+ * Skips names that are in use, because a policy would wait for them forever. After masters were
+ * restored, the index of an earlier rollover can be dangling, or adopted.
+ */
+function* nextFreeIndex(
+  state: ClusterState,
+  target: RolloverTarget,
+  nowMs: number,
+): Steps<NewIndex> {
+  if (target.index.stream !== undefined) return yield* nextIndex(state, target, nowMs);
+  const dangling = new Set<string>();
+  for (const node of state.nodes.values()) {
+    for (const { indexName } of node.dangling) dangling.add(indexName);
+    yield;
+  }
+  const isTaken = (name: string): boolean =>
+    dangling.has(name) || state.indices.has(name) || indexNamesOfAlias(state, name).length > 0;
+  for (let step = 1n; ; step += 1n) {
+    const givenName = nextName(target.index, nowMs, step);
+    const next = yield* nextIndex(state, { ...target, givenName }, nowMs);
+    if (!isTaken(next.name)) return next;
+    yield;
+  }
+}
+
+/**
+ * Returns the name of the old index with `step` added to its number, padded to six digits. If
  * the old name was given with date math, the result keeps the date math, so the new index gets the
  * current date.
  *
  * @throws MasterError if the name does not end with a number.
  */
-function nextName({ name, settings }: IndexRecord, nowMs: number): string {
+function nextName({ name, settings }: IndexRecord, nowMs: number, step = 1n): string {
   const provided = settings.custom[providedNameKey] ?? name;
   const [, start, number, end] = /^(.*-)(\d+)(>?)$/.exec(provided) ?? [];
   if (start !== undefined && /-\d+$/.test(resolveNames(provided, nowMs))) {
-    return `${start}${String(BigInt(number ?? "0") + 1n).padStart(6, "0")}${end ?? ""}`;
+    return `${start}${String(BigInt(number ?? "0") + step).padStart(6, "0")}${end ?? ""}`;
   }
   const text =
     `index name [${name}] does not match pattern '^.*-\\d+$'; name the new index in the path: ` +

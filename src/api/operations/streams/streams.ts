@@ -153,7 +153,6 @@ function requireStreams(names: readonly string[], state: ClusterState): void {
 
 function streamNotFound(given: string): MasterError {
   const name = shortened(given, nameBytesMax);
-  const text =
-    `data stream not found: ${name}; ` + "to list the streams: `quidditch-admin stream list`";
+  const text = `data stream not found: ${name}; to list them: \`quidditch-admin stream list\``;
   return new MasterError("index_not_found", text, { stream: name });
 }
