@@ -38,6 +38,11 @@ export function hasAction({ actions }: StateSpec, kind: Action["kind"]): boolean
   return actions.some((action) => action.kind === kind);
 }
 
+export function isImmediateRollover(action: Action): boolean {
+  if (action.kind !== "rollover") return false;
+  return action.conditions.length === 0 || action.conditions.some(({ value }) => value === 0);
+}
+
 /** Returns the last condition on each path to a state. */
 export function entryConditions({ states }: LifecyclePolicySpec, state: string): Condition[] {
   const targets = new Set([state]);
@@ -60,7 +65,7 @@ export function rolloverAgeMs(states: readonly StateSpec[]): number {
   for (const { actions } of states) {
     for (const action of actions) {
       if (action.kind !== "rollover") continue;
-      if (action.conditions.length === 0) return 0;
+      if (isImmediateRollover(action)) return 0;
       const age = action.conditions.find(({ kind }) => kind === "min_index_age");
       ageMs = Math.min(ageMs, age?.value ?? Infinity);
     }

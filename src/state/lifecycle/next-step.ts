@@ -9,7 +9,13 @@ import type { IndexRecord } from "../model/model.js";
 import { stopsWrites } from "../policies/actions.js";
 import { type Position, positionOf } from "../policies/position.js";
 import { indexSettings, settingValue } from "../settings/settings-table.js";
-import { isMet, type RolloverAction, type Subject, subjectOf } from "./conditions.js";
+import {
+  isImmediateRollover,
+  isMet,
+  type RolloverAction,
+  type Subject,
+  subjectOf,
+} from "./conditions.js";
 import type { Facts } from "./facts.js";
 import { announcementEndMs, comingDeletion, isLate, raisedAges } from "./late-deletion.js";
 import { isSizeCondition, unsupportedAction, unsupportedCondition } from "./support.js";
@@ -37,6 +43,9 @@ export interface Waiting {
 export type Decision = DueStep | Waiting;
 
 export const hasDocuments: Condition = { kind: "min_doc_count", value: 1, text: "1" };
+
+/** Without this age, a policy that rolls over empty indices at once would create them in a loop. */
+const emptyRolloverAge: Condition = { kind: "min_index_age", value: 5 * 60_000, text: "5m" };
 
 /** @param policy Undefined only for a paused index, whose policy may no longer exist. */
 export function nextStep(
@@ -103,7 +112,7 @@ function obstacleOf({ index, facts }: Subject, action: Action): Wait | undefined
 
 function decideRollover(subject: Subject, action: RolloverAction): Decision {
   const { index, facts } = subject;
-  const { conditions, preventsEmpty } = action;
+  const { conditions } = action;
   const target = facts.rolloverTarget();
   const isSkipped = settingValue(index.settings.custom, indexSettings.rolloverSkip);
   if (isSkipped || target?.role === "replaced") return { kind: "action" };
@@ -114,12 +123,19 @@ function decideRollover(subject: Subject, action: RolloverAction): Decision {
   if (conditions.length > 0 && met.length === 0) {
     return waiting(waits.conditionWait(subject, conditions), conditions);
   }
+  return awaitDocuments(subject, action) ?? { kind: "rollover", alias: target.alias, met };
+}
+
+function awaitDocuments(subject: Subject, action: RolloverAction): Waiting | undefined {
+  const { facts } = subject;
+  if (isMet(subject, hasDocuments)) return undefined;
   // A Go data node can report no documents for an index that has some.
-  if (preventsEmpty && facts.nodeKind !== "go" && !isMet(subject, hasDocuments)) {
+  if (action.preventsEmpty && facts.nodeKind !== "go") {
     const wait = facts.sizes === undefined ? waits.unknownSizeWait : waits.emptyWait;
     return waiting(wait, [hasDocuments]);
   }
-  return { kind: "rollover", alias: target.alias, met };
+  if (!isImmediateRollover(action) || isMet(subject, emptyRolloverAge)) return undefined;
+  return waiting(waits.conditionWait(subject, [emptyRolloverAge, hasDocuments]), [hasDocuments]);
 }
 
 function decideTransition(subject: Subject, state: StateSpec): Decision {

@@ -5,7 +5,7 @@ import { durationText } from "../../base/text.js";
 import { type LifecyclePolicySpec, stateNamed } from "../model/lifecycle-policy.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
 import { stopsWrites } from "../policies/actions.js";
-import { entryConditions, hasAction, rolloverAgeMs } from "./conditions.js";
+import { entryConditions, hasAction, isImmediateRollover, rolloverAgeMs } from "./conditions.js";
 import { deletionWarningMs } from "./limits.js";
 import { previewIndex } from "./preview.js";
 import { nodeKindOf } from "./support.js";
@@ -31,6 +31,13 @@ export function policyWarnings(policy: LifecyclePolicySpec): string[] {
     warnings.push(
       "the rollover has only sizes, so an index can be deleted with its newest documents; for " +
         "the deletion, replace [min_index_age] with [min_rollover_age]",
+    );
+  }
+  const immediate = policy.states.filter((state) => state.actions.some(isImmediateRollover));
+  if (immediate.some(({ name }) => entryConditions(policy, name).length === 0)) {
+    warnings.push(
+      "the rollover is due at once, so it creates an index every few seconds while documents " +
+        "arrive; add a condition, such as [min_index_age]",
     );
   }
   return [...warnings, ...earlyActionWarnings(policy)];

@@ -139,6 +139,23 @@ describe("a rollover", () => {
     expect([decide(size), decide(size + 1)]).toEqual(["rollover", "wait"]);
   });
 
+  it.each([
+    ["5m", []],
+    ["5m", [age(0)]],
+    ["5m", [age(dayMs), documents(0)]],
+    ["1s", [age(1_000)]],
+  ])("of an empty index comes after %s with the conditions %j", (time, conditions) => {
+    const action: Action = {
+      kind: "rollover",
+      conditions,
+      copiesAliases: false,
+      preventsEmpty: false,
+    };
+    const index = new Managed([[[action]]], writerCreate);
+    index.reported = { sizes: { ...sizes, docsCount: 0 }, isProven: false };
+    expect(index.run()).toEqual([`rollover ${time}`, "done"]);
+  });
+
   it("by hand counts as the action", () => {
     const index = new Managed(daily, writerCreate);
     index.ok(nextCreate);
@@ -391,9 +408,11 @@ describe("the preview", () => {
 describe("the warnings about a policy", () => {
   it.each<[string[], Stage[]]>([
     [[], daily],
+    [["due at once"], [[[]], [[rollover()]]]],
+    [[], [[[], age(dayMs)], [[rollover()]]]],
     [[], [[[rollover(documents(9))], age(dayMs, "rollover")], deletion]],
     [["[min_rollover_age]"], [[[rollover(documents(9))], age(dayMs)], [[snapshot]], deletion]],
-    [["[read_only] of state [s1]"], [[[]], [[readOnly, rollover()]]]],
+    [["[read_only] of state [s1]"], [[[]], [[readOnly, rollover(age(dayMs))]]]],
     [["[force_merge]"], [[[{ kind: "force_merge", segmentsCountMax: 1 }]]]],
     [
       ["[index_priority]", "[retry]"],
