@@ -5,8 +5,8 @@
  *   displace a success, and do not pile up.
  * - The newest success of each policy stays, and so does each snapshot in `keptIds`.
  * - An extra snapshot does not count, and expires with the restorable scheduled one before it.
- * - No snapshot replaces an archive of a lifecycle policy. So an archive does not count, and expires
- *   only by its age, if a pattern other than `*` matches it.
+ * - No snapshot replaces an archive of a lifecycle policy. So an archive does not count, and
+ *   expires only by its age, if a pattern other than `*` matches it.
  */
 import { globOf } from "../../base/glob.js";
 import type { SnapshotSummary } from "../../repository/manifest.js";

@@ -78,6 +78,7 @@ export class SnapshotCluster {
     for (const nodeId of ["n1", "n2"]) {
       const node = new LibraryNode(cluster, { nodeId, tuning, diskMsMax: 1 });
       node.snapshots = { findStore: () => site.#storeOf(nodeId) };
+      node.servesStreams = true;
       site.nodes.push(node);
       node.start().catch((error: unknown) => errors.push(error));
     }

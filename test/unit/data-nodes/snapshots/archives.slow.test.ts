@@ -6,6 +6,7 @@ import type { Wait } from "../../../../src/state/lifecycle/wait.js";
 import type { IndexLifecycle } from "../../../../src/state/model/index-lifecycle.js";
 import type { LifecyclePolicySpec } from "../../../../src/state/model/lifecycle-policy.js";
 import { backups, SnapshotCluster, yearly } from "../../../support/repository/snapshot-cluster.js";
+import { backing, backingCreate } from "../../../support/state/lifecycle-commands.js";
 
 const policy: LifecyclePolicySpec = {
   name: "archive",
@@ -118,6 +119,22 @@ describe("the action snapshot", () => {
   });
 });
 
+describe("a snapshot policy", () => {
+  it.each(["logs", "log*", "-books"])("follows a stream that %s selects", async (expression) => {
+    await site.cluster.propose(backingCreate(1));
+    const ofStream = { ...yearly, indices: [expression] };
+    await site.cluster.propose({ kind: "snapshotPolicy.set", policy: ofStream });
+    await site.run(site.leader.runPolicy(yearly.name));
+    await site.idle();
+    await site.cluster.propose(backingCreate(2));
+    await site.until(() => site.listed.length === 2);
+    expect(site.listed.map(({ result, indices }) => [result, indices.at(-1)?.name])).toEqual([
+      ["SUCCESS", backing(1).name],
+      ["SUCCESS", backing(2).name],
+    ]);
+  });
+});
+
 describe("the proof", () => {
   let first: ListedSnapshot;
   beforeEach(async () => {
@@ -165,7 +182,21 @@ describe("the proof", () => {
     expect((await deleted()).id).toBe(first.id);
   });
 
-  it("begins again if the block was lifted after the marks", async () => {
+  it("does not count while the repository is down at the end of an announcement", async () => {
+    const changes = { "cluster.lifecycle.late_delete_delay": "30s" };
+    await site.cluster.propose({ kind: "cluster.settings", changes });
+    const target = { policy: policy.name, state: "gone", indices: [{ name: "books" }] };
+    await site.cluster.propose({ kind: "lifecycle.change", ...target });
+    await site.until(() => record()?.proof !== undefined && wait()?.cause === "late_deletion");
+    site.fails = () => true;
+    await expect(site.run(site.leader.refresh(backups.name, "own"))).rejects.toThrow("broken");
+    await site.wait(40_000);
+    expect(wait()).toMatchObject({ cause: "proof", isBlocked: true });
+    site.fails = () => false;
+    expect((await deleted()).id).toBe(first.id);
+  });
+
+  it("restarts if the block was lifted after the marks", async () => {
     site.fails = ({ key }) => key.includes("/base/");
     await site.until(() => wait()?.message.includes("broken") === true);
     const enable = (value: string): Promise<void> =>
