@@ -60,6 +60,8 @@ export const limits = {
   flushWaitMs: 10_000,
   /** Time for which a snapshot waits for a primary that was unassigned at its start. */
   unassignedWaitMs: 5_000,
+  /** Time for which an extra snapshot waits for the primaries of the index after a rollover. */
+  successorWaitMs: 30_000,
   /** Time for which the listings of a network file system can lack a new object. */
   staleListingMs: 120_000,
   parallelCallsCount: 8,

@@ -6,6 +6,7 @@ import { isRestoring } from "../../state/model/restore-origin.js";
 import type { PolicySpec } from "../../state/model/snapshot-policy.js";
 import { selectCandidates, snapshotCandidates } from "./index-selection.js";
 import type { PolicyHealth } from "./leader-snapshots.js";
+import { limits } from "./limits.js";
 import { orderKey, primaryNodeOf } from "./orders.js";
 import type { RepositoryWorker } from "./repository-worker.js";
 
@@ -51,6 +52,13 @@ export function needsExtraSnapshot(
   return shards
     .map((shard) => state.nodes.get(primaryNodeOf(shard)))
     .every((node) => node !== undefined && hasCapability(node, "snapshots"));
+}
+
+/** True for a short time while a new index of a stream or a lifecycle policy lacks a primary. */
+export function isStartingSuccessor(index: IndexRecord, nowMs: number): boolean {
+  if (index.stream === undefined && index.lifecycle === undefined) return false;
+  const isNew = Math.abs(nowMs - index.createdAtMs) < limits.successorWaitMs;
+  return isNew && index.shards.some((shard) => primaryNodeOf(shard) === "");
 }
 
 export function protectionOf(

@@ -13,6 +13,7 @@ import type { ListedSnapshot, PolicyHealth } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import { type IndexRef, liveIndex } from "./orders.js";
 import {
+  isStartingSuccessor,
   needsExtraSnapshot,
   type Protection,
   protectionOf,
@@ -135,10 +136,13 @@ export class PolicyRunner {
   #addExtraIfNeeded(worker: RepositoryWorker): void {
     const { state, tuning } = this.#context;
     const { extra, creation } = this.policy.tasks;
-    if (this.#context.wallMs() < extra.lastRunAtMs + tuning.extraGapMs) return;
+    const nowMs = this.#context.wallMs();
+    if (nowMs < extra.lastRunAtMs + tuning.extraGapMs) return;
     // The schedule decides when the first snapshot begins.
     if (creation.lastSuccess === undefined && this.#newestScheduled(worker) === undefined) return;
     if (worker.catalog.own.stored === undefined || worker.jobs.run !== undefined) return;
+    // A rollover also changes the old index. A snapshot of only that one would delay the next one.
+    if (this.followed.some((index) => isStartingSuccessor(index, nowMs))) return;
     const indices = this.followed.filter((index) => needsExtraSnapshot(state, worker, index));
     if (indices.length > 0) this.#request("extra", () => this.#begin("extra", indices));
   }
