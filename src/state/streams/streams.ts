@@ -2,7 +2,7 @@
 import { sortedBy } from "../../base/sorted.js";
 import { aliasNames, indexNamesOfAlias } from "../health.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
-import { backingIndexName, type StreamMark } from "../model/stream.js";
+import { backingIndexName, backingPrefix, type StreamMark } from "../model/stream.js";
 
 export interface BackingIndex extends IndexRecord {
   readonly stream: StreamMark;
@@ -37,11 +37,29 @@ export function streamNames(state: ClusterState): readonly string[] {
   return sortedBy(names, (name) => name);
 }
 
-/** Returns the generation of the next backing index. It skips those whose name is in use. */
+/**
+ * Returns the generation of the next backing index. It skips those whose name is in use. It also
+ * exceeds the dangling ones, which restored masters have forgotten, so that an operator can adopt
+ * them without moving the writes.
+ */
 export function nextGeneration(state: ClusterState, stream: string): number {
   const isTaken = (name: string): boolean =>
     state.indices.has(name) || indexNamesOfAlias(state, name).length > 0;
-  let generation = (findStream(state, stream)?.generation ?? 0) + 1;
+  const present = findStream(state, stream)?.generation ?? 0;
+  let generation = Math.max(present, highestDangling(state, stream)) + 1;
   while (isTaken(backingIndexName(stream, generation))) generation += 1;
   return generation;
+}
+
+function highestDangling({ nodes, absences }: ClusterState, stream: string): number {
+  const prefix = `${backingPrefix}${stream}-`;
+  let highest = 0;
+  for (const { dangling = [] } of [...nodes.values(), ...absences.values()]) {
+    for (const { indexName } of dangling) {
+      if (!indexName.startsWith(prefix)) continue;
+      const digits = indexName.slice(prefix.length);
+      if (/^\d{6,9}$/.test(digits)) highest = Math.max(highest, Number(digits));
+    }
+  }
+  return highest;
 }

@@ -52,6 +52,17 @@ describe("a data stream", () => {
     expect(nextGeneration(cluster.state, "logs")).toBe(4);
   });
 
+  it("continues above its dangling indices, also those of a stopped node", () => {
+    const cluster = withStream();
+    const names = [backing(4).name, ".ds-logs-000009-000001", ".ds-new-000007"];
+    const dangling = names.map((indexName) => ({ indexName, indexUuid: indexName, shard: 0 }));
+    const next = (): number[] => ["logs", "new"].map((name) => nextGeneration(cluster.state, name));
+    cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "n2", dangling });
+    expect(next()).toEqual([5, 8]);
+    cluster.ok({ kind: "node.unregister", nodeId: "n2" });
+    expect(next()).toEqual([5, 8]);
+  });
+
   it("keeps its name, its alias and its write index", () => {
     const cluster = withStream();
     cluster.ok(indexCreate("other"));
