@@ -15,12 +15,13 @@ import { markedFormat } from "../../src/node-library/data-directory.js";
 import { diskFiles } from "../../src/node-library/files.js";
 import { MasterClient } from "../support/master-client.js";
 import { finishUpgrade, untilFormat2 } from "../support/node/cluster-requests.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { NodeCluster } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, masterProgram } from "../support/processes.js";
 import type { ManagedProcess } from "../support/processes.js";
 import { DocumentWriters } from "./document-writers.js";
 import { HttpWriters } from "./http-writers.js";
+import { requireNewFeatures, requireNodeHint, requireUpgradeHints } from "./new-features.js";
 import type { RollingOptions } from "./rolling.js";
 import type { Writers } from "./writers.js";
 
@@ -108,9 +109,9 @@ async function rollThrough(
     master.program = masterProgram;
     master.start();
     await untilGreen(cluster, at);
+    await requireUpgradeHints(cluster, at);
   }
   say("the masters run this build");
-  await requireUpgradeHint(cluster);
   for (const [at, node] of nodes.entries()) {
     const isKilled = at === 1;
     if (isKilled) await node.kill();
@@ -140,23 +141,6 @@ async function rollThrough(
   return [...(await clients.judge()), ...found];
 }
 
-/** Until the upgrade is finished, a new call must name that step. */
-async function requireUpgradeHint(cluster: ProcessCluster): Promise<void> {
-  const master = { url: `http://127.0.0.1:${String(cluster.config(0).httpPort)}` };
-  const repository = { type: "fs", settings: { location: "backups" } };
-  const { status, body } = await eventually(
-    "the leader responds",
-    async () => {
-      const response = await send(master, "PUT /_snapshot/backups", repository);
-      return response.status === 503 ? undefined : response;
-    },
-    patienceMs,
-  );
-  const text = JSON.stringify(body);
-  if (status === 400 && text.includes("upgrade finish")) return;
-  throw new Error(`a repository got ${String(status)} before the upgrade was finished: ${text}`);
-}
-
 function hasUnfinishedCopy(cluster: ProcessCluster, node: ManagedProcess): boolean {
   const shards = join(cluster.directory, node.name, "shards");
   return readdirSync(shards).some((name) => !existsSync(join(shards, name, "shard.json")));
@@ -175,6 +159,7 @@ async function convert(
   if ((await markedFormat(diskFiles, dataDir)) !== 1) {
     throw new Error(`${killed.name} uses format 2 although ${last.name} runs the old build`);
   }
+  await requireNodeHint(cluster, last.name);
   const interrupt = async (): Promise<void> => {
     const hasBegun = (): true | undefined => killed.log().includes("conversion-done") || undefined;
     await eventually(`${killed.name} has converted a copy`, hasBegun, patienceMs);
@@ -184,6 +169,7 @@ async function convert(
   };
   await Promise.all([upgrade(last), interrupt()]);
   await untilFormat2(cluster);
+  await requireNewFeatures(cluster);
 }
 
 async function requireRefusal(

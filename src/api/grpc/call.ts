@@ -434,7 +434,9 @@ export function fromStatus(thrown: unknown, address: string): MasterError {
         `the leader's answer is too large: ${thrown.details}`,
       );
     case grpcCodes.UNIMPLEMENTED: {
-      const text = `the leader at ${address} does not support this call: it runs an older release`;
+      const text =
+        `the leader at ${address} does not support this call: it runs an older release; ` +
+        "upgrade all masters, then run `quidditch-admin upgrade finish`";
       return new MasterError("unimplemented", text);
     }
     default:

@@ -163,6 +163,7 @@ describe("a member that is not the leader", () => {
     const refused = await client.refused("ListDataNodes", {});
     expect(refused).toMatchObject({ code: status.UNIMPLEMENTED, errorCode: "unimplemented" });
     expect(refused.text).toContain("it runs an older release");
+    expect(refused.text).toContain("upgrade finish");
   });
 
   it("stops forwarding calls to the leader shortly after its own shutdown begins", async () => {
