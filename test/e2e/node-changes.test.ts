@@ -75,6 +75,32 @@ function failure(status: number, text: string): object {
   return { status, body: { error: { reason: expect.stringContaining(text) as unknown } } };
 }
 
+it("changes by query work on a data stream, and a copy follows its rollover", async () => {
+  const template = { settings: { number_of_replicas: 0 } };
+  const stream = { timestamp_field: { name: "n" } };
+  await call("PUT /_index_template/events", {
+    index_patterns: ["events"],
+    data_stream: stream,
+    template,
+  });
+  await fill("numbers");
+  const copy = { source: { index: "numbers", size: 1 }, dest: { index: "events" } };
+  expect(await call("POST /_reindex", copy)).toMatchObject({ status: 400, body: { created: 0 } });
+
+  const creating = { ...copy, dest: { index: "events", op_type: "create" } };
+  const task = await detach(cluster.node(), "/_reindex?requests_per_second=10", creating);
+  expect((await call("POST /events/_rollover")).status).toBe(200);
+  const block = { "index.blocks.write": true };
+  expect((await call("PUT /.ds-events-000001/_settings", block)).status).toBe(200);
+  expect(await resultOf(task)).toMatchObject({ created: ids.length, failures: [] });
+  await call("PUT /.ds-events-000001/_settings", { "index.blocks.write": null });
+
+  expect((await call("POST /events/_update_by_query")).body).toMatchObject({ updated: ids.length });
+  await call("POST /events/_delete_by_query", { query: { match: { kind: "odd" } } });
+  expect(await idsIn("events")).toEqual(ids.filter((_, n) => n % 2 === 0));
+  await call("DELETE /_data_stream/events");
+});
+
 describe("changes by query", () => {
   beforeAll(() => fill("books"));
 

@@ -61,6 +61,18 @@ async function expectMessages(index: string, timeField: string, field: string): 
 }
 
 describe("a logger", { timeout: timeoutMs }, () => {
+  it("winston creates a data stream, and stores each line in it", async (context) => {
+    skipWithoutClients(context, "loggers");
+    await run(globalThis.process.execPath, [join(scripts, "winston.cjs"), ...messages], {
+      NODE_PATH: join(cacheFolder, "loggers/project/node_modules"),
+      DATA_STREAM: "1",
+    });
+    await expectMessages("logs-app-default", "@timestamp", "message");
+    // The next run of winston stores the same template under another name.
+    await call("DELETE /_data_stream/logs-app-default");
+    await call("DELETE /_index_template/template_logs-app-default");
+  });
+
   it.for([
     ["winston", "logs-*", "@timestamp", "message"],
     ["pino", "pino", "time", "msg"],

@@ -1,8 +1,11 @@
-/** Logs its arguments with winston. */
+/** Logs its arguments with winston. If DATA_STREAM is set, winston uses its default stream. */
 const winston = require("winston");
 const { OpensearchTransport } = require("winston-opensearch");
 
-const transport = new OpensearchTransport({ clientOpts: { node: process.env.NODE_URL } });
+const transport = new OpensearchTransport({
+  clientOpts: { node: process.env.NODE_URL },
+  dataStream: "DATA_STREAM" in process.env,
+});
 // The transport would otherwise retry silently.
 transport.on("warning", (error) => {
   console.error(error);
