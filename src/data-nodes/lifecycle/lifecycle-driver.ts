@@ -11,8 +11,8 @@ import type { Change } from "../../state/changes.js";
 import { factsOf } from "../../state/lifecycle/facts.js";
 import { nextStep } from "../../state/lifecycle/next-step.js";
 import type { IndexSizes } from "../../state/lifecycle/timeline.js";
-import type { Wait } from "../../state/lifecycle/wait.js";
-import { rejectionWait } from "../../state/lifecycle/waits.js";
+import type { Wait, WaitCause } from "../../state/lifecycle/wait.js";
+import { firstReportWait, rejectionWait } from "../../state/lifecycle/waits.js";
 import type { IndexRecord } from "../../state/model/model.js";
 import { policyOf } from "../../state/policies/position.js";
 import type { NodeTracker } from "../health/node-tracker.js";
@@ -26,6 +26,8 @@ import { WaitTable } from "./wait-table.js";
 
 /** No state has this version, so an index with it is in every round. */
 const everyRound = -1;
+/** Waits that can end without a change of the state. */
+const everyRoundCauses: ReadonlySet<WaitCause> = new Set(["snapshot", "proof", "first_report"]);
 
 export class LifecycleDriver implements LeaderLifecycle {
   readonly #session: Session;
@@ -40,6 +42,8 @@ export class LifecycleDriver implements LeaderLifecycle {
   readonly #polled = new Map<string, number>();
   /** The rest of the current round over `#polled`. It never delays the indices in `#due`. */
   readonly #round = new Set<string>();
+  /** Nodes whose dangling shards have reached the state at least once. */
+  readonly #reported = new WeakSet<NodeTracker>();
   #nextRoundAtMs = -Infinity;
   #nextFullRoundAtMs = -Infinity;
 
@@ -169,7 +173,22 @@ export class LifecycleDriver implements LeaderLifecycle {
       return this.#archives.advance(index, decision);
     }
     this.#archives.forget(index.uuid);
-    return decision.kind === "wait" ? decision : { step: decision };
+    if (decision.kind === "wait") return decision;
+    const nodeId = decision.kind === "rollover" ? this.#unreportedNodeId() : undefined;
+    return nodeId === undefined ? { step: decision } : { wait: firstReportWait(nodeId) };
+  }
+
+  /**
+   * Restored masters can repeat a rollover whose index is still on the nodes. The next index needs
+   * another name, so the state must first list the dangling shards of all healthy nodes.
+   */
+  #unreportedNodeId(): string | undefined {
+    for (const tracker of this.#session.trackers.values()) {
+      if (this.#reported.has(tracker)) continue;
+      if (tracker.awaitsFirstReport) return tracker.nodeId;
+      if (tracker.danglingSettled) this.#reported.add(tracker);
+    }
+    return undefined;
   }
 
   #wait(index: IndexRecord, wait: Wait, checkedVersion: number): void {
@@ -180,7 +199,7 @@ export class LifecycleDriver implements LeaderLifecycle {
     if (policy === undefined) return;
     this.#waits.set(name, policy, wait);
     if (needsSizes === true) this.#sizes.watch(index);
-    if (cause === "snapshot" || cause === "proof") this.#polled.set(name, everyRound);
+    if (everyRoundCauses.has(cause)) this.#polled.set(name, everyRound);
     else if (isBlocked || cause === "moves") this.#polled.set(name, checkedVersion);
   }
 

@@ -14,7 +14,7 @@ type ExpectedCause =
   | "late_deletion";
 
 /** Waits for work of the data nodes. */
-type WorkCause = "moves" | "snapshot" | "proof";
+type WorkCause = "moves" | "first_report" | "snapshot" | "proof";
 
 type BlockingCause =
   | "unknown_size"

@@ -124,6 +124,11 @@ export function movesWait({ misplacedCount, isMoving }: Moves): Wait {
   return blocked("moves", `${message}, but no move is running`, remedy);
 }
 
+export function firstReportWait(nodeId: string): Wait {
+  const message = `the rollover waits until data node [${nodeId}] has reported its shards`;
+  return blocked("first_report", message, "check the log of that node, or stop the node");
+}
+
 export function unsupportedWait(reason: string): Wait {
   return blocked("unsupported", reason, "remove it from the policy, or use another policy");
 }

@@ -5,7 +5,7 @@ import { MasterError } from "../../../../src/base/errors.js";
 import type { LeaderLifecycle } from "../../../../src/data-nodes/controller.js";
 import { limits } from "../../../../src/data-nodes/lifecycle/limits.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
-import { indexCreate } from "../../../support/state/commands.js";
+import { indexCreate, tokenSet } from "../../../support/state/commands.js";
 import {
   age,
   chain,
@@ -98,21 +98,39 @@ describe("the leader", () => {
 
   it("writes no entry for a rejected step, and continues when the cause ends", async () => {
     const leader = await start([[[rollover(documents(1))]]], writerCreate);
-    await leader.createIndex("logs-000002", {});
+    const key = "cluster.blocks.create_index";
+    leader.plane.accept({ kind: "cluster.settings", changes: { [key]: "true" } });
     fill(leader, "logs-1", 1);
     await leader.clock.advance(5_000);
-    await leader.createIndex("other", {});
+    leader.plane.accept(tokenSet("unrelated", "a"));
     await leader.clock.advance(5_000);
     const blocked = lifecycleOf(leader)
       .health()
       .blocked.find((one) => one.indexName === "logs-1");
-    expect(blocked?.wait.message).toMatch(/rejected.*logs-000002/);
+    expect(blocked?.wait.message).toMatch(/rejected.*create-index blocked/);
     expect(blocked?.waitedMs).toBeGreaterThan(8_000);
     expect(proposedSteps(leader)).toEqual([]);
-    leader.plane.accept({ kind: "index.delete", name: "logs-000002" });
+    leader.plane.accept({ kind: "cluster.settings", changes: { [key]: null } });
     await leader.clock.advance(1_000);
     expect(proposedSteps(leader)).toEqual(["rollover"]);
     expect(lifecycleOf(leader).health().blocked).toEqual([]);
+  });
+
+  it("rolls over only when the state lists the dangling shards of a slow node", async () => {
+    const leader = await start([[[rollover(age(hourMs))]]], writerCreate);
+    fill(leader, "logs-1", 1);
+    leader.plane.setLeading(false);
+    const slow = leader.createNode("n3", true);
+    slow.addUnrequestedShard("lost", 0);
+    slow.responseDelayMs = 600;
+    await leader.join(slow);
+    leader.plane.setLeading(true);
+    await skip(leader, hourMs);
+    expect(lifecycleOf(leader).waitOf("logs-1")?.wait.message).toContain("[n3] has reported");
+    await leader.clock.advance(1_500);
+    const kinds = leader.plane.appliedCommands.map(({ kind }) => kind);
+    const expected = ["node.dangling", "lifecycle.step"];
+    expect(kinds.filter((kind) => expected.includes(kind))).toEqual(expected);
   });
 
   it("repeats a proposal that was lost", async () => {
