@@ -74,7 +74,9 @@ it("changes the rules of a stream, and keeps the omitted ones", async () => {
   await admin("stream update logs --rollover-size 1.5GB");
   const { stdout } = await runBlock("docs/lifecycle.md", "--warm-after", shell());
   expect(stdout).toContain("after 1d or 1536mb");
-  expect(stdout).toMatch(/in 8 days .*not possible now.*in 91 days .*snapshot.*delete/s);
+  expect(stdout).toMatch(
+    /in 8 days .*not possible now.*has no tier.*in 91 days .*snapshot.*delete/s,
+  );
   expect(await admin("stream update logs --keep 2d --dry-run")).toMatch(/in 3 days +delete/);
   expect(await admin("stream update logs --warm-after never")).toContain("keep for 90d");
 });
@@ -83,6 +85,7 @@ it("announces a deletion after the time was shortened, and cancels it after the 
   expect(await admin("stream rollover logs")).toContain("writes to .ds-logs-000002");
   await sleep(1_100);
   await announcedAfter("stream update logs --keep 1s", first);
+  expect(await admin("stream show logs")).toContain("snapshot to backups, delete");
   await runBlock("docs/lifecycle.md", "lifecycle stop", shell());
   await expect.poll(() => admin("status"), patience).not.toMatch(/overdue/);
   expect(await admin(`lifecycle plan ${first}`)).toMatch(/in 30 days +delete/);
@@ -128,18 +131,10 @@ it("adds a policy to a stream without one, but leaves a detached index alone", a
   expect(await admin("stream update events --keep 1d", 1)).toContain("has the policy logs");
 });
 
-it("shows how to apply a longer time to an index that has already expired", async () => {
-  await admin("lifecycle stop");
-  await admin(`lifecycle change logs ${first} --state delete`);
-  const output = await admin("stream update logs --keep 40d");
-  await admin(/lifecycle change.*/.exec(output)?.[0] ?? "");
-  await admin("lifecycle start");
-  expect(await admin(`lifecycle plan ${first}`)).toMatch(/in 40 days +delete/);
-});
-
 it("deletes a stream, and resumes an undeleted index only on request", async () => {
   expect(await admin("stream delete logs")).toContain("with 2 indices");
   expect((await send(cluster.master(), "GET /_data_stream/logs")).status).toBe(404);
+  expect(await admin("stream show logs", 1)).not.toContain("index list");
   await admin(`index undelete ${first}`);
   expect(await admin("stream show logs")).toContain("paused");
   expect(await admin("lifecycle retry logs")).toContain("resumed 1 index");

@@ -185,7 +185,7 @@ export const groupSummaries = {
   settings: "Manage the cluster settings",
   index: "Manage the indices",
   stream: "Manage data streams, such as logs",
-  lifecycle: "Roll over, move and delete indices by policies",
+  lifecycle: "Manage index policies",
   wal: "Check a write-ahead log on this machine",
   snapshot: "Back up and restore documents",
   cluster: "Repair or move the cluster",

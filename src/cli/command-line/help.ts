@@ -22,9 +22,7 @@ export function overviewText(group?: GroupName): string {
   const subject = group === undefined ? "GROUP [COMMAND]" : `${group} COMMAND`;
   return [
     `usage: quidditch-admin ${subject} [flags]`,
-    "",
-    ...(group === undefined ? groupLines() : commandLines(group)),
-    "",
+    ...(group === undefined ? groupLines() : ["", ...commandLines(group), ""]),
     `For more, run 'quidditch-admin ${subject} --help'. To show the version, use --version.`,
     exitCodesText,
   ].join("\n");

@@ -124,6 +124,8 @@ const hints: Readonly<Record<string, string>> = {
 };
 
 function hintFor(error: ServiceError): string {
+  // A missing stream has the code of a missing index, and its own hint.
+  if (error.details.includes("quidditch-admin stream list")) return "";
   const hint = hints[codeOf(error) ?? ""];
   // Omits the hint if the message of the master already contains it, or the command in it.
   const [, command = hint ?? ""] = /quidditch-admin ([^']+)'/.exec(hint ?? "") ?? [];

@@ -107,7 +107,7 @@ export const lifecycleCommands: readonly Command[] = [
     details: [`Sets ${enabledKey} to false.`],
     read: (line) => settingsOptions(line, [{ key: enabledKey, value: "false" }]),
     run: async (options, context) =>
-      (await import("../indices/settings.js")).changeSettings(options, context),
+      (await import("./policies.js")).switchPolicies(options, context),
   }),
   online({
     group,
@@ -116,7 +116,7 @@ export const lifecycleCommands: readonly Command[] = [
     summary: "Resume all policies after 'lifecycle stop'",
     read: (line) => settingsOptions(line, [{ key: enabledKey }]),
     run: async (options, context) =>
-      (await import("../indices/settings.js")).changeSettings(options, context),
+      (await import("./policies.js")).switchPolicies(options, context),
   }),
 ];
 

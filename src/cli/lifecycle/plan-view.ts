@@ -40,7 +40,8 @@ function timeCells(step: Step, nowMs: number): [date: string, distance: string] 
   if (atMs !== undefined) {
     return [timeText(atMs), atMs > nowMs ? `in ${durationText(atMs - nowMs)}` : "now"];
   }
-  if (step.condition !== "") return ["date unknown", ""];
+  if (step.condition !== "")
+    return ["date unknown", afterMs === 0 ? "" : `+ ${durationText(afterMs)}`];
   return ["from then", afterMs === 0 ? "at once" : `in ${durationText(afterMs)}`];
 }
 
@@ -55,7 +56,10 @@ function stepText({ description, condition, earlier_if: earlierIf, problem }: St
 
 export function nextStepText({ status, message, timeline }: Index): string {
   if (status === "blocked" || status === "paused") return `${status}: ${message}`;
-  const step = timeline.find(({ action }) => action !== "transition");
-  if (step?.at_ms === undefined) return orDash(message);
-  return `${timeText(step.at_ms)} ${stepText(step)}`;
+  const actions = timeline.filter(({ action }) => action !== "transition");
+  const atMs = actions[0]?.at_ms;
+  if (atMs === undefined) return orDash(message);
+  // A snapshot must not hide the deletion that follows it.
+  const texts = actions.filter((step) => step.at_ms === atMs).map(stepText);
+  return `${timeText(atMs)} ${texts.join(", ")}`;
 }

@@ -1,9 +1,10 @@
-/** Implements `lifecycle plan`, and the commands that store, show and delete policies. */
+/** Implements `lifecycle plan`, and the commands that store, show, stop and delete policies. */
 import { exitCode, FatalError } from "../../base/errors.js";
 import { faultText, findJsonFault } from "../../base/json-fault.js";
 import { commandFor } from "../../base/text.js";
 import type { LifecyclePolicyInfo__Output } from "../../generated/quidditch/master/LifecyclePolicyInfo.js";
 import { readText } from "../../security/tls/tls-files.js";
+import type { SettingsOptions } from "../command-line/setting-arguments.js";
 import {
   callBudgetMs,
   changeCall,
@@ -13,6 +14,7 @@ import {
   show,
   warn,
 } from "../context.js";
+import { changeSettings } from "../indices/settings.js";
 import { orDash, renderTable, right, timeText } from "../output/table.js";
 import { policyLevelsMax } from "./limits.js";
 import { readPlan } from "./managed-indices.js";
@@ -83,6 +85,16 @@ export async function deletePolicy(name: string, given: CommandContext): Promise
   const call = changeCall("lifecycle list", context);
   const policy = await context.client.change("DeleteLifecyclePolicy", { name }, call);
   show(policy, () => [`deleted policy ${name}`], context);
+}
+
+export async function switchPolicies(
+  options: SettingsOptions,
+  context: CommandContext,
+): Promise<void> {
+  await changeSettings(options, context);
+  const isStopped = options.changes.some(({ value }) => value === "false");
+  const stopped = "stopped all policies. To resume them: quidditch-admin lifecycle start";
+  say(isStopped ? stopped : "started all policies", context);
 }
 
 export async function readPolicies(

@@ -99,18 +99,6 @@ export async function updateStream(options: UpdateOptions, context: CommandConte
       ];
   show(plan, () => [policyText(policy), ...lines], context);
   warn(plan.warnings, context);
-  if (changes.deleteAge !== undefined) warn(expiredWarnings(plan), context);
-}
-
-/** An index stays in the state `delete` while it waits for its snapshot, or after an undelete. */
-function expiredWarnings({ indices }: Plan): string[] {
-  return indices
-    .filter(({ state }) => state === "delete")
-    .map(
-      ({ index_name: name, policy }) =>
-        `${name} has already expired. To apply the new time to it:\n` +
-        commandLine`  quidditch-admin lifecycle change ${policy} ${name} --state hot`,
-    );
 }
 
 async function unmanagedIndices(stream: string, context: CommandContext): Promise<string[]> {

@@ -73,8 +73,14 @@ function isHalted({ status }: IndexPlan): boolean {
   return status === "blocked" || status === "paused";
 }
 
+/** Joins the steps with the same time, so that a snapshot does not hide the deletion after it. */
 function nextStepOf(plan: IndexPlan): PlannedStep | undefined {
-  return isHalted(plan) ? undefined : plan.steps[0];
+  const [first] = plan.steps;
+  if (first === undefined || isHalted(plan)) return undefined;
+  if (first.atMs === null) return first;
+  const steps = plan.steps.filter(({ atMs }) => atMs === first.atMs);
+  const problem = steps.find((step) => step.problem !== "")?.problem ?? "";
+  return { ...first, text: steps.map(({ text }) => text).join(", "), problem };
 }
 
 function WaitText({ plan }: { readonly plan: IndexPlan }): JSX.Element {
@@ -91,7 +97,7 @@ function StepText({ step: { text, problem } }: { readonly step: PlannedStep }): 
     <>
       {readable(text)}
       {problem !== "" && (
-        <div>
+        <div class="step-problem">
           <Status health="yellow" text="not possible now:" /> {readable(problem)}
         </div>
       )}
@@ -102,7 +108,9 @@ function StepText({ step: { text, problem } }: { readonly step: PlannedStep }): 
 function timeOf(step: PlannedStep | undefined, nowMs: number): JSX.Element | string {
   if (step === undefined) return "–";
   const { atMs, afterMs, condition, earlierIf } = step;
-  if (condition !== "") return readable(condition);
+  if (condition !== "") {
+    return `${readable(condition)}${afterMs === 0 ? "" : `; then in ${durationText(afterMs)}`}`;
+  }
   const earlier = earlierIf === "" ? "" : `, or earlier at ${earlierIf}`;
   if (atMs === null) return `${durationText(afterMs)} after that condition is met${earlier}`;
   return (

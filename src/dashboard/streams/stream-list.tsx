@@ -97,6 +97,7 @@ function Bars({ stream: { bars, indicesCount }, nowMs }: Props): JSX.Element {
       </svg>
       <figcaption class="quiet">
         <When atMs={startMs} nowMs={nowMs} />
+        <span>now</span>
         <span class="states">
           {indicesCount > bars.length && <span>the newest {number(bars.length)}:</span>}
           {newestFirst.toReversed().map((state) => (
@@ -105,7 +106,6 @@ function Bars({ stream: { bars, indicesCount }, nowMs }: Props): JSX.Element {
             </span>
           ))}
         </span>
-        <span>now</span>
       </figcaption>
     </figure>
   );

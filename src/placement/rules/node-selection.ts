@@ -80,7 +80,8 @@ function wrongTier({ view, index, node }: IndexNodeQuestion): Decision {
     current === undefined
       ? `but no tier of index ${index.name} has a healthy data node`
       : `but index ${index.name} needs tier ${current}`;
-  const tier = `${node.nodeId} has tier ${node.attributes.storageTier}`;
+  const { storageTier } = node.attributes;
+  const tier = `${node.nodeId} has ${storageTier === "" ? "no tier" : `tier ${storageTier}`}`;
   const text = `${tier}, ${need} [${tiersSetting}=${tiers.join(",")}]`;
   return { verdict: "no", code: "storage_tier", text, setting: tiersSetting };
 }

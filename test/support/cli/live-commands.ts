@@ -148,7 +148,7 @@ export const liveCommands: readonly LiveCommand[] = [
     (args) => ({ line: `lifecycle ${args}`, output: /nope/, exit: refused }),
   ),
   { line: "lifecycle stop", output: /management\.enabled +false/ },
-  { line: "lifecycle start", output: /management\.enabled +true/ },
+  { line: "lifecycle start", output: /^started all policies/m },
   // These data nodes allow no repository. test/e2e/snapshot-commands.test.ts has the successes.
   ...["protect", "register"].map((name) => ({
     line: `snapshot ${name} {scratch}`,
