@@ -93,6 +93,8 @@ async function expectJson(line: string, exit: number): Promise<void> {
 
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "cli-"));
+  const policy = { default_state: "idle", states: [{ name: "idle" }] };
+  writeFileSync(join(scratch, "policy.json"), JSON.stringify({ policy }));
   cluster = await ProcessCluster.create(3);
   cluster.startAll();
   const [nobody = 0, ...ports] = await freePorts(4);
