@@ -1,6 +1,6 @@
 /**
- * Implements `stream create` and `stream update`. Both check everything before their first change,
- * and can be repeated after an interruption.
+ * Implements `stream create` and `stream update`. Both preview the request before their first
+ * change, and can be repeated after an interruption.
  */
 import { commandFor, commandLine } from "../../base/text.js";
 import { rejection } from "../connection/call-failures.js";
