@@ -1,6 +1,6 @@
 /**
  * Provides the sizes of indices, and keeps them current for the indices that wait for one. Each
- * probe has the totals of its node, so only a node with changed totals must send a full report.
+ * probe has the totals of its node, so a node without changes need not send a full report.
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { ReportedStats } from "../../placement/view/leader-stats.js";
@@ -77,8 +77,10 @@ export class SizeWatcher {
     for (const nodeId of this.#counts.keys()) {
       const tracker = this.#trackers.get(nodeId);
       if (tracker?.held === undefined || tracker.probing || tracker.wantsReport) continue;
-      const { held, heldAtMs } = tracker;
-      const isOutdated = (this.#totals.get(tracker)?.sinceMs ?? -Infinity) > heldAtMs;
+      const { held, heldAtMs, requestEndedAtMs } = tracker;
+      const changedAtMs = this.#totals.get(tracker)?.sinceMs ?? -Infinity;
+      // A request can have deleted a copy, which hides the same amount of writes in the totals.
+      const isOutdated = Math.max(changedAtMs, requestEndedAtMs) > heldAtMs;
       if (isOutdated && nowMs - heldAtMs >= held.count * msPerShard) tracker.requestReport(nowMs);
     }
   }

@@ -85,6 +85,19 @@ describe("the leader", () => {
     expect(first).toHaveProperty("step.create.places.0.nodeId");
   });
 
+  it("notices documents that a deleted copy hides in the totals of the node", async () => {
+    const leader = await start([[[rollover(documents(1))]]], writerCreate);
+    await leader.createIndex("old", { numberOfReplicas: 1 });
+    fill(leader, "old", 1);
+    await leader.clock.advance(10_000);
+    const { uuid } = leader.plane.fixture.index("old");
+    leader.plane.accept({ kind: "index.delete", name: "old" });
+    leader.plane.accept({ kind: "index.purge", uuids: [uuid] });
+    fill(leader, "logs-1", 1);
+    await leader.clock.advance(2_000);
+    expect(proposedSteps(leader)).toEqual(["rollover"]);
+  });
+
   it("requests no further reports while the sizes do not change", async () => {
     const countReported = async (stage: Stage): Promise<number> => {
       const leader = await start([stage], writerCreate);
