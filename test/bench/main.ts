@@ -16,6 +16,7 @@ import { benchGrowth } from "./growth.js";
 import { benchHandOver } from "./hand-over.js";
 import { benchIdle } from "./idle.js";
 import { benchKubernetes } from "./kubernetes.js";
+import { benchLifecycle } from "./lifecycle.js";
 import { Lifetime } from "./lifetime.js";
 import { machineFacts, machineLoad } from "./machine.js";
 import { benchMemory } from "./memory.js";
@@ -51,6 +52,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["failover", { run: benchFailover, defaultRounds: 10 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
+  ["lifecycle", { run: benchLifecycle, defaultRounds: 3 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
   ["node-memory", { run: benchNodeMemory, defaultRounds: 1 }],
