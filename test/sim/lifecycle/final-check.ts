@@ -17,7 +17,8 @@ export async function finalCheck(stage: Stage): Promise<void> {
   }
   for (const index of scene.indices) ledger.checkPrimaries(index);
   const uuids = new Set(scene.indices.map(({ uuid }) => uuid));
-  await endIntendedWaits(stage);
+  await releaseIndices(scene);
+  await retireWriteIndices(stage);
   scene.skip(scene.clusterMs - scene.wallMs + 150 * dayMs);
   await scene.until("each index finishes", async () => {
     await scene.untilIdle();
@@ -39,7 +40,9 @@ async function repair({ scene, deletions }: Stage): Promise<boolean> {
   );
   await scene.call("RetryFailed", {});
   const isLost = (index: IndexRecord): boolean =>
-    deletions.deletedUuids.has(index.uuid) || needsForcedPrimary(index) || (isRestoring(index) && hasFailed(index));
+    deletions.deletedUuids.has(index.uuid) ||
+    needsForcedPrimary(index) ||
+    (isRestoring(index) && hasFailed(index));
   for (const { name } of broken.filter(isLost)) {
     const target = scene.config.targets.find((one) => writeIndexOf(scene, one)?.name === name);
     if (target !== undefined) await rollOver(scene, target);
@@ -63,8 +66,8 @@ function hasFailed({ shards }: IndexRecord): boolean {
   return copies.some((copy) => copy.state === "UNASSIGNED" && copy.failedAttempts > 0);
 }
 
-/** Ends the waits that an operator has caused, or that need documents. */
-async function endIntendedWaits({ scene, shipper }: Stage): Promise<void> {
+/** Ends the waits that an operator has caused. */
+async function releaseIndices(scene: LifecycleScene): Promise<void> {
   for (const { name, settings } of scene.indices) {
     if ("index.blocks.delete" in settings.custom) await setBlock(scene, name, "delete", false);
   }
@@ -73,6 +76,10 @@ async function endIntendedWaits({ scene, shipper }: Stage): Promise<void> {
     await scene.insist("UpdateIndexLifecycle", { action: "remove", indices: [name] });
   }
   await resumeAll(scene);
+}
+
+/** A write index needs documents for its rollover, or an operator if its policy has none left. */
+async function retireWriteIndices({ scene, shipper }: Stage): Promise<void> {
   for (const target of scene.config.targets) {
     const { lifecycle } = writeIndexOf(scene, target) ?? {};
     const [first] = scene.state.lifecyclePolicies.get(lifecycle?.policy ?? "")?.states ?? [];

@@ -22,7 +22,13 @@ export interface Entry extends StateDelta {
 }
 
 /** Waits that end within seconds on a healthy cluster. */
-const shortWaits: readonly Wait["cause"][] = ["moves", "snapshot", "proof", "unknown_size"];
+const shortWaits: readonly Wait["cause"][] = [
+  "moves",
+  "snapshot",
+  "proof",
+  "unknown_size",
+  "first_report",
+];
 
 export class LifecycleScene extends Site<LifecycleConfig> {
   readonly random: Random;
@@ -126,10 +132,13 @@ export class LifecycleScene extends Site<LifecycleConfig> {
     await this.until("all due steps end", isIdle);
   }
 
-  #isBusy({ name, lifecycle }: IndexRecord): boolean {
+  #isBusy({ name, lifecycle, settings }: IndexRecord): boolean {
     if (lifecycle === undefined) return false;
     const wait = this.waitOf(name);
-    if (wait === undefined || shortWaits.includes(wait.cause)) return true;
+    if (wait === undefined) return true;
+    // Three copies do not fit on the two warm nodes, so only a transition ends that wait.
+    const lacksNode = wait.cause === "moves" && settings.numberOfReplicas > 1;
+    if (shortWaits.includes(wait.cause) && !lacksNode) return true;
     return (wait.untilMs ?? Infinity) < this.clusterMs + 200;
   }
 
