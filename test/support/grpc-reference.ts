@@ -12,12 +12,16 @@ import {
   type ProtoMethod,
 } from "./proto-declarations.js";
 
-const declarations = ["master.proto", "allocation.proto", "snapshots.proto", "lifecycle.proto", "admin.proto"].flatMap(
-  (file) => {
-    const source = readFileSync(new URL(`../../proto/${file}`, import.meta.url), "utf8");
-    return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));
-  },
-);
+const declarations = [
+  "master.proto",
+  "allocation.proto",
+  "snapshots.proto",
+  "lifecycle.proto",
+  "admin.proto",
+].flatMap((file) => {
+  const source = readFileSync(new URL(`../../proto/${file}`, import.meta.url), "utf8");
+  return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));
+});
 const services = declarations.filter(({ kind }) => kind === "service");
 const messagesAndEnums = declarations
   .filter(({ kind }) => kind !== "service")
