@@ -145,9 +145,12 @@ const ofProofs: Drills = {
     await index.update();
     await setBlock(scene, index.name, "write", true);
   },
+  /** The deletion of the second snapshot overtakes that of the index. */
   deletedSnapshot: async (index, { scene }) => {
+    const request = { repository, names: ["*"] };
     await index.prove();
-    await scene.insist("DeleteSnapshots", { repository, names: ["*"] });
+    await scene.insist("DeleteSnapshots", request);
+    scene.beforeDeletion.push(() => scene.insist("DeleteSnapshots", request));
   },
   /** The backup of the masters has a proof, whose snapshot was deleted later. */
   restoredProof: async (index, stage) => {

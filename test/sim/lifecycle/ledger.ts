@@ -55,6 +55,7 @@ export class Ledger {
     if ((this.#uuids.get(line) ?? uuid) !== uuid)
       findings.add("writes", `two indices have ${line}`);
     this.#uuids.set(line, uuid);
+    this.#scene.note(`  ${uuid} acknowledges ${line}`);
     const isLost = this.#archived.get(uuid)?.includes(line) === false;
     if (isLost) findings.add("archive", `${line} is acknowledged after the deletion of ${uuid}`);
   }

@@ -33,6 +33,8 @@ const shortWaits: readonly Wait["cause"][] = [
 export class LifecycleScene extends Site<LifecycleConfig> {
   readonly random: Random;
   readonly store: FaultyStore;
+  /** Each runs once, between the proposal and the commit of a deletion. */
+  readonly beforeDeletion: (() => Promise<unknown>)[] = [];
   #proposedAtMs = 0;
 
   constructor(cluster: DevNodeCluster, config: LifecycleConfig, seed: number) {
@@ -46,6 +48,7 @@ export class LifecycleScene extends Site<LifecycleConfig> {
       keysPerPage: 1000,
       onChange: () => undefined,
     });
+    this.#reportInvariants();
     this.#delaySteps(streamOf(seed, "commits"));
   }
 
@@ -142,6 +145,21 @@ export class LifecycleScene extends Site<LifecycleConfig> {
     return (wait.untilMs ?? Infinity) < this.clusterMs + 200;
   }
 
+  /** The state fixture throws at a broken invariant, which a caller would take for a fault. */
+  #reportInvariants(): void {
+    const { plane } = this.cluster;
+    const commit = plane.commit.bind(plane);
+    plane.commit = (command) => {
+      try {
+        return commit(command);
+      } catch (error) {
+        const { actual = String(error) } = error as { readonly actual?: unknown };
+        this.findings.add("state", `${command.kind}: ${JSON.stringify(actual)}`);
+        throw error;
+      }
+    };
+  }
+
   /** Other entries can overtake a step, and during faults its outcome can be lost. */
   #delaySteps(random: Random): void {
     const { plane } = this.cluster;
@@ -150,6 +168,7 @@ export class LifecycleScene extends Site<LifecycleConfig> {
       if (command.kind !== "lifecycle.step") return propose(command, options);
       const { clusterMs } = this;
       await this.wait(between(random, 0, this.config.commitMsMax));
+      if (command.step.kind === "delete") await this.beforeDeletion.shift()?.();
       this.#proposedAtMs = clusterMs;
       const proposed = await propose(command, options);
       if (!proposed.result.ok) this.coverage.count("outdated step");

@@ -18,7 +18,7 @@ import { drawStates } from "./policies.js";
 import { openStage, type Stage } from "./stage.js";
 
 const runMsMax = 2_000_000;
-const calmMs = 100 * dayMs;
+const calmMs = 180 * dayMs;
 const faultKinds = [
   ...Object.keys(lifecycleFaults),
   ...["restart", "restartAll", "restartInWrite", "cutFromMasters", "loseResponses", "delay"],

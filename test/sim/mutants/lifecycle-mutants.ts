@@ -197,7 +197,7 @@ const ofProofs: readonly Bug[] = [
     file: "state/draft.ts",
     find: "...unproven, ",
     replace: "",
-    foundBy: "archive",
+    foundBy: "state",
     needs: "liftedBlock",
   },
   {
