@@ -9,7 +9,7 @@ import { type Query, queryOf } from "../../rest/parameters.js";
 import { bodyBytesMax, largeTextLength, requestBytes, responseMsMax } from "../limits.js";
 import { unsupported } from "../requests/errors.js";
 import { readText } from "./bodies.js";
-import { creatorFor } from "./forwarding.js";
+import { creatorFor, forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { wordOf } from "../requests/options.js";
 import { largeTurn } from "../requests/sliced.js";
@@ -30,8 +30,10 @@ const unsupportedParameters: ReadonlyMap<string, string> = new Map([
 export function addDocumentRoutes(app: FastifyInstance, deps: HttpDeps): void {
   for (const route of routes) {
     for (const url of route.paths) {
-      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<string | Readable> =>
-        respond(route, { request, reply }, deps);
+      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<unknown> =>
+        route.isOnMasters && requestsOtherFormat(request)
+          ? forward(request, reply, deps)
+          : respond(route, { request, reply }, deps);
       app.route({ method: [...route.methods], url, handler });
     }
   }
@@ -42,6 +44,12 @@ export function addDocumentRoutes(app: FastifyInstance, deps: HttpDeps): void {
     };
     for (const url of [`/${path}`, `/:index/${path}`]) app.all(url, reject).all(`${url}/*`, reject);
   }
+}
+
+function requestsOtherFormat({ query, headers }: FastifyRequest): boolean {
+  const { format } = query as Query;
+  if (format !== undefined) return format !== "json";
+  return /yaml|cbor|smile/i.test([headers.accept, headers["content-type"]].join());
 }
 
 async function respond(

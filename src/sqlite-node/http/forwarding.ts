@@ -106,7 +106,7 @@ export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): Cr
 }
 
 /** Reads the error in the response of a master. */
-export function errorIn(body: string, statusCode: number): MasterFailure {
+function errorIn(body: string, statusCode: number): MasterFailure {
   const { type = "illegal_argument_exception", reason = `status ${statusCode}` } = causeIn(body);
   return { statusCode, type: String(type), reason: String(reason) };
 }

@@ -54,6 +54,8 @@ export interface Route {
   readonly paths: readonly string[];
   readonly permission: NodePermission;
   readonly parameters: readonly string[];
+  /** True if masters also serve the route. They get the requests for formats other than JSON. */
+  readonly isOnMasters?: true;
   /** Default: `bodyBytesMax` in limits.ts. */
   readonly bodyBytesMax?: number;
   /** @throws RestError or MasterError */

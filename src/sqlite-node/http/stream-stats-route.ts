@@ -4,11 +4,10 @@ import { text as readText } from "node:stream/consumers";
 import { MasterError } from "../../base/errors.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { textOf } from "../../node-library/call-error.js";
-import { RestError } from "../../rest/errors.js";
+import { selectionParameters } from "../../rest/index-expressions.js";
 import { isAllowed } from "../../security/access/callers.js";
 import { searchedStreamsCountMax } from "../limits.js";
 import { searchShards, shardsOf } from "../requests/searches.js";
-import { errorIn } from "./forwarding.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { aggregationsTextOf, withAggregationLimits } from "./search-aggregations.js";
 import { searchOptionsOf } from "./search-options.js";
@@ -29,12 +28,15 @@ export const streamStatsRoute: Route = {
   methods: ["GET"],
   paths: ["/_data_stream/_stats", "/_data_stream/:index/_stats"],
   permission: "read",
-  parameters: [],
+  parameters: selectionParameters,
+  isOnMasters: true,
   respond,
 };
 
 async function respond(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
-  const stats = await statsOfMaster(request);
+  const response = await responseOfMaster(request);
+  if (response.status !== 200) return response;
+  const stats = JSON.parse(response.text) as Stats;
   const { _shards: shards } = stats;
   // A timestamp is a value of a document.
   const streams = isAllowed(request.caller, "read_documents") ? stats.data_streams : [];
@@ -46,7 +48,7 @@ async function respond(request: RouteRequest, deps: RouteDeps): Promise<RouteRes
   return { text: JSON.stringify(stats) };
 }
 
-async function statsOfMaster(request: RouteRequest): Promise<Stats> {
+async function responseOfMaster(request: RouteRequest): Promise<RouteResponse> {
   const { index, query, signal } = request;
   const parameters = new URLSearchParams(query);
   parameters.delete("filter_path");
@@ -57,10 +59,7 @@ async function statsOfMaster(request: RouteRequest): Promise<Stats> {
     const why = `the response of the master is incomplete: ${textOf(error)}; repeat the request`;
     throw new MasterError("leader_lost", why);
   });
-  const { statusCode = 502 } = response;
-  if (statusCode === 200) return JSON.parse(text) as Stats;
-  const { type, reason } = errorIn(text, statusCode);
-  throw new RestError(statusCode, type, reason);
+  return { status: response.statusCode ?? 502, text };
 }
 
 /** Searches all readable indices, because an older one can have the highest timestamp. */

@@ -34,7 +34,7 @@ export interface TemplateOutline {
   readonly priority: number;
   /** Names of components. Later ones override earlier ones. */
   readonly composedOf: readonly string[];
-  /** Set if the template has `data_stream`, and so creates only data streams. */
+  /** Set if the template has `data_stream`, and so creates only data streams. Empty if invalid. */
   readonly timestampField?: string;
 }
 
@@ -64,8 +64,9 @@ export function outlineOf(template: Template): TemplateOutline {
 function streamOutline(dataStream: unknown): Pick<TemplateOutline, "timestampField"> {
   if (dataStream === undefined) return {};
   const field = isJsonObject(dataStream) ? dataStream["timestamp_field"] : undefined;
+  if (field === undefined) return { timestampField: "@timestamp" };
   const name = isJsonObject(field) ? field["name"] : undefined;
-  return { timestampField: typeof name === "string" ? name : "@timestamp" };
+  return { timestampField: typeof name === "string" ? name : "" };
 }
 
 /**

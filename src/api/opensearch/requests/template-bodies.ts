@@ -39,19 +39,6 @@ const componentFields: Fields = {
   _meta: anyObject,
 };
 
-const streamFields: Fields = {
-  timestamp_field: {
-    kinds: ["object"],
-    parse: (given) => {
-      const field = parseObject("timestamp_field", given, {
-        name: { kinds: ["text"], parse: String },
-      });
-      if ((field["name"] ?? "") === "") throw illegalArgument("Required [name]");
-      return field;
-    },
-  },
-};
-
 const indexTemplateFields: Fields = {
   index_patterns: textsField,
   ...componentFields,
@@ -61,7 +48,7 @@ const indexTemplateFields: Fields = {
     kinds: ["object"],
     parse: (given) => {
       const { timestamp_field: field = { name: "@timestamp" } } = given as JsonObject;
-      return parseObject("data_stream", { timestamp_field: field }, streamFields);
+      return { timestamp_field: field };
     },
   },
 };

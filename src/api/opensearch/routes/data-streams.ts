@@ -1,10 +1,7 @@
 /** `/_data_stream`: creates, lists and deletes data streams, and shows their sizes. */
 import { mapSteps, type Steps } from "../../../base/steps.js";
-import { illegalArgument } from "../../../rest/errors.js";
 import { noSuchIndex, selectionParameters } from "../../../rest/index-expressions.js";
 import { LazyJson, lazyObject, type Member, membersInSteps } from "../../../rest/lazy-json.js";
-import { flagOf } from "../../../rest/parameters.js";
-import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { findStream, type Stream, streamNames } from "../../../state/streams/streams.js";
 import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
@@ -89,16 +86,13 @@ export const dataStreamRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** As in OpenSearch, the name of an index selects nothing, and that of an alias is an error. */
-function selectedStreams({ view, part, query, slicer }: ReadRequest): Promise<Stream[]> {
+/** Unlike in OpenSearch, an index or an alias also gets 404. Clients of 0.6 can rely on that. */
+function selectedStreams({ view, part, slicer }: ReadRequest): Promise<Stream[]> {
   const { state } = view;
   const names = (part("name") || "*").split(",").filter((name) => name !== "");
-  const unknown = unknownStreams(names, state).find((name) => !state.indices.has(name));
-  if (unknown === undefined || flagOf(query, "ignore_unavailable")) {
-    return slicer.runAll(selectStreams(names, state));
-  }
-  if (indexNamesOfAlias(state, unknown).length === 0) throw noSuchIndex(unknown);
-  throw illegalArgument(`[${unknown}] is an alias, not a data stream; use GET /_alias/${unknown}`);
+  const [unknown] = unknownStreams(names, state);
+  if (unknown !== undefined) throw noSuchIndex(unknown);
+  return slicer.runAll(selectStreams(names, state));
 }
 
 async function listStreams(request: ReadRequest): Promise<RouteResponse> {

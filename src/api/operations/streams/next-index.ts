@@ -39,13 +39,19 @@ const onlyTemplates: RequestedIndex = {
 /** Returns the first index if the stream does not exist. @throws MasterError */
 export function* nextBackingIndex(name: string, state: ClusterState): Steps<NextBackingIndex> {
   const stream = yield* nextStreamMark(name, state);
-  requireTimestampField(stream.timestampField);
+  requireTimestampField(stream);
   const indexName = backingIndexName(name, stream.generation);
   return { name: indexName, stream, asked: onlyTemplates, copiesMin: 1 };
 }
 
 /** No document could have such a field, so the stream would reject all writes. */
-function requireTimestampField(field: string): void {
+function requireTimestampField({ timestampField: field, template }: StreamMark): void {
+  if (field === "") {
+    const text =
+      `index template [${template}] has an invalid [data_stream.timestamp_field]; ` +
+      'use the form {"name": "@timestamp"}';
+    throw new MasterError("invalid_argument", text, { template });
+  }
   const parts = field.split(".");
   if (!metadataFields.has(parts[0] ?? "") && parts.every((part) => part.trim() !== "")) return;
   const text =

@@ -73,3 +73,20 @@ it("a rejected request changes no index of the stream", async () => {
   await ok("PUT /_cluster/settings", { persistent: { "action.destructive_requires_name": true } });
   await rejects("DELETE /_data_stream/*", "not allowed");
 });
+
+it("as in release 0.6, each name that is not a stream gets 404", async () => {
+  for (const name of ["books", "all", "missing"]) {
+    for (const suffix of ["", "/_stats", "/_stats?ignore_unavailable=true"]) {
+      expect((await http.send(`GET /_data_stream/${name}${suffix}`)).status).toBe(404);
+    }
+  }
+});
+
+it("as in release 0.6, a template can have an invalid timestamp field", async () => {
+  for (const field of ["at", {}, { name: 3 }, { name: "" }, null]) {
+    const body = { index_patterns: ["bad"], data_stream: { timestamp_field: field } };
+    await ok("PUT /_index_template/bad", body);
+    await ok("POST /_index_template/_simulate_index/bad");
+    expect((await http.send("PUT /_data_stream/bad")).text).toContain("[bad] has an invalid");
+  }
+});
