@@ -40,7 +40,8 @@ export async function restore(options: RestoreOptions, given: CommandContext): P
   const question = `Replace ${indicesText(existing)}? Requests fail until the restore has ended.`;
   const context = existing.length === 0 ? given : await confirmed(question, given);
   const undo = await undoLines(existing, context);
-  const response = await closeAndRestore(request, existing, context);
+  const writeIndices = await rollOverStreams(existing, context);
+  const response = await closeAndRestore(excluding(request, writeIndices), existing, context);
   const newWarnings = response.warnings.filter((text) => !plan.warnings.includes(text));
   warn(newWarnings, context);
   for (const line of undo) say(line, context);
@@ -123,6 +124,32 @@ function planLines(indices: Indices, { moment = "snapshot" }: RestoreOptions): s
     timeText(index.snapshot_ended_at_ms),
   ]);
   return renderTable(["INDEX", "AS", "AT", right("SHARDS"), "SNAPSHOT", "TAKEN"], rows);
+}
+
+/** A write index cannot be closed. Returns the names of the new write indices. */
+async function rollOverStreams(existing: Indices, context: CommandContext): Promise<string[]> {
+  const created: string[] = [];
+  for (const name of existing.map((index) => index.writing_stream).filter(Boolean)) {
+    const call = changeCall(commandFor("stream show", name), context);
+    const { new_index: next } = await context.client.change("RollOverDataStream", { name }, call);
+    say(`stream ${name} now writes to ${next}`, context);
+    created.push(next);
+  }
+  return created;
+}
+
+/** A policy can take a snapshot of a new index at once, and the restore would then select it. */
+function excluding(
+  request: RestoreSnapshotRequest,
+  names: readonly string[],
+): RestoreSnapshotRequest {
+  const [first] = names;
+  if (first === undefined) return request;
+  const given = request.indices ?? [];
+  const selected = ["", "_all"].includes(given.join()) ? ["*"] : given;
+  // An exclusion must follow a pattern. The dry run has already rejected missing names.
+  const indices = [...selected, `*${first}`, `-*${first}`, ...names.map((name) => `-${name}`)];
+  return { ...request, indices, ignore_unavailable: true };
 }
 
 /** Opens the indices again if the restore does not start. */

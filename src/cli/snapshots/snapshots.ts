@@ -4,6 +4,7 @@ import { FatalError, refusedExit } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { commandFor, commandLine } from "../../base/text.js";
 import type { CreateSnapshotRequest } from "../../generated/quidditch/master/CreateSnapshotRequest.js";
+import { groupByStream } from "../../state/model/stream.js";
 import { isRefusal, rejection } from "../connection/call-failures.js";
 import { callBudgetMs, type CommandContext, confirmed, show, warn } from "../context.js";
 import { span, timeText } from "../output/table.js";
@@ -28,8 +29,8 @@ export async function listSnapshots(
 ): Promise<void> {
   const hasRepository = (await readRepositories(context)).length > 0;
   const all = await readSnapshots({ repository, names }, context);
-  const snapshots = all.filter((snapshot) =>
-    indices.every((index) => snapshot.indices.some(globOf(index))),
+  const snapshots = all.filter(({ indices: stored }) =>
+    indices.every((index) => [...stored, ...groupByStream(stored).keys()].some(globOf(index))),
   );
   const none = hasRepository ? "no snapshots found" : noRepositoryText;
   show({ snapshots }, () => (snapshots.length === 0 ? [none] : snapshotTable(snapshots)), context);

@@ -18,13 +18,20 @@ export interface ExistingIndex extends Definition {
   readonly uuid: string;
 }
 
+interface IndexBody extends Partial<Definition> {
+  readonly data_stream?: string;
+}
+
 /** `givenName` can be an alias of one index. */
 export async function readIndex(client: RestClient, givenName: string): Promise<ExistingIndex> {
   const route = `GET ${pathOf(givenName)}?flat_settings=true`;
-  const found = Object.entries(await client.call<Record<string, Partial<Definition>>>(route));
-  const [name = "", { settings, mappings = {} } = {}] = found[0] ?? [];
+  const found = Object.entries(await client.call<Record<string, IndexBody>>(route));
+  const [name = "", { settings, mappings = {}, data_stream: stream } = {}] = found[0] ?? [];
   if (found.length === 1 && settings !== undefined) {
-    return { name, uuid: String(settings["index.uuid"]), settings, mappings };
+    const own = { ...settings };
+    // Only its stream hides a backing index, and an imported copy is outside the stream.
+    if (stream !== undefined) delete own["index.hidden"];
+    return { name, uuid: String(settings["index.uuid"]), settings: own, mappings };
   }
   throw new FatalError(
     refusedExit,

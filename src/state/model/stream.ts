@@ -26,3 +26,10 @@ export const backingPrefix = ".ds-";
 export function backingIndexName(stream: string, generation: number): string {
   return `${backingPrefix}${stream}-${String(generation).padStart(6, "0")}`;
 }
+
+/** The list of snapshots has only the names of indices, so this recognizes streams by them. */
+export function groupByStream(indexNames: Iterable<string>): ReadonlyMap<string, string[]> {
+  const groups = Map.groupBy(indexNames, (name) => /^\.ds-(.+)-\d{6,}$/.exec(name)?.[1] ?? "");
+  groups.delete("");
+  return groups;
+}

@@ -5,7 +5,7 @@ import { objectOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import type { SnapshotInfo__Output as Snapshot } from "../../../generated/quidditch/master/SnapshotInfo.js";
 import { openSearchVersion } from "../../operations/flat-settings.js";
-import { groupByStream } from "../../operations/streams/selection.js";
+import { groupByStream } from "../../../state/model/stream.js";
 
 type Shard = Snapshot["shards"][number];
 

@@ -8,7 +8,7 @@ import type { CatalogIndex, IndexCatalog } from "../../../rest/index-expressions
 import type { ClusterState } from "../../../state/model/model.js";
 import type { SnapshotOptions } from "../../../state/model/snapshot-job.js";
 import { withMasterErrors } from "../index-catalog.js";
-import { groupByStream } from "../streams/selection.js";
+import { groupByStream } from "../../../state/model/stream.js";
 import { expressionPartsCountMax, metadataBytesMax } from "./limits.js";
 
 type Selection = Pick<Content, "indices" | "ignore_unavailable">;

@@ -2,6 +2,7 @@
 import { MasterError } from "../../../base/errors.js";
 import { sortedBy } from "../../../base/sorted.js";
 import type { Steps } from "../../../base/steps.js";
+import { shellWord } from "../../../base/text.js";
 import type { RestoredIndex__Output as RestoredIndex } from "../../../generated/quidditch/master/RestoredIndex.js";
 import type { HandlerRequest, ResponseOf } from "../../../net/protocol/methods.js";
 import type { IndexRestore } from "../../../state/commands/index-restore.js";
@@ -13,9 +14,11 @@ import {
 } from "../../../state/model/model.js";
 import type { RestoreOrigin } from "../../../state/model/restore-origin.js";
 import { withCustom } from "../../../state/settings/requested-settings.js";
+import { writesTo } from "../../../state/policies/write-index.js";
 import { indexNameProblem } from "../../../state/validation.js";
 import { authorOf } from "../cluster-settings.js";
 import { providedNameKey } from "../indices.js";
+import { nextIndexCommand } from "../streams/next-index.js";
 import { streamTemplate } from "../streams/template.js";
 import { freshSnapshots, unreadableWarnings } from "./catalog.js";
 import { CommandDraft } from "./command-draft.js";
@@ -47,6 +50,7 @@ export async function restoreSnapshot(
 
   const draft = new CommandDraft(call);
   if (request.snapshot === "") draft.warn(unreadableWarnings(entries));
+  if (request.dry_run) await call.run(assumeRollovers(draft, targets, call.deps.clock.wallMs()));
   await call.run(addIndices(draft, targets, request, call.checkedVersion));
   const author = authorOf("", call.context);
   const skipsPolicies = request.skip_policies ?? false;
@@ -77,12 +81,38 @@ function* targetsOf(sources: readonly IndexSource[], rename: Renamer): Steps<Tar
     if (other !== undefined) {
       const text =
         `indices [${other.index.name}] and [${source.index.name}] are renamed into the same ` +
-        `index [${name}]; use a group such as $1 in [rename_replacement]`;
+        `index [${name}]; use a group such as $1 in [rename_replacement], or {index} in --as`;
       throw new MasterError("restore_rejected", text);
     }
     targets.set(name, source);
   }
   return targets;
+}
+
+/** A dry run assumes that the client rolls streams over, so that it can close their indices. */
+function* assumeRollovers(draft: CommandDraft, targets: Targets, nowMs: number): Steps<void> {
+  for (const name of targets.keys()) {
+    yield;
+    const index = draft.before.indices.get(name);
+    const alias = writingStream(name, draft.before);
+    if (index === undefined || alias === "") continue;
+    const next = yield* nextIndexCommand(draft.state, { alias, index, metConditions: {} }, nowMs);
+    if (targets.has(next.name)) {
+      const text =
+        `data stream [${alias}] exists, and the snapshot has both its write index and the next ` +
+        "one; restore under other names, or stop its clients and delete it: " +
+        `\`quidditch-admin stream delete ${shellWord(alias)}\``;
+      throw new MasterError("restore_rejected", text, { stream: alias });
+    }
+    draft.add(next);
+  }
+}
+
+/** Empty unless the index is the open write index of a data stream. */
+function writingStream(name: string, state: ClusterState): string {
+  const index = state.indices.get(name);
+  if (index?.stream === undefined || index.state === "closed") return "";
+  return writesTo(state, index.stream.name, index) ? index.stream.name : "";
 }
 
 function* addIndices(
@@ -189,5 +219,6 @@ function restoredIndices(
     documents: docsCount,
     existing_state: before.indices.get(name)?.state ?? "",
     snapshot_ended_at_ms: snapshot.endedAtMs,
+    writing_stream: writingStream(name, before),
   }));
 }

@@ -34,10 +34,3 @@ export function unknownStreams(names: readonly string[], state: ClusterState): s
     (name) => !isPattern(name) && !name.startsWith("-") && !isStream(state, name),
   );
 }
-
-/** The list of snapshots has only the names of indices, so this recognizes streams by them. */
-export function groupByStream(indexNames: Iterable<string>): ReadonlyMap<string, string[]> {
-  const groups = Map.groupBy(indexNames, (name) => /^\.ds-(.+)-\d{6,}$/.exec(name)?.[1] ?? "");
-  groups.delete("");
-  return groups;
-}

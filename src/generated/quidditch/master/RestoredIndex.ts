@@ -11,6 +11,7 @@ export interface RestoredIndex {
   'documents'?: (number | string | Long);
   'existing_state'?: (string);
   'snapshot_ended_at_ms'?: (number | string | Long);
+  'writing_stream'?: (string);
 }
 
 export interface RestoredIndex__Output {
@@ -22,4 +23,5 @@ export interface RestoredIndex__Output {
   'documents': (number);
   'existing_state': (string);
   'snapshot_ended_at_ms': (number);
+  'writing_stream': (string);
 }
