@@ -1,5 +1,5 @@
 /** The commands of docs/lifecycle.md with real processes. The tests build on each other. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -127,6 +127,10 @@ it("adds a policy to a stream without one, but leaves a detached index alone", a
   await admin("lifecycle remove .ds-events-000001");
   await admin("stream update events --keep 8d");
   expect(await admin("lifecycle list")).toMatch(/^events +1 /m);
+  await admin("lifecycle remove .ds-events-000002");
+  expect(await admin("stream update events --keep 9d")).toContain("lifecycle add events");
+  expect(await admin("lifecycle list")).toMatch(/^events +0 /m);
+  await admin("lifecycle add events .ds-events-000002");
   await admin("lifecycle change logs .ds-events-000002");
   expect(await admin("stream update events --keep 1d", 1)).toContain("has the policy logs");
 });
@@ -139,4 +143,59 @@ it("deletes a stream, and resumes an undeleted index only on request", async () 
   expect(await admin("stream show logs")).toContain("paused");
   expect(await admin("lifecycle retry logs")).toContain("resumed 1 index");
   expect(await admin("stream list -o name")).toBe("events\nlogs\n");
+});
+
+it("warns of a short time and of the first tier, and shows the defaults of the settings", async () => {
+  const output = await admin("stream create brief --keep 30m --warm-after 1m --dry-run");
+  expect(output).toMatch(/after only 30 min.*start on warm nodes/s);
+  expect(await admin("settings get")).toMatch(/late_delete_delay +1h +1h.*ment.enabled +true/s);
+});
+
+it("replaces a stream from a snapshot, including its write index", async () => {
+  const write = (): Promise<unknown> =>
+    send(cluster.node(), "POST /web/_doc?refresh", { "@timestamp": 1 });
+  await admin("stream create web --keep 30d");
+  await write();
+  for (const [snapshot, selection] of Object.entries({ one: "web", all: "--all" })) {
+    await admin(`snapshot create ${snapshot} --index web`);
+    expect(await admin("snapshot list --index web -o name")).toContain(snapshot);
+    await write();
+    const restore = `snapshot restore ${selection} --snapshot ${snapshot}`;
+    expect(await admin(restore, 1)).toContain("add: --replace");
+    expect(await admin(`${restore} --replace`)).toContain("stream web now writes to");
+    expect((await send(cluster.node(), "GET /web/_count")).body).toMatchObject({ count: 1 });
+  }
+  expect(await admin("lifecycle retry web")).toContain("resumed 2 indices");
+});
+
+it("--keep forever also saves an index that waits for its deletion", async () => {
+  await admin("lifecycle change web .ds-web-000001 --state delete");
+  await admin("stream update web --keep forever");
+  expect(await admin("lifecycle plan .ds-web-000001")).toContain("state delete, done");
+  await admin("stream update web --keep 90d");
+  expect(await admin("lifecycle plan .ds-web-000001")).toMatch(/in 90 days +delete/);
+});
+
+it("exports a backing index as a visible index", async () => {
+  const file = pathOf("web.json");
+  await runAdminInProcess("index", "export", ".ds-web-000001", file, "--url", cluster.node().url);
+  expect(readFileSync(file, "utf8")).not.toContain("index.hidden");
+});
+
+it("explains how to restore a stream that was created again", async () => {
+  await admin("stream delete web");
+  await admin("stream create web");
+  const restore = "snapshot restore web --snapshot all --replace";
+  expect(await admin(restore, 1)).toContain("quidditch-admin stream delete web");
+  await admin("stream delete web");
+  await admin(restore);
+});
+
+it.each([
+  "none*/_stats?expand_wildcards=all&ignore_unavailable=true",
+  "none*/_stats?format=yaml",
+  "none/_stats",
+])("as in release 0.6, a node responds like a master to /_data_stream/%s", async (path) => {
+  const request = `GET /_data_stream/${path}`;
+  expect(await send(cluster.node(), request)).toEqual(await send(cluster.master(), request));
 });

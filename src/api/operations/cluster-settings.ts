@@ -6,6 +6,8 @@
 import { invalidField, MasterError, throwIfRejected } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
+import { timeValueText } from "../../base/text.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import { clusterDefaults, isClusterSetting } from "../../state/settings/allocation-settings.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import type { ClusterState, IndexState } from "../../state/model/model.js";
@@ -36,7 +38,7 @@ export async function getClusterSettings(
 ): Promise<HandlerResponse<"GetClusterSettings">> {
   const isRequested = matcherOf(request.prefixes);
   const { state } = await deps.reader.read("linearizable", context);
-  const known = clusterDefaults(state.settings).map(({ key }) => key);
+  const known = defaultsOf(state).keys();
   const set = Object.keys(settingsInEffect(state.settings));
   const keys = sortedStrings(new Set([...known, ...set]));
   return { settings: toSettings(keys.filter(isRequested), state), cluster_version: state.version };
@@ -180,8 +182,15 @@ export function setIndexState(
   };
 }
 
+function defaultsOf({ settings }: ClusterState): ReadonlyMap<string, string> {
+  const { lifecycleEnabled, lateDeleteDelay } = clusterSettings;
+  return new Map(clusterDefaults(settings).map(({ key, value }) => [key, value]))
+    .set(lifecycleEnabled.key, String(lifecycleEnabled.fallback))
+    .set(lateDeleteDelay.key, timeValueText(lateDeleteDelay.fallback));
+}
+
 export function toSettings(keys: readonly string[], state: ClusterState): ClusterSetting[] {
-  const defaults = new Map(clusterDefaults(state.settings).map(({ key, value }) => [key, value]));
+  const defaults = defaultsOf(state);
   return keys.map((key) => {
     const isSet = Object.hasOwn(state.settings, key);
     const fallback = defaults.get(key) ?? "";

@@ -1,6 +1,6 @@
 /**
  * Implements `stream create` and `stream update`. Both preview the request before their first
- * change, and can be repeated after an interruption.
+ * change.
  */
 import { commandFor, commandLine } from "../../base/text.js";
 import { rejection } from "../connection/call-failures.js";
@@ -57,9 +57,20 @@ export async function createStream(options: CreateOptions, context: CommandConte
   ];
   show({ name, ...created, new_index: plan.new_index }, () => lines, context);
   warn([...new Set([...plan.warnings, ...created.warnings])], context);
+  if (created.is_template_new) warn(tierWarnings(options), context);
   if (policy !== undefined && !isDryRun && created.policy !== name) {
     warn([`the stream got the policy ${created.policy}, whose priority is higher`], context);
   }
+}
+
+/** The tier `hot` is not the default, because nodes without a tier could not take the indices. */
+function tierWarnings({ name, changes, settings }: CreateOptions): string[] {
+  const isPlaced = Object.keys(settings).some((key) => key.includes("routing.allocation."));
+  if (changes.warmAge === undefined || isPlaced) return [];
+  return [
+    "new indices can also start on warm nodes. To prevent that, add this setting to the index " +
+      `template ${name}: index.routing.allocation.include._tier_preference=hot`,
+  ];
 }
 
 function matchingPolicyText(stream: string, policy: string): string {
@@ -84,8 +95,10 @@ export async function updateStream(options: UpdateOptions, context: CommandConte
     throw rejection(`stream ${name} has the policy ${stream.policy}. ${editHint(stream.policy)}`);
   }
   const policy = withChanges(await readStreamPolicy(name, context), changes);
-  // In a stream with a policy, an index without one was detached in order to keep it.
-  const added = stream.policy === "" ? await unmanagedIndices(name, context) : [];
+  // If the policy exists, an index without it may have been detached in order to keep it. A warning
+  // of the masters lists such indices.
+  const isFirstPolicy = stream.policy === "" && policy.version === undefined;
+  const added = isFirstPolicy ? await unmanagedIndices(name, context) : [];
   const plan = await previewUpdate(policy, added, context);
   if (!isDryRun) {
     await storePolicy(policy, context);

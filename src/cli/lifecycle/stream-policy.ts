@@ -16,6 +16,8 @@ export interface StreamRules {
   readonly repository: string | undefined;
   /** Stays true after `warmAge` is removed, because indices can still be in that state. */
   readonly hasWarmState: boolean;
+  /** Stays true after `deleteAge` is removed. The state then has no actions. */
+  readonly hasDeleteState: boolean;
 }
 
 export const defaultRules: StreamRules = {
@@ -25,6 +27,7 @@ export const defaultRules: StreamRules = {
   deleteAge: undefined,
   repository: undefined,
   hasWarmState: false,
+  hasDeleteState: false,
 };
 
 /** Higher than the usual priorities of policies for patterns such as `logs*`. */
@@ -56,6 +59,8 @@ function statesOf(rules: StreamRules): JsonObject[] {
     const snapshot = { repository, snapshot: "{{ctx.index}}" };
     const actions = [...(repository === undefined ? [] : [{ snapshot }]), { delete: {} }];
     states.push({ name: "delete", actions, transitions: [] });
+  } else if (rules.hasDeleteState) {
+    states.push({ name: "delete", actions: [], transitions: [] });
   }
   return states;
 }
@@ -91,6 +96,7 @@ export function rulesOf(stream: string, policyJson: string): StreamRules | undef
     deleteAge: ageBefore("delete"),
     repository: textAt(stateOf("delete"), "actions.0.snapshot.repository"),
     hasWarmState: stateOf("warm") !== undefined,
+    hasDeleteState: stateOf("delete") !== undefined,
   };
   const rebuilt = significantPart(policyJsonOf(stream, rules));
   return isDeepStrictEqual(policy, rebuilt) ? rules : undefined;

@@ -45,14 +45,17 @@ const allRules = {
   deleteAge: "30d",
   repository: "backups",
   hasWarmState: true,
+  hasDeleteState: true,
 };
 
-it.each([defaultRules, allRules, { ...allRules, warmAge: undefined, repository: undefined }])(
-  "reads the rules back from their policy: %j",
-  (rules) => {
-    expect(rulesOf("logs", policyJsonOf("logs", rules))).toEqual(rules);
-  },
-);
+it.each([
+  defaultRules,
+  { ...defaultRules, hasDeleteState: true },
+  allRules,
+  { ...allRules, warmAge: undefined, repository: undefined },
+])("reads the rules back from their policy: %j", (rules) => {
+  expect(rulesOf("logs", policyJsonOf("logs", rules))).toEqual(rules);
+});
 
 it.each([
   ['"min_index_age"', '"min_doc_count":5,"min_index_age"'],

@@ -101,7 +101,17 @@ function* select(
     if (reason === undefined) targets.push(index);
     else failures.push(failureOf(index, reason));
   }
-  return { targets, failures };
+  return {
+    targets: request.action === "retry" ? retryTargets(targets, request) : targets,
+    failures,
+  };
+}
+
+/** A stream or a pattern usually also selects indices that need no retry. They are no failures. */
+function retryTargets(selected: IndexRecord[], { indices }: Request): IndexRecord[] {
+  const named = new Set(indices.join().split(","));
+  const targets = selected.filter(({ name, lifecycle }) => lifecycle?.paused ?? named.has(name));
+  return targets.length > 0 ? targets : selected;
 }
 
 function failureOf({ name, uuid }: IndexRecord, reason: string): Failure {

@@ -77,6 +77,16 @@ describe("in an upgraded cluster", () => {
     expect(await errorOf("ListLifecyclePolicies", { names: ["p"] })).toMatch(/^policy_not_found/);
   });
 
+  it("a policy without indices gets a warning if it deletes within a day", async () => {
+    for (const kind of ["min_index_age", "min_rollover_age", "min_state_age"]) {
+      for (const age of ["30m", "1d"]) {
+        const request = { name: "p", policy_json: keeping({ [kind]: age }) };
+        const { warnings } = await harness.ok("PutLifecyclePolicy", request);
+        expect(warnings.join().includes("after only"), `${kind} ${age}`).toBe(age === "30m");
+      }
+    }
+  });
+
   it("a template names the existing matches, and must not tie with another one", async () => {
     const json = (pattern: string, priority: number): string =>
       keeping("9d", [], { ism_template: { index_patterns: [pattern], priority } });
