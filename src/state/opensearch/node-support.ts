@@ -53,6 +53,7 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
       max_rescore_window max_script_fields max_shingle_diff max_slices_per_pit
       max_slices_per_scroll max_terms_count merge.* merge_on_flush.* number_of_replicas
       number_of_routing_shards optimize_auto_generated_id optimize_doc_id_lookup.* priority
+      plugins.index_state_management.rollover_alias plugins.index_state_management.rollover_skip
       queries.cache.enabled query.derived_field.enabled query.max_nested_depth recovery.type
       refresh_interval remote_store.translog.* replication.type requests.cache.enable routing.*
       routing_partition_size search.concurrent.* search.concurrent_segment_search.*
