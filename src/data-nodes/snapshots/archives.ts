@@ -5,8 +5,9 @@
  * - The record of an index names its archive, so a new leader repeats only the check.
  * - A check counts for one version of the index and one location of the repository. That version
  *   has the write block, so the index has accepted no write after the marks of the check.
- * - Only an archive that cannot be restored is deleted here. After a forced primary, an outdated
- *   one can have documents that the index has lost.
+ * - An archive is deleted here only if it has failed, or if the present primaries wrote it after
+ *   the block and it has a defect. After a forced primary, an outdated one can have documents that
+ *   the index has lost.
  */
 import { assertDefined } from "../../base/assert.js";
 import { lastResult } from "../../base/last-result.js";
@@ -15,7 +16,9 @@ import type { SnapshotRef } from "../../state/model/index-lifecycle.js";
 import { type Action, stateNamed } from "../../state/model/lifecycle-policy.js";
 import type { ClusterState, IndexRecord } from "../../state/model/model.js";
 import { policyOf } from "../../state/policies/position.js";
+import { repositoriesOf } from "../../state/policies/proofs.js";
 import type { Step } from "../../state/policies/step.js";
+import { clusterSettings, settingValue } from "../../state/settings/settings-table.js";
 import type { ArchiveChecks, CheckSubject } from "./archive-checks.js";
 import { archiveName, baseOfName, baseOfPattern } from "./archive-names.js";
 import {
@@ -43,6 +46,8 @@ interface Attempts {
   readonly task: BackgroundTask;
   /** The result of the last check. An empty defect means that the snapshot has passed. */
   checked?: { readonly version: number; readonly id: string | undefined; readonly defect: string };
+  /** The last archive that this leader has begun, with the primary terms at that time. */
+  begun?: { readonly name: string; readonly terms: string };
   /** The last archive that was begun in vain, and the number of such archives. */
   failure?: {
     readonly id: string;
@@ -70,6 +75,8 @@ export class Archives {
   readonly #attempts = new Map<string, Attempts>();
   /** The steps that begin an archive and may not be applied yet, with their monotonic times. */
   readonly #reservations = new Map<Attempts, number>();
+  /** Wall-clock time at which this leader first saw each proof. */
+  readonly #provenAtMs = new WeakMap<object, number>();
   readonly #jobRepositories = lastResult<readonly string[]>();
 
   constructor(
@@ -96,11 +103,16 @@ export class Archives {
 
   /**
    * True if this leader has recorded a proof, and its last listing of the repository has found that
-   * snapshot. A late deletion can come long after its proof.
+   * snapshot. A proof outlasts one announcement, but not stopped policies or a raised age.
    */
   isProven({ lifecycle }: IndexRecord): boolean {
     const { proof, snapshot } = lifecycle ?? {};
     if (snapshot === undefined || proof?.epoch !== this.#context.session.epoch) return false;
+    const nowMs = this.#context.wallMs();
+    const provenAtMs = this.#provenAtMs.get(proof) ?? nowMs;
+    this.#provenAtMs.set(proof, provenAtMs);
+    const delayMs = settingValue(this.#context.state.settings, clusterSettings.lateDeleteDelay);
+    if (nowMs - provenAtMs > delayMs + limits.proofLifeMs) return false;
     const catalog = this.#workers.get(snapshot.repository)?.catalog;
     return catalog?.findOwn(snapshot.id) !== undefined && catalog.task.problem === undefined;
   }
@@ -111,7 +123,7 @@ export class Archives {
   }
 
   #decide(index: IndexRecord, need: ArchiveNeed): Step | ArchiveWait {
-    const { repository, nameBase } = targetOf(index, need);
+    const { repository, nameBase } = targetOf(this.#context.state, index, need);
     const worker = this.#workers.get(repository);
     if (worker === undefined) return unusableRepository(repository, "is not registered");
     if (worker.link.spec.isReadOnly) return unusableRepository(repository, "is read-only");
@@ -121,7 +133,7 @@ export class Archives {
     }
     const attempts = this.#attemptsOf(index, need, worker);
     this.#reservations.delete(attempts);
-    const pending = pendingSnapshotOf(this.#context.state, index);
+    const pending = pendingSnapshotOf(this.#context.state, index, repository);
     const subject = { index, attempts, worker, pending, nameBase };
     return (
       this.#jobWait(subject) ??
@@ -155,7 +167,7 @@ export class Archives {
 
   #prove(subject: Subject): Step | ArchiveWait {
     const { index, worker, attempts } = subject;
-    const ref = subject.pending ?? passedSnapshotOf(index);
+    const ref = subject.pending ?? { ...passedSnapshotOf(index), repository: worker.name };
     const snapshot = findArchive(subject, ref);
     const { checked } = attempts;
     if (checked?.version !== index.version || checked.id !== snapshot?.id) {
@@ -199,10 +211,12 @@ export class Archives {
       return working(`waiting for other snapshots in repository [${worker.name}]`, problem);
     }
     this.#reservations.set(attempts, context.monotonicMs());
+    const name = archiveName(nameBase, context.wallMs(), context.session.random.uint32());
+    attempts.begun = { name, terms: termsOf(index) };
     return {
       kind: "beginSnapshot",
       repository: worker.name,
-      name: archiveName(nameBase, context.wallMs(), context.session.random.uint32()),
+      name,
       checkedVersion: context.state.version,
     };
   }
@@ -222,7 +236,8 @@ export class Archives {
     const { reason, retryAtMs } = attempts.failure;
     const wait = failing(`waiting to repeat snapshot [${repository}:${name}]`, reason);
     if (context.monotonicMs() < retryAtMs) return wait;
-    if (worker.catalog.findOwn(id)?.result !== "FAILED") return undefined;
+    const isUseless = defect !== undefined && isOfPresentPrimaries(subject, name);
+    if (!isUseless && worker.catalog.findOwn(id)?.result !== "FAILED") return undefined;
     const target = { repository, snapshots: [{ id, name }], checkedVersion: context.state.version };
     attempts.task.request(() => context.propose({ kind: "snapshot.delete", ...target }));
     return wait;
@@ -250,11 +265,24 @@ export class Archives {
   }
 }
 
-/** An archive from before an edit of the actions does not count. */
-function pendingSnapshotOf(state: ClusterState, index: IndexRecord): SnapshotRef | undefined {
+function termsOf({ shards }: IndexRecord): string {
+  return shards.map(({ primaryTerm }) => primaryTerm).join();
+}
+
+function isOfPresentPrimaries({ attempts: { begun }, index }: Subject, name: string): boolean {
+  return begun?.name === name && begun.terms === termsOf(index);
+}
+
+/** An archive from before an edit of the actions, or in another repository, does not count. */
+function pendingSnapshotOf(
+  state: ClusterState,
+  index: IndexRecord,
+  repository: string,
+): SnapshotRef | undefined {
   const { lifecycle } = index;
   const policy = policyOf(state, index);
-  if (lifecycle === undefined || policy === undefined) return undefined;
+  if (lifecycle?.pendingSnapshot?.repository !== repository || policy === undefined)
+    return undefined;
   const isCurrent = stateNamed(policy, lifecycle.state)?.revision === lifecycle.revision;
   return isCurrent ? lifecycle.pendingSnapshot : undefined;
 }
@@ -263,13 +291,22 @@ function passedSnapshotOf({ lifecycle }: IndexRecord): SnapshotRef {
   return assertDefined(lifecycle?.snapshot, "only an index with a snapshot needs a proof");
 }
 
-function targetOf(index: IndexRecord, need: ArchiveNeed): { repository: string; nameBase: string } {
+/** If the repository of the archive is gone or read-only, a proof uses that of the policy. */
+function targetOf(
+  state: ClusterState,
+  index: IndexRecord,
+  need: ArchiveNeed,
+): { repository: string; nameBase: string } {
   if (need.kind === "snapshot") {
     const { repository, namePattern } = need.action;
     return { repository, nameBase: baseOfPattern(namePattern, index) };
   }
   const { repository, name } = passedSnapshotOf(index);
-  return { repository, nameBase: baseOfName(name) };
+  const policy = policyOf(state, index);
+  const writable = [repository, ...(policy ? repositoriesOf(policy) : [])].find(
+    (one) => state.repositories.get(one)?.isReadOnly === false,
+  );
+  return { repository: writable ?? repository, nameBase: baseOfName(name) };
 }
 
 /** A restored index has a new UUID, so the archive in its record does not count for it. */

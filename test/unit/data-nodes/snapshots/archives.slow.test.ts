@@ -58,6 +58,11 @@ async function deleted(): Promise<ListedSnapshot> {
   return newest;
 }
 
+function shortenDelay(): Promise<void> {
+  const changes = { "cluster.lifecycle.late_delete_delay": "5s" };
+  return site.cluster.propose({ kind: "cluster.settings", changes });
+}
+
 function damage(text: string): Promise<void> {
   for (const key of site.keys(text)) site.store.objects.set(key, Buffer.from("damaged"));
   return Promise.resolve();
@@ -194,6 +199,56 @@ describe("the proof", () => {
     expect(wait()).toMatchObject({ cause: "proof", isBlocked: true });
     site.fails = () => false;
     expect((await deleted()).id).toBe(first.id);
+  });
+
+  it("is repeated if the deletion comes a month later", async () => {
+    const target = { policy: policy.name, state: "gone", indices: [{ name: "books" }] };
+    await site.cluster.propose({ kind: "lifecycle.change", ...target });
+    await site.until(() => record()?.proof !== undefined && wait()?.cause === "late_deletion");
+    await damage("/base/");
+    const { clock } = site.cluster;
+    const wallMs = clock.wallMs.bind(clock);
+    clock.wallMs = () => wallMs() + 30 * 86_400_000;
+    await shortenDelay();
+    expect((await deleted()).id).not.toBe(first.id);
+  });
+
+  it("leaves no pile of snapshots in a store that damages each one", async () => {
+    site.fails = ({ action, key }) => {
+      if (action === "read" && key.includes("/base/")) site.store.objects.set(key, Buffer.of(0));
+      return false;
+    };
+    await site.until(() => wait()?.message.includes("3 attempts") === true);
+    site.fails = () => false;
+    const { id } = await deleted();
+    expect(site.listed.map((one) => one.id)).toEqual([first.id, id]);
+  });
+
+  it.each(["removed", "read-only"])("uses the new repository if the old is %s", async (fate) => {
+    const repository = { ...backups, name: "new", location: { type: "fs", path: "new" } } as const;
+    const states = policy.states.map((state) => ({
+      ...state,
+      actions: state.actions.map((one) =>
+        one.kind === "snapshot" ? { ...one, repository: "new" } : one,
+      ),
+    }));
+    site.fails = ({ key }) => key.includes("/base/");
+    await site.until(() => wait()?.cause === "proof");
+    await shortenDelay();
+    await site.cluster.propose({ kind: "repository.set", repository });
+    await site.cluster.propose({ kind: "lifecyclePolicy.set", policy: { ...policy, states } });
+    await site.cluster.propose(
+      fate === "removed"
+        ? { kind: "repository.delete", name: backups.name }
+        : { kind: "repository.set", repository: { ...backups, isReadOnly: true } },
+    );
+    // Both locations are one store here. Only the read-only case keeps the old snapshot in it.
+    if (fate === "removed") for (const key of site.keys(first.id)) site.store.objects.delete(key);
+    site.fails = () => false;
+    await site.until(() => !site.state.indices.has("books"));
+    const [tombstone] = site.state.tombstones.values();
+    expect(tombstone?.kept?.lifecycle?.snapshot?.repository).toBe("new");
+    expect(site.leader.list("new")?.snapshots.at(-1)?.docsCount).toBe(1);
   });
 
   it("restarts if the block was lifted after the marks", async () => {
