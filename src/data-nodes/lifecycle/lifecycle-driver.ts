@@ -169,6 +169,8 @@ export class LifecycleDriver implements LeaderLifecycle {
     const isProven = this.#archives.isProven(index);
     const facts = factsOf(view.state, index, { sizes: this.sizesOf(index), isProven });
     const decision = nextStep(policyOf(view.state, index), index, facts, controlPlane.nowMs());
+    const holderId = decision.kind === "wait" ? undefined : this.#unreportedHolderId(index);
+    if (holderId !== undefined) return { wait: firstReportWait(holderId) };
     if (decision.kind === "snapshot" || decision.kind === "proof") {
       return this.#archives.advance(index, decision);
     }
@@ -176,6 +178,15 @@ export class LifecycleDriver implements LeaderLifecycle {
     if (decision.kind === "wait") return decision;
     const nodeId = decision.kind === "rollover" ? this.#unreportedNodeId() : undefined;
     return nodeId === undefined ? { step: decision } : { wait: firstReportWait(nodeId) };
+  }
+
+  /** After a restore of the masters, a report can reveal a newer record that protects the index. */
+  #unreportedHolderId({ shards }: IndexRecord): string | undefined {
+    const isUnreported = (nodeId: string): boolean => {
+      const tracker = this.#session.trackers.get(nodeId);
+      return tracker?.awaitsFirstReport === true && tracker.held === undefined;
+    };
+    return shards.flatMap(({ copies }) => copies.map(({ nodeId }) => nodeId)).find(isUnreported);
   }
 
   /**

@@ -8,6 +8,7 @@ import { mappingsProblem } from "../../state/commands/mappings.js";
 import {
   type IndexReconcile,
   lossRecordsOf,
+  pauseAfterLoss,
   reconcileCommand,
   storableRecord,
 } from "../../state/commands/reconcile.js";
@@ -32,7 +33,8 @@ export function withNewerRecords(
     if (mappingsProblem(mappings) !== undefined) continue;
     const version = Math.min(storedVersion + 1, cluster.version);
     const corrected = { ...index, mappings, version };
-    indices = indices.set(index.name, formats ? { ...corrected, formats } : corrected);
+    const pause = pauseAfterLoss(index, command);
+    indices = indices.set(index.name, { ...corrected, ...pause, ...(formats && { formats }) });
     logCorrection(command, log);
     if (!isEnabled(cluster, "losses")) continue;
     losses = [...losses, ...lossRecordsOf(command, nowMs)].slice(-stateLimits.lossesCountMax);

@@ -4,7 +4,7 @@
  * Other changes are only recorded: they can depend on indices and settings that are lost, too.
  */
 import { findIndex, type Draft } from "../draft.js";
-import { list, natural, object, optional, string } from "../encoding/codec.js";
+import { list, natural, object, optional, string, trueCodec } from "../encoding/codec.js";
 import { sharedMappings } from "../encoding/state-size.js";
 import { mappingJsonOf, type StoredIndex, storedVersionOf } from "../encoding/stored-index.js";
 import { lostChanges, policyProperty, settingPrefix } from "../indices/index-properties.js";
@@ -20,6 +20,7 @@ import { formatsGate, formatsProblem } from "../nodes/disk-formats.js";
 import { type IndexFormats, indexFormatsCodec } from "../model/index-formats.js";
 import { declaredMappings } from "../mappings/guess-marks.js";
 import { pausedLifecycle } from "../model/index-lifecycle.js";
+import { policiesGate } from "../policies/policy-checks.js";
 import { indexSettings } from "../settings/settings-table.js";
 
 export interface IndexReconcile {
@@ -35,6 +36,8 @@ export interface IndexReconcile {
   /** Omitted if the mapping is the same. */
   readonly mappings?: Mappings;
   readonly formats?: IndexFormats;
+  /** True if the record on the node has a paused policy, for example after an undelete. */
+  readonly wasPaused?: true;
   readonly changes: readonly IndexProperty[];
 }
 
@@ -49,6 +52,7 @@ export const reconcileCommands: CommandTable<IndexReconcile> = {
       storedVersion: natural,
       mappings: optional(mappingsCodec),
       formats: optional(indexFormatsCodec),
+      wasPaused: optional(trueCodec),
       changes: list(object(propertyFields)),
     },
     validate: (command) =>
@@ -60,7 +64,8 @@ export const reconcileCommands: CommandTable<IndexReconcile> = {
         textProblem("change", key + value, 2 * limits.lostPropertyLengthMax + 10),
       ),
     apply: reconcile,
-    since: (state, command) => since(state) ?? formatsGate(state, command),
+    since: (state, command) =>
+      since(state) ?? formatsGate(state, command) ?? (command.wasPaused && policiesGate(state)),
   },
 };
 
@@ -84,6 +89,7 @@ export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): Ind
     storedVersion: storedVersionOf(stored),
     ...(!isSameMapping && { mappings: stored.index.mappings }),
     ...(stored.index.formats && { formats: stored.index.formats }),
+    ...(index.lifecycle && stored.index.lifecycle?.paused && { wasPaused: true }),
     changes: lostChanges(index, stored),
   };
 }
@@ -94,13 +100,13 @@ export function lossRecordsOf(command: IndexReconcile, atMs: number): LossRecord
 }
 
 /** The lost change may have saved the index from its policy, so an operator must decide again. */
-function pauseAfterLoss(
+export function pauseAfterLoss(
   { lifecycle }: IndexMetadata,
-  { changes }: IndexReconcile,
+  { changes, wasPaused }: IndexReconcile,
 ): Pick<IndexMetadata, "lifecycle"> {
   const keys = [policyProperty, settingPrefix + indexSettings.deleteBlock.key];
-  const isAffected = lifecycle !== undefined && changes.some(({ key }) => keys.includes(key));
-  return isAffected ? { lifecycle: pausedLifecycle(lifecycle) } : {};
+  const isAffected = wasPaused ?? changes.some(({ key }) => keys.includes(key));
+  return lifecycle !== undefined && isAffected ? { lifecycle: pausedLifecycle(lifecycle) } : {};
 }
 
 function reconcile(draft: Draft, command: IndexReconcile): CommandResult {

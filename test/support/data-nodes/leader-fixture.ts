@@ -4,6 +4,7 @@
  */
 import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
 import { assertDefined } from "../../../src/base/assert.js";
+import { MasterError } from "../../../src/base/errors.js";
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
 import { InlinePlanner } from "./inline-planner.js";
@@ -13,6 +14,7 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import type { ControllerOptions } from "../../../src/data-nodes/session.js";
 import type { PlannerPort } from "../../../src/placement/balancer/planner-port.js";
 import type { Command } from "../../../src/state/commands.js";
+import { growthBytes } from "../../../src/state/encoding/state-growth.js";
 import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import type { CommandResult } from "../../../src/state/outcome.js";
 import {
@@ -43,6 +45,8 @@ export class LeaderFixture {
   isCollectingGarbage = false;
   /** Fields of the controller's `info` log lines, oldest first. */
   readonly logged: LogFields[] = [];
+  /** Memory that a step of a lifecycle policy may add to the state. */
+  freeBytes: number = Infinity;
   #idsCount = 0;
 
   constructor(startPlanner?: () => PlannerPort, options: Partial<ControllerOptions> = {}) {
@@ -75,6 +79,10 @@ export class LeaderFixture {
           return node.client(onDisconnect);
         },
         nextIndex: nextIndexCommand,
+        admit: (command, propose) =>
+          growthBytes(this.plane.state, command) > this.freeBytes
+            ? Promise.reject(new MasterError("limit_exceeded", "no memory"))
+            : propose(command),
         startPlanner: startPlanner ?? (() => new InlinePlanner(this.clock.defer)),
         mayWait: () => this.isCollectingGarbage,
         defer: this.clock.defer,

@@ -1,6 +1,7 @@
 /** The rules that `apply` enforces for lifecycle policies, whatever steps a leader proposes. */
 import { describe, expect, it } from "vitest";
 
+import { withNewerRecords } from "../../../src/data-nodes/restore/newer-records.js";
 import type { Command } from "../../../src/state/commands.js";
 import { reconcileCommand } from "../../../src/state/commands/reconcile.js";
 import { stateBytes } from "../../../src/state/encoding/state-size.js";
@@ -8,6 +9,7 @@ import type { SnapshotRef } from "../../../src/state/model/index-lifecycle.js";
 import type { Action } from "../../../src/state/model/lifecycle-policy.js";
 import type { Step } from "../../../src/state/policies/step.js";
 import { indexSettings } from "../../../src/state/settings/settings-table.js";
+import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { aliasAdd, indexAliases, indexCreate } from "../../support/state/commands.js";
 import {
   backingCreate,
@@ -146,15 +148,28 @@ describe("attaching a policy", () => {
     });
   });
 
-  it.each<Command>([{ kind: "lifecycle.remove", indices }, setting("index.blocks.delete", "true")])(
-    "pauses an index if restored masters have lost its $kind",
-    (command) => {
-      const [restored, lost] = [managed({ hot: [drop] }), managed({ hot: [drop] })];
-      lost.ok(command);
-      restored.ok(reconcileCommand(restored.index(name), { index: lost.index(name) }));
-      expect(refusal(restored, drop)).toContain("is paused");
-    },
-  );
+  it.each<[string, true | undefined, (uuid: string) => Command[]]>([
+    ["a detachment", true, () => [{ kind: "lifecycle.remove", indices }]],
+    ["a delete block", true, () => [setting("index.blocks.delete", "true")]],
+    [
+      "an undelete",
+      true,
+      (uuid) => [
+        { kind: "index.delete", name },
+        { kind: "index.undelete", uuid, withoutAliases: false },
+      ],
+    ],
+    ["a write block", undefined, () => [setting("index.blocks.write", "true")]],
+  ])("pauses an index if restored masters have lost %s: %s", (_, paused, commandsOf) => {
+    const [restored, lost] = [managed({ hot: [drop] }), managed({ hot: [drop] })];
+    for (const command of commandsOf(lost.index(name).uuid)) lost.ok(command);
+    const stored = { index: lost.index(name) };
+    const atRestore = withNewerRecords(restored.state, [stored], { nowMs: 0, log: silentLogger });
+    restored.ok(reconcileCommand(restored.index(name), stored));
+    const records = [atRestore, restored.state].map((state) => state.indices.get(name)?.lifecycle);
+    expect(records.map((record) => record?.paused)).toEqual([paused, paused]);
+    if (paused) expect(refusal(restored, drop)).toContain("is paused");
+  });
 });
 
 describe("a lifecycle step", () => {

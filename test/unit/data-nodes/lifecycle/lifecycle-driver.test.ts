@@ -146,6 +146,35 @@ describe("the leader", () => {
     expect(kinds.filter((kind) => expected.includes(kind))).toEqual(expected);
   });
 
+  it.each([
+    [dayMs, ["transition", "delete"]],
+    [2 * dayMs, ["announce"]],
+  ])("takes no step at %i ms before it knows the records on the nodes", async (ms, steps) => {
+    const leader = await start(keepOneDay, indexCreate("other"));
+    await leader.createIndex("logs-1", {});
+    await leader.clock.advance(1_000);
+    leader.plane.setLeading(false);
+    for (const nodeId of ["n1", "n2"]) leader.node(nodeId).responseDelayMs = 600;
+    leader.plane.setLeading(true);
+    await skip(leader, ms);
+    expect(proposedSteps(leader)).toEqual([]);
+    expect(lifecycleOf(leader).waitOf("logs-1")?.wait.cause).toBe("first_report");
+    await leader.clock.advance(2_000);
+    expect(proposedSteps(leader)).toEqual(steps);
+  });
+
+  it("rolls over when the masters have memory again, without a change of the state", async () => {
+    const leader = await start([[[rollover(documents(1))]]], writerCreate);
+    leader.freeBytes = 0;
+    fill(leader, "logs-1", 1);
+    await leader.clock.advance(5_000);
+    expect(lifecycleOf(leader).waitOf("logs-1")?.wait.message).toContain("no memory");
+    expect(proposedSteps(leader)).toEqual([]);
+    leader.freeBytes = Infinity;
+    await leader.clock.advance(limits.retryIntervalMs);
+    expect(proposedSteps(leader)).toEqual(["rollover"]);
+  });
+
   it("repeats a proposal that was lost", async () => {
     const leader = await start(keepOneDay);
     leader.plane.failures.push(new MasterError("no_leader", "lost"));
