@@ -8,6 +8,7 @@ import type { Steps } from "../../base/steps.js";
 import { boolean, list, oneOf, optional, string, union } from "../encoding/codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
+import { recordAliasMoves } from "../indices/rollover-records.js";
 import { limits } from "../limits.js";
 import {
   aliasOptionsCodec,
@@ -230,6 +231,7 @@ function* changeAliases(draft: Draft, { actions }: IndexAliases): Steps<CommandR
     yield;
     setAliases(draft, name, aliases);
   }
+  yield* recordAliasMoves(draft, [...plan.keys()]);
   yield;
   return done();
 }

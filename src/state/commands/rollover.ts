@@ -3,10 +3,10 @@
  * alias.
  */
 import { assertDefined } from "../../base/assert.js";
-import { compareStrings } from "../../base/sorted.js";
 import { object, optional, record, string, type Codec } from "../encoding/codec.js";
 import { type Draft, sortedRecord } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
+import { withRolloverRecord } from "../indices/rollover-records.js";
 import { limits } from "../limits.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
 import { rejection, type Rejection } from "../outcome.js";
@@ -49,20 +49,6 @@ export function recordRollover(draft: Draft, previous: NamedAliases, rollover: R
   const recorded = needsRecord ? { metConditions: {}, ...rollover } : rollover;
   const rollovers = withRolloverRecord(old, recorded, draft.context.nowMs);
   draft.setMetadata(name, { aliases, aliasOptions, ...(rollovers && { rollovers }) });
-}
-
-/** Adds the record of a rollover. At the limit, it replaces the oldest record. */
-export function withRolloverRecord(
-  { rollovers }: IndexRecord,
-  { alias, metConditions }: Rollover,
-  atMs: number,
-): IndexRecord["rollovers"] {
-  if (metConditions === undefined) return rollovers;
-  const others = Object.entries(rollovers ?? {})
-    .filter(([name]) => name !== alias)
-    .sort(([a, one], [b, other]) => other.atMs - one.atMs || compareStrings(a, b))
-    .slice(0, limits.rolloverRecordsCountMax - 1);
-  return sortedRecord([...others, [alias, { atMs, metConditions }]]);
 }
 
 /**

@@ -58,10 +58,14 @@ export function isLate(subject: Subject, { dueAtMs, atMs }: Deletion): boolean {
 
 /**
  * Returns the ages that lead to the present state, if an operator has raised them all above the age
- * of the index. So a longer retention also saves an index that has already reached `delete`.
+ * of the index. So a longer retention also saves an index that has already reached `delete`,
+ * or a state on the way there.
+ *
+ * @param exit The condition for leaving the state. A condition on the index itself has priority.
  */
-export function raisedAges(subject: Subject): readonly Condition[] {
+export function raisedAges(subject: Subject, exit?: Condition): readonly Condition[] {
   const { policy, record, nowMs } = subject;
+  if (exit !== undefined && exit.kind !== "min_state_age") return [];
   if (changedAtMs(subject) <= record.enteredAtMs) return [];
   const conditions = entryConditions(policy, record.state);
   const isTooYoung = conditions.every((one) => isIndexAge(one) && metAtMs(subject, one) > nowMs);

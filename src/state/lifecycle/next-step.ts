@@ -10,6 +10,7 @@ import { stopsWrites } from "../policies/actions.js";
 import { type Position, positionOf } from "../policies/position.js";
 import { indexSettings, settingValue } from "../settings/settings-table.js";
 import {
+  hasAction,
   isImmediateRollover,
   isMet,
   type RolloverAction,
@@ -147,7 +148,10 @@ function decideTransition(subject: Subject, state: StateSpec): Decision {
   if (due === undefined) return awaitConditions(subject, conditions);
   const step = { kind: "transition", to: due.to } as const;
   const deletion = comingDeletion(subject, state);
-  if (deletion === undefined || !isLate(subject, deletion)) return step;
+  if (deletion === undefined) return step;
+  const ages = raisedAges(subject, due.condition);
+  if (ages.length > 0) return awaitConditions(subject, ages);
+  if (!isLate(subject, deletion)) return step;
   // A deletion that cannot happen is not announced.
   const obstacle = deletion.state === due.to ? obstacleOf(subject, { kind: "delete" }) : undefined;
   if (obstacle !== undefined) return waiting(obstacle);
@@ -158,11 +162,12 @@ function decideTransition(subject: Subject, state: StateSpec): Decision {
 
 function awaitConditions(subject: Subject, conditions: readonly Condition[]): Waiting {
   const wait = waits.conditionWait(subject, conditions);
-  const canEnd =
-    wait.untilMs !== undefined ||
-    wait.needsSizes === true ||
-    subject.facts.rolloverTarget()?.role === "writer";
-  return waiting(canEnd ? wait : waits.neverRolledWait, conditions);
+  if (wait.untilMs !== undefined || wait.needsSizes === true) return waiting(wait, conditions);
+  const target = subject.facts.rolloverTarget();
+  if (target?.role !== "writer") return waiting(waits.neverRolledWait);
+  // A policy without the action relies on the rollovers of another program.
+  const rollsOver = subject.policy.states.some((state) => hasAction(state, "rollover"));
+  return waiting(rollsOver ? waits.missedRolloverWait(subject.index, target.alias) : wait);
 }
 
 /** The announcement comes after the proof. Otherwise it would expire during a long outage. */

@@ -96,9 +96,22 @@ export function lateDeletionWait({ name }: IndexRecord, untilMs: number): Wait {
   };
 }
 
-export function writeIndexWait({ stream }: IndexRecord, action: string, alias: string): Wait {
-  const byHand =
-    alias === stream?.name ? command("stream rollover", alias) : `\`POST /${alias}/_rollover\``;
+function rolloverCommand({ stream }: IndexRecord, alias: string): string {
+  return alias === stream?.name
+    ? command("stream rollover", alias)
+    : `\`POST /${alias}/_rollover\``;
+}
+
+export function missedRolloverWait(index: IndexRecord, alias: string): Wait {
+  return blocked(
+    "write_index",
+    `this is the write index of [${alias}], but its policy no longer rolls it over`,
+    `roll this index over: ${rolloverCommand(index, alias)}`,
+  );
+}
+
+export function writeIndexWait(index: IndexRecord, action: string, alias: string): Wait {
+  const byHand = rolloverCommand(index, alias);
   return blocked(
     "write_index",
     `the action [${action}] waits while this is the write index of [${alias}]`,
@@ -125,7 +138,7 @@ export function movesWait({ misplacedCount, isMoving }: Moves): Wait {
 }
 
 export function firstReportWait(nodeId: string): Wait {
-  const message = `the rollover waits until data node [${nodeId}] has reported its shards`;
+  const message = `the next step waits until data node [${nodeId}] has reported its shards`;
   return blocked("first_report", message, "check the log of that node, or stop the node");
 }
 

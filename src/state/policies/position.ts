@@ -56,8 +56,14 @@ type Candidate = Pick<IndexRecord, "name" | "settings" | "stream">;
 
 const globs = new WeakMap<PolicyTemplate, readonly ((name: string) => boolean)[]>();
 
+/** A name such as `.kibana_1` matches only a pattern that also begins with a dot. */
+function testOf(pattern: string): (name: string) => boolean {
+  const test = globOf(pattern);
+  return pattern.startsWith(".") ? test : (name) => !name.startsWith(".") && test(name);
+}
+
 function matches(template: PolicyTemplate, name: string): boolean {
-  const tests = globs.get(template) ?? template.indexPatterns.map(globOf);
+  const tests = globs.get(template) ?? template.indexPatterns.map(testOf);
   globs.set(template, tests);
   return tests.some((test) => test(name));
 }

@@ -1,6 +1,6 @@
 /** Finds the names through which clients write to an index that a policy manages. */
+import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
-import { optionsOf } from "../commands/aliases.js";
 import { indexNamesOfAlias } from "../health.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
 import { indexSettings, settingValue } from "../settings/settings-table.js";
@@ -9,7 +9,11 @@ import { policyOf } from "./position.js";
 /** True if the index gets the documents of this alias or stream. */
 export function writesTo(state: ClusterState, alias: string, index: IndexRecord): boolean {
   if (!Object.hasOwn(index.aliases, alias)) return false;
-  return optionsOf(index, alias).isWriteIndex ?? indexNamesOfAlias(state, alias).length === 1;
+  return writeFlagOf(index, alias) ?? indexNamesOfAlias(state, alias).length === 1;
+}
+
+function writeFlagOf({ aliasOptions = {} }: IndexRecord, alias: string): boolean | undefined {
+  return ownValue(aliasOptions, alias)?.isWriteIndex;
 }
 
 function declaredAliasOf({ stream, settings }: IndexRecord): string | undefined {
@@ -30,7 +34,7 @@ export function rolloverAliasOf(state: ClusterState, index: IndexRecord): string
   );
   if (last !== undefined) return last[0];
   const writing = Object.keys(index.aliases).filter((alias) => writesTo(state, alias, index));
-  const marked = writing.filter((alias) => optionsOf(index, alias).isWriteIndex === true);
+  const marked = writing.filter((alias) => writeFlagOf(index, alias) === true);
   const candidates = marked.length > 0 ? marked : writing;
   return candidates.length === 1 ? candidates[0] : undefined;
 }

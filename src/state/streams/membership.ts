@@ -1,8 +1,9 @@
 /** Puts an index into its data stream. The index with the highest generation gets the writes. */
 import { assertDefined } from "../../base/assert.js";
 import { recordedOptions } from "../commands/aliases.js";
-import { type Rollover, withRolloverRecord } from "../commands/rollover.js";
+import type { Rollover } from "../commands/rollover.js";
 import { type Draft, patchRecord, sortedRecord } from "../draft.js";
+import { withRolloverRecord } from "../indices/rollover-records.js";
 import type { ClusterState, IndexRecord } from "../model/model.js";
 import { backingIndexName } from "../model/stream.js";
 import { engineKindField, type WithEngineKind } from "../nodes/engine-kind.js";
@@ -59,14 +60,18 @@ export function joinStream(draft: Draft, index: IndexRecord): IndexRecord {
   return { ...index, aliasOptions };
 }
 
-/** Each older index has the record of a rollover, because `min_rollover_age` needs its time. */
+/**
+ * Each older index has the record of a rollover, because `min_rollover_age` needs its time. The
+ * indices of one restore keep their times. A resumed one can have received documents since then.
+ */
 function retired(
   { context }: Draft,
   index: IndexRecord,
   alias: string,
 ): Pick<IndexRecord, "aliasOptions" | "rollovers"> {
   const aliasOptions = { ...index.aliasOptions, [alias]: { isWriteIndex: false } };
-  if (Object.hasOwn(index.rollovers ?? {}, alias)) return { aliasOptions };
+  const isResumed = index.lifecycle !== undefined && !index.lifecycle.paused;
+  if (!isResumed && Object.hasOwn(index.rollovers ?? {}, alias)) return { aliasOptions };
   const rollover = { alias, indexName: index.name, metConditions: {} };
   return { aliasOptions, rollovers: withRolloverRecord(index, rollover, context.nowMs) };
 }

@@ -139,6 +139,32 @@ describe("a data stream", () => {
     expect(cluster.index(first).lifecycle?.paused).toBe(true);
   });
 
+  it.each([true, false])(
+    "renews the rollover time of an index that was resumed: %s",
+    (isResumed) => {
+      const cluster = withStream();
+      const [older, newer] = [cluster.index(first), cluster.index(second)];
+      const rolledAtMs = cluster.nowMs;
+      cluster.ok(deletion);
+      cluster.ok({ kind: "index.undelete", uuid: older.uuid, withoutAliases: false });
+      if (isResumed) cluster.ok({ kind: "lifecycle.retry", indices: [{ name: first }] });
+      cluster.ok({ kind: "index.undelete", uuid: newer.uuid, withoutAliases: false });
+      const atMs = isResumed ? cluster.nowMs : rolledAtMs;
+      expect(cluster.index(first).rollovers).toMatchObject({ logs: { atMs } });
+    },
+  );
+
+  it("can roll over from a closed index that an undelete has made its write index", () => {
+    const cluster = withStream();
+    const { uuid } = cluster.index(first);
+    cluster.ok({ kind: "index.state", name: first, state: "closed" });
+    cluster.ok(deletion);
+    cluster.ok({ kind: "index.undelete", uuid, withoutAliases: false });
+    expect(findStream(cluster.state, "logs")?.writeIndex.state).toBe("closed");
+    cluster.ok(backingCreate(2));
+    expect(findStream(cluster.state, "logs")?.writeIndex.state).toBe("open");
+  });
+
   it("takes a restored index back, unless that is renamed", () => {
     const cluster = withStream();
     const { aliases, settings, lifecycle } = cluster.index(first);

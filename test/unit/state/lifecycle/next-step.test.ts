@@ -14,7 +14,14 @@ import { indexWarnings, policyWarnings } from "../../../../src/state/lifecycle/w
 import type { Action } from "../../../../src/state/model/lifecycle-policy.js";
 import { policyOf } from "../../../../src/state/policies/position.js";
 import type { Step } from "../../../../src/state/policies/step.js";
-import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
+import {
+  aliasAdd,
+  aliasRemove,
+  indexAliases,
+  indexCreate,
+  nodeOffline,
+  nodeRegister,
+} from "../../../support/state/commands.js";
 import {
   age,
   chain,
@@ -162,6 +169,42 @@ describe("a rollover", () => {
     expect(index.run()).toEqual(["action 0d", "transition 30d", "delete 30d"]);
   });
 
+  const toNext = aliasAdd("logs-2", "logs", { isWriteIndex: true });
+
+  it.each([
+    ["its mark", [aliasAdd(name, "logs", { isWriteIndex: false }), toNext]],
+    ["the alias", [toNext, aliasRemove(name, "logs")]],
+    ["an alias without a mark", [aliasRemove(name, "logs"), aliasAdd("logs-2", "logs")]],
+  ])("by moving %s gives the newest documents their full time", (_, actions) => {
+    for (const condition of [age(30 * dayMs), age(29 * dayMs, "rollover")]) {
+      const index = new Managed([[[rollover(age(dayMs))], condition], deletion], writerCreate);
+      index.set({ "index.plugins.index_state_management.rollover_alias": "logs" });
+      index.ok(indexCreate("logs-2"));
+      index.nowMs += 60 * dayMs;
+      index.ok(indexAliases(...actions));
+      expect(index.run()).toEqual(["action 0d", "transition 29d", "delete 29d"]);
+    }
+  });
+
+  it("is not recorded unless another index gets the writes", () => {
+    const index = new Managed(daily, writerCreate);
+    index.ok(indexCreate("logs-2"));
+    index.ok(indexAliases(aliasAdd(name, "other"), aliasAdd("logs-2", "logs")));
+    index.ok(indexAliases(aliasAdd(name, "logs", { isWriteIndex: false })));
+    expect(index.cluster.index(name).rollovers).toBeUndefined();
+  });
+
+  it("that an index has passed blocks it while it is the write index again", () => {
+    const keepsOneDay = age(dayMs, "rollover");
+    const index = new Managed([[[rollover(age(dayMs))], keepsOneDay], deletion], writerCreate);
+    index.run(dayMs);
+    index.ok({ kind: "index.delete", name: "logs-2" });
+    index.ok(indexAliases(aliasAdd(name, "logs", { isWriteIndex: true })));
+    expect(index.decide()).toMatchObject({ wait: { cause: "write_index", isBlocked: true } });
+    index.ok(chain([[], keepsOneDay], deletion));
+    expect(index.decide()).toMatchObject({ wait: { cause: "condition", isBlocked: false } });
+  });
+
   it("waits for an alias, unless it is skipped", () => {
     const index = new Managed(daily);
     expect(index.run()).toEqual(["rollover_alias"]);
@@ -169,6 +212,21 @@ describe("a rollover", () => {
     expect(index.preview().end?.message).toContain("[missing] does not write");
     index.set({ "index.plugins.index_state_management.rollover_skip": "true" });
     expect(index.run(0)).toEqual(["action 0d", "condition"]);
+  });
+});
+
+describe("a name that begins with a dot", () => {
+  it.each([
+    ["*", undefined],
+    ["*_1", undefined],
+    [".kibana*", "p"],
+  ])("gets from the pattern %s the policy %s", (pattern, expected) => {
+    const { cluster } = new Managed(keep(dayMs));
+    const { kind, policy } = chain(...keep(dayMs));
+    const templates = [{ indexPatterns: [pattern], priority: 1 }];
+    cluster.ok({ kind, policy: { ...policy, templates } });
+    cluster.ok(indexCreate(".kibana_1"));
+    expect(cluster.index(".kibana_1").lifecycle?.policy).toBe(expected);
   });
 });
 
@@ -307,6 +365,21 @@ describe("a deletion", () => {
     index.nowMs += 59 * minuteMs;
     index.ok(chain(...keep(dayMs)));
     expect(index.run()).toEqual(["announce 23h", "delete 1d"]);
+  });
+
+  it.each<[string, Stage[]]>([
+    ["one state", [[[]]]],
+    ["two states", [[[]], [[]]]],
+    ["a short stay", [[[], age(minuteMs, "state")]]],
+  ])("waits for an age that was raised %s before it", (_, between) => {
+    const stages = (ms: number): Stage[] => [[[], age(ms)], ...between, deletion];
+    const index = new Managed(stages(minuteMs));
+    index.nowMs += minuteMs;
+    index.step({ kind: "transition", to: "s1" });
+    index.nowMs += hourMs;
+    index.ok(chain(...stages(30 * dayMs)));
+    expect(index.run(29 * dayMs)).toEqual(["condition"]);
+    expect(index.run().at(-1)).toContain("delete");
   });
 
   it("waits for no age if an operator has chosen its state", () => {
