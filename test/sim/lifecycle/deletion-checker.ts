@@ -10,6 +10,8 @@ interface History {
   readonly hasSnapshot?: boolean;
   /** Time at which the entry into the present state was due. */
   readonly dueMs?: number;
+  /** Jump of the clock during the commit of that entry, unless an announcement has followed. */
+  readonly jumpMs?: number;
   /** Time at which an operator last attached, changed or resumed the policy. */
   readonly changedAtMs?: number;
   readonly announcedAtMs?: number;
@@ -57,14 +59,15 @@ export class DeletionChecker {
   onStep(taken: TakenStep): void {
     const { step, index, state, atMs, proposedAtMs } = taken;
     if (step.kind === "snapshot") this.#update(index, { hasSnapshot: true });
-    if (step.kind === "announce") this.#update(index, { announcedAtMs: atMs });
+    if (step.kind === "announce") this.#update(index, { announcedAtMs: atMs, jumpMs: 0 });
     if (step.kind === "delete") this.#checkDeletion(taken);
     if (step.kind !== "transition") return;
     const times = state.transitions
       .filter(({ to, condition }) => to === step.to && mayBeMet(taken, condition))
       .map(({ condition }) => dueMsOf(taken, condition) ?? proposedAtMs);
     // A jump of the clock during the commit does not make a timely decision late.
-    this.#update(index, { dueMs: Math.max(...times) + Math.max(0, atMs - proposedAtMs) });
+    const jumpMs = atMs - proposedAtMs > minuteMs ? atMs - proposedAtMs : 0;
+    this.#update(index, { dueMs: Math.max(...times), jumpMs });
   }
 
   #checkDeletion(taken: TakenStep): void {
@@ -85,14 +88,14 @@ export class DeletionChecker {
 
   #checkTime({ index, policy, proposedAtMs }: TakenStep, history: History): void {
     const { findings, coverage } = this.#scene;
-    const { dueMs = 0, announcedAtMs = 0 } = history;
+    const { dueMs = 0, jumpMs = 0, announcedAtMs = 0 } = history;
     const changedAtMs = Math.max(policy.updatedAtMs, history.changedAtMs ?? 0);
-    const isLate = proposedAtMs - dueMs > latenessMsMax || dueMs < changedAtMs;
+    const isLate = proposedAtMs - jumpMs - dueMs > latenessMsMax || dueMs < changedAtMs;
     coverage.count(isLate ? "deletion: late" : "deletion: on time");
     if (!isLate) return;
     const ageMs = proposedAtMs - announcedAtMs;
     if (announcedAtMs < changedAtMs) findings.add("late", `${index.name} has no announcement`);
-    const isTimely = ageMs >= hourMs && ageMs <= hourMs + latenessMsMax;
+    const isTimely = ageMs >= hourMs && ageMs - jumpMs <= hourMs + latenessMsMax;
     findings.expect(isTimely, "late", () => `${index.name} was announced ${ageMs} ms ago`);
   }
 
