@@ -13,6 +13,7 @@ import {
   type Pair,
   type YAMLMap,
 } from "yaml";
+import { syntaxErrorsCountMax } from "./limits.js";
 import type { ConfigWarning } from "./model.js";
 import { ownedNamespaces } from "../state/settings/settings-table.js";
 import { withoutJsonComments } from "./json-comments.js";
@@ -84,7 +85,7 @@ class FileReader {
   }
 
   read(): FileContent {
-    for (const error of this.#document.errors) {
+    for (const error of this.#document.errors.slice(0, syntaxErrorsCountMax)) {
       const message = error.message.replace(/\s+/g, " ");
       this.#problem(error.pos[0], `not valid YAML: ${message}${this.#syntaxHint(error.pos[0])}`);
     }

@@ -8,6 +8,8 @@ export const clusterUuidLengthMax = 64;
 /** Maximum length of `peers`, because more voters would not make the cluster more reliable. */
 export const peersCountMax = 9;
 export const fileSizeBytesMax: number = 1024 * 1024;
+/** Later errors mostly follow from the first ones, and the hint for each reads its whole line. */
+export const syntaxErrorsCountMax = 10;
 
 export const portMin = 1;
 export const portMax = 65_535;

@@ -115,6 +115,11 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
+  it.each(["a: b: c\n", "a: {b", "]"])("reports only the first errors of a repeated %j", (text) => {
+    const errors = refusal(() => yaml(text.repeat(100)));
+    expect(errors.filter((line) => line.includes("not valid YAML"))).toHaveLength(10);
+  });
+
   it.each(["", "# only a comment", "raft:", "---\n", "{}"])(
     "uses all defaults for the file content %j",
     (text) => {
