@@ -14,6 +14,8 @@ interface Retention {
   readonly rollsOver?: boolean;
   readonly archives?: boolean;
   readonly keep?: string;
+  /** Adds a state in which an expired index waits for two hours. */
+  readonly lingers?: boolean;
 }
 
 export class DrillIndex {
@@ -35,14 +37,16 @@ export class DrillIndex {
 
   /** By default, the policy rolls over after a day, and deletes after 30 days. */
   async putPolicy(retention: Retention = {}, name: string = this.target): Promise<void> {
-    const { rollsOver = true, archives = false, keep = "30d" } = retention;
+    const { rollsOver = true, archives = false, keep = "30d", lingers = false } = retention;
     const actions = [
       ...(rollsOver ? [{ rollover: { min_index_age: "1d" } }] : []),
       ...(archives ? [snapshotAction] : []),
     ];
-    const transitions = [{ state_name: "last", conditions: { min_index_age: keep } }];
+    const expiry = { state_name: lingers ? "cold" : "last", conditions: { min_index_age: keep } };
+    const exit = { state_name: "last", conditions: { min_state_age: "2h" } };
     await putPolicy(this.#scene, name, [
-      { name: "hot", actions, transitions },
+      { name: "hot", actions, transitions: [expiry] },
+      ...(lingers ? [{ name: "cold", actions: [], transitions: [exit] }] : []),
       { name: "last", actions: [{ delete: {} }], transitions: [] },
     ]);
     await this.#scene.wait(200);
@@ -108,6 +112,23 @@ export class DrillIndex {
       this.skipToNextStep();
       return false;
     });
+  }
+
+  /** The index must outlast this many hours, in which the leader takes each due step. */
+  async expectKept(hoursCount: number): Promise<void> {
+    const scene = this.#scene;
+    for (let hour = 0; hour < hoursCount; hour++) {
+      scene.skip(hourMs);
+      await scene.wait(1000);
+      await scene.untilIdle();
+    }
+    const isKept = scene.state.indices.has(this.name);
+    scene.findings.expect(isKept, "early", () => `${this.name} is already deleted`);
+  }
+
+  expectPaused(): void {
+    const isPaused = this.record.lifecycle?.paused === true;
+    this.#scene.findings.expect(isPaused, "paused", () => `${this.name} is not paused`);
   }
 
   async expectFinding(kind: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** Sequences that put one rule for deleting to the test. Afterwards, the index must be deleted. */
 import { encodeItems, partName } from "../../../src/node-library/snapshots/chain-format.js";
+import { aliasAdd, aliasRemove, indexAliases, indexCreate } from "../../support/state/commands.js";
 import { pick } from "../seeded.js";
 import { minuteMs, repository } from "../snapshots/config.js";
 import type { Rule } from "../snapshots/faulty-store.js";
@@ -10,6 +11,9 @@ import { resumeAll, rollOver, setBlock, writeIndexOf } from "./operator.js";
 import { backUp, type Stage } from "./stage.js";
 
 type Drills = Readonly<Record<string, (index: DrillIndex, stage: Stage) => Promise<void>>>;
+
+/** The nodes store the changed record of an index within this time. */
+const recordDelayMs = 5000;
 
 const ofProtections: Drills = {
   writeIndex: async (index, { scene }) => {
@@ -49,6 +53,42 @@ const ofProtections: Drills = {
     await scene.until("the index rolls over again", () => index.record.rollovers);
     await index.fill();
   },
+  forgottenBlock: async (index, stage) => {
+    const { scene } = stage;
+    await index.retire();
+    const restore = backUp(stage);
+    await setBlock(scene, index.name, "delete", true);
+    await scene.wait(recordDelayMs);
+    await restore();
+    index.expectPaused();
+    await resumeAll(scene);
+  },
+  forgottenUndelete: async (index, stage) => {
+    const { scene } = stage;
+    await index.retire();
+    const restore = backUp(stage);
+    await index.untilDeleted();
+    await scene.insist("UndeleteIndex", { index: index.name });
+    await scene.until("the copies start", () => scene.cluster.isComplete(index.name));
+    await scene.wait(recordDelayMs);
+    await restore();
+    index.expectPaused();
+    await resumeAll(scene);
+  },
+  /** An operator replaces an overdue write index, and moves an alias without the rollover API. */
+  replacedWriteIndex: async (index, { scene }) => {
+    await index.create();
+    scene.skip(40 * dayMs);
+    await index.untilWait("empty");
+    if (index.target === "logs") await rollOver(scene, index.target);
+    else {
+      const next = "app-000002";
+      await scene.propose(indexCreate(next, index.record.settings));
+      await scene.propose(indexAliases(aliasRemove(index.name, "app"), aliasAdd(next, "app")));
+      await scene.insist("UpdateIndexLifecycle", { action: "add", indices: [next], policy: "app" });
+    }
+    await index.expectKept(3);
+  },
   undeletedIndex: async (index, { scene }) => {
     await index.retire();
     await index.untilDeleted();
@@ -86,6 +126,14 @@ const ofLateness: Drills = {
     const isSaved = scene.waitOf(index.name)?.cause === "condition";
     scene.findings.expect(isSaved, "late", () => "the longer retention does not save the index");
   },
+  raisedEarlierAge: async (index, { scene }) => {
+    await index.retire({ lingers: true });
+    index.skipToNextStep();
+    await scene.until("the index expires", () => index.record.lifecycle?.state === "cold");
+    await scene.wait(200);
+    await index.putPolicy({ lingers: true, keep: "90d" });
+    await index.expectKept(4);
+  },
   barelyOverdue: async (index) => {
     await index.retire();
     await index.putPolicy({ keep: "1438m" });
@@ -121,6 +169,12 @@ const ofProofs: Drills = {
     await index.retire({ archives: true });
     const keys = [...store.objects.keys()].filter((key) => /\/(chains|snapshots)\//.test(key));
     store.damagedKeys.add(pick(random, keys));
+  },
+  oldProof: async (index, { scene }) => {
+    await index.prove();
+    const keys = [...scene.store.objects.keys()].filter((key) => key.includes("/chains/"));
+    for (const key of keys) scene.store.damagedKeys.add(key);
+    scene.skip(30 * dayMs);
   },
   /** The parts have valid checksums, but no documents. */
   lostDocuments: async (index, { scene: { store } }) => {

@@ -66,6 +66,30 @@ const ofProtections: readonly Bug[] = [
     foundBy: "paused",
     needs: "restoredIndex",
   },
+  {
+    name: "lost-block-does-not-pause",
+    file: "data-nodes/restore/newer-records.ts",
+    find: "pauseAfterLoss(index, command)",
+    replace: "{}",
+    foundBy: "paused",
+    needs: "forgottenBlock",
+  },
+  {
+    name: "lost-undelete-does-not-pause",
+    file: "state/commands/reconcile.ts",
+    find: "wasPaused ?? ",
+    replace: "",
+    foundBy: "paused",
+    needs: "forgottenUndelete",
+  },
+  {
+    name: "alias-move-is-no-rollover",
+    file: "state/indices/rollover-records.ts",
+    find: "draft.setMetadata(name, { rollovers });",
+    replace: "",
+    foundBy: "early",
+    needs: "replacedWriteIndex",
+  },
 ];
 
 const ofLateness: readonly Bug[] = [
@@ -132,6 +156,14 @@ const ofLateness: readonly Bug[] = [
     replace: "[]",
     foundBy: "late",
     needs: "raisedAge",
+  },
+  {
+    name: "transition-ignores-raised-age",
+    file: "state/lifecycle/next-step.ts",
+    find: "raisedAges(subject, due.condition)",
+    replace: "[]",
+    foundBy: "early",
+    needs: "raisedEarlierAge",
   },
 ];
 
@@ -207,6 +239,14 @@ const ofProofs: readonly Bug[] = [
     replace: "",
     foundBy: "archive",
     needs: "deletedSnapshot",
+  },
+  {
+    name: "proof-never-expires",
+    file: "data-nodes/snapshots/archives.ts",
+    find: "nowMs - provenAtMs > delayMs + limits.proofLifeMs",
+    replace: "false",
+    foundBy: "archive",
+    needs: "oldProof",
   },
 ];
 
