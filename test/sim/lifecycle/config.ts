@@ -22,7 +22,7 @@ export interface LifecycleConfig extends SiteConfig {
 export function drawConfig(seed: number, drills: readonly string[]): LifecycleConfig {
   const random = streamOf(seed, "lifecycle");
   const isCalm = seed % 4 === 3;
-  return {
+  const config: LifecycleConfig = {
     mastersCount: 1,
     indicesCount: 1,
     nodesCount: 3,
@@ -40,4 +40,5 @@ export function drawConfig(seed: number, drills: readonly string[]): LifecycleCo
     routingAgeMsMax: pick(random, [0, 500, 3000]),
     leaderTuning: { callMs: 5000, retryMsMax: 1000, stallMs: 12_000 },
   };
+  return config.drill === "movedAlias" ? { ...config, targets: ["app"] } : config;
 }

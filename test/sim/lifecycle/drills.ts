@@ -75,18 +75,15 @@ const ofProtections: Drills = {
     index.expectPaused();
     await resumeAll(scene);
   },
-  /** An operator replaces an overdue write index, and moves an alias without the rollover API. */
-  replacedWriteIndex: async (index, { scene }) => {
+  /** An operator replaces an overdue write index without the rollover API. */
+  movedAlias: async (index, { scene }) => {
     await index.create();
     scene.skip(40 * dayMs);
     await index.untilWait("empty");
-    if (index.target === "logs") await rollOver(scene, index.target);
-    else {
-      const next = "app-000002";
-      await scene.propose(indexCreate(next, index.record.settings));
-      await scene.propose(indexAliases(aliasRemove(index.name, "app"), aliasAdd(next, "app")));
-      await scene.insist("UpdateIndexLifecycle", { action: "add", indices: [next], policy: "app" });
-    }
+    const next = "app-000002";
+    await scene.propose(indexCreate(next, index.record.settings));
+    await scene.propose(indexAliases(aliasRemove(index.name, "app"), aliasAdd(next, "app")));
+    await scene.insist("UpdateIndexLifecycle", { action: "add", indices: [next], policy: "app" });
     await index.expectKept(3);
   },
   undeletedIndex: async (index, { scene }) => {

@@ -88,7 +88,7 @@ const ofProtections: readonly Bug[] = [
     find: "draft.setMetadata(name, { rollovers });",
     replace: "",
     foundBy: "early",
-    needs: "replacedWriteIndex",
+    needs: "movedAlias",
   },
 ];
 
