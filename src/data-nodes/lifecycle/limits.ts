@@ -10,5 +10,5 @@ export const limits = {
   /** A round includes a blocked index after a change of the state, and at this interval. */
   retryIntervalMs: 60_000,
   /** Rate of the shards in all reports that are requested for conditions on sizes. */
-  reportedShardsPerSecCount: 5_000,
+  reportedShardsPerSecCount: 10_000,
 } as const;
