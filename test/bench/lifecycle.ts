@@ -13,38 +13,34 @@ import { median } from "./statistics.js";
 
 const clientsCount = 20;
 const settleMs = 15_000;
-const idleMs = 20_000;
+const roundMs = 10_000;
 const stepsCount = 10;
 const ageMs = 3000;
 const settings = { number_of_shards: 1, number_of_replicas: 0 };
 
 interface Leader {
+  readonly cluster: NodeCluster;
   readonly url: string;
   readonly pid: number;
 }
 
-interface IdleCost {
-  readonly corePercent: number;
-  readonly entriesCount: number;
-}
+/** Processor time of the idle leaders, in percent of a core. */
+type Round = readonly [unmanaged: number, managed: number];
 
 export async function benchLifecycle(run: Run): Promise<Part> {
   const count = run.isQuick ? 500 : 10_000;
-  const cluster = await NodeCluster.start(1, 2);
-  closeAtEnd(run.lifetime, cluster);
-  const leader = { url: cluster.master().url, pid: cluster.masters.master(0).pid };
-  run.say(`creating ${count} indices`);
-  await createIndices(leader, count);
-  await putPolicy(leader, "idle", [{ min_index_age: "30d" }, { min_size: "50gb" }]);
-  const unmanaged: IdleCost[] = [];
-  const managed: IdleCost[] = [];
+  run.say(`creating ${count} indices in each of two clusters`);
+  const [control, leader] = await Promise.all([start(run, count, false), start(run, count, true)]);
+  await sleep(settleMs);
+  const firstEntry = await commitIndexOf(leader);
+  const rounds: Round[] = [];
   for (let round = 1; round <= run.rounds; round++) {
-    run.say(`round ${round} of ${run.rounds}`);
-    if (round > 1) await changeAll(leader, "remove", count);
-    unmanaged.push(await idleCost(leader));
-    await changeAll(leader, "add", count);
-    managed.push(await idleCost(leader));
+    // Both leaders are measured at the same time, because the speed of a machine varies.
+    rounds.push(await Promise.all([corePercentOf(control), corePercentOf(leader)]));
   }
+  const entriesCount = (await commitIndexOf(leader)) - firstEntry;
+  await control.cluster.masters.master(0).kill();
+  for (const { process } of control.cluster.nodes) await process.kill();
   run.say("timing steps");
   await putPolicy(leader, "age", [{ min_index_age: `${ageMs}ms` }]);
   await putPolicy(leader, "count", [{ min_doc_count: 1 }]);
@@ -53,26 +49,17 @@ export async function benchLifecycle(run: Run): Promise<Part> {
   });
   const byCount = await delaysOf(leader, "count", async (name) => {
     await sleep(ageMs);
-    await callHttp("POST", `${cluster.node().url}/${name}/_doc`, {});
+    await callHttp("POST", `${leader.cluster.node().url}/${name}/_doc`, {});
     return Date.now();
   });
-  return reportOf(count, { unmanaged, managed }, { "an age": byAge, "a count": byCount });
+  return reportOf(rounds, entriesCount, { "an age": byAge, "a count": byCount });
 }
 
-function reportOf(
-  count: number,
-  costs: Record<"unmanaged" | "managed", IdleCost[]>,
-  delaysMs: Record<string, number[]>,
-): Part {
-  const percentsOf = (rounds: IdleCost[]): number[] => rounds.map((one) => one.corePercent);
-  const added = median(percentsOf(costs.managed)) - median(percentsOf(costs.unmanaged));
-  const entriesCount = costs.managed.reduce((sum, one) => sum + one.entriesCount, 0);
-  const rows = Object.entries(costs).map(([name, rounds]) => [
-    name,
-    rounds.map(({ corePercent }) => corePercent.toFixed(2)).join(", "),
-  ]);
+function reportOf(rounds: Round[], entriesCount: number, delaysMs: Record<string, number[]>): Part {
+  const added = median(rounds.map(([unmanaged, managed]) => managed - unmanaged));
+  const rows = rounds.map((round, at) => [String(at + 1), ...round.map((one) => one.toFixed(2))]);
   return {
-    lines: formatTable([`idle leader of ${count} indices`, "% of a core in each round"], rows),
+    lines: formatTable(["% of a core in round", "without a policy", "with a policy"], rows),
     verdicts: [
       { bar: "idle: no entries", measured: String(entriesCount), met: entriesCount === 0 },
       { bar: "idle: under 1 % more of a core", measured: `${added.toFixed(2)} %`, met: added < 1 },
@@ -83,6 +70,18 @@ function reportOf(
       })),
     ],
   };
+}
+
+async function start(run: Run, count: number, hasPolicy: boolean): Promise<Leader> {
+  const cluster = await NodeCluster.start(1, 2);
+  closeAtEnd(run.lifetime, cluster);
+  const leader = { cluster, url: cluster.master().url, pid: cluster.masters.master(0).pid };
+  if (hasPolicy) await putPolicy(leader, "old", [{ min_index_age: "30d" }, { min_size: "50gb" }]);
+  await createIndices(leader, count);
+  const text = await callHttp("GET", `${leader.url}/_plugins/_ism/explain`);
+  const explained = JSON.parse(text) as { total_managed_indices: number };
+  assert(explained.total_managed_indices === (hasPolicy ? count : 0), "the policy has all indices");
+  return leader;
 }
 
 async function createIndices({ url }: Leader, count: number): Promise<void> {
@@ -107,20 +106,10 @@ async function putPolicy({ url }: Leader, name: string, choices: object[]): Prom
   await callHttp("PUT", `${url}/_plugins/_ism/policies/${name}`, { policy });
 }
 
-async function changeAll({ url }: Leader, verb: "add" | "remove", count: number): Promise<void> {
-  const body = verb === "add" ? { policy_id: "idle" } : undefined;
-  const text = await callHttp("POST", `${url}/_plugins/_ism/${verb}/old-*`, body);
-  const response = JSON.parse(text) as { updated_indices: number };
-  assert(response.updated_indices === count, "the request changes all indices");
-}
-
-async function idleCost(leader: Leader): Promise<IdleCost> {
-  await sleep(settleMs);
-  const firstEntry = await commitIndexOf(leader);
-  const beforeMs = lifetimeMs(leader.pid);
-  await sleep(idleMs);
-  const corePercent = (100 * (lifetimeMs(leader.pid) - beforeMs)) / idleMs;
-  return { corePercent, entriesCount: (await commitIndexOf(leader)) - firstEntry };
+async function corePercentOf({ pid }: Leader): Promise<number> {
+  const beforeMs = lifetimeMs(pid);
+  await sleep(roundMs);
+  return (100 * (lifetimeMs(pid) - beforeMs)) / roundMs;
 }
 
 /** Unlike the version of the state, it also counts rejected entries. */

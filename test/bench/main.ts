@@ -52,7 +52,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["failover", { run: benchFailover, defaultRounds: 10 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
-  ["lifecycle", { run: benchLifecycle, defaultRounds: 3 }],
+  ["lifecycle", { run: benchLifecycle, defaultRounds: 7 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
   ["node-memory", { run: benchNodeMemory, defaultRounds: 1 }],
