@@ -33,7 +33,7 @@ export const streamCommands: readonly Command[] = [
     flagValues: { keep: "TIME" },
     summary: "Change when a data stream rolls over and expires",
     details: [
-      "Keeps the values that you omit. The change also applies to the existing indices. Those",
+      "Keeps the values that you omit. The change also applies to the existing indices. Indices",
       "that it makes overdue are deleted after an hour, and 'status' lists them until then.",
     ],
     read: updateOptions,
