@@ -124,9 +124,9 @@ export class LeaderSession {
         this.#checks.noteStats(tracker, stats);
         this.lifecycle.noteProbe(tracker, stats);
       },
-      noteReport: (held, keys) => {
-        this.#checks.noteReport(held, keys);
-        this.lifecycle.noteReport(keys);
+      noteReport: ({ held, changed, resized, updated }) => {
+        this.#checks.noteReport(held, [...changed, ...resized]);
+        this.lifecycle.noteReport(updated);
       },
     });
     this.#extraProbes = new ExtraProbes(this.shared);

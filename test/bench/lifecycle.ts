@@ -31,8 +31,9 @@ export async function benchLifecycle(run: Run): Promise<Part> {
   const count = run.isQuick ? 500 : 10_000;
   run.say(`creating ${count} indices in each of two clusters`);
   const [control, leader] = await Promise.all([start(run, count, false), start(run, count, true)]);
+  // Reading the metrics changes the heap, so both leaders get that request.
+  const [firstEntry] = await Promise.all([commitIndexOf(leader), commitIndexOf(control)]);
   await sleep(settleMs);
-  const firstEntry = await commitIndexOf(leader);
   const rounds: Round[] = [];
   for (let round = 1; round <= run.rounds; round++) {
     // Both leaders are measured at the same time, because the speed of a machine varies.

@@ -45,6 +45,8 @@ export interface AppliedReport {
   /** Keys of shards that need a check. */
   readonly changed: readonly string[];
   readonly resized: readonly string[];
+  /** Both lists, without the shards that only the periodic review of all shards has added. */
+  readonly updated: readonly string[];
 }
 
 /**
@@ -332,11 +334,12 @@ export class NodeTracker {
     for (const key of reported.changed) this.mark(key);
     if (isFirst) this.markAll();
     if (isFirst || reported.changed.length > 0) this.danglingSettled = false;
-    if (!this.#isReviewRequested) return { held, changed, resized: reported.resized };
+    const updated = [...changed, ...reported.resized];
+    if (!this.#isReviewRequested) return { held, changed, resized: reported.resized, updated };
     this.#isReviewRequested = false;
     this.marks.review();
     this.markOpen();
-    return { held, changed: [...held.keys()], resized: [] };
+    return { held, changed: [...held.keys()], resized: [], updated };
   }
 
   /**

@@ -21,10 +21,14 @@ import { withCurrentNames } from "./current-names.js";
 import { limits } from "../limits.js";
 import { observe, type Sign } from "./liveness.js";
 import type { NodeChecks } from "./node-checks.js";
-import type { NodeTracker } from "./node-tracker.js";
+import type { AppliedReport, NodeTracker } from "./node-tracker.js";
 import { LateRecords } from "../restore/late-records.js";
 import type { Session } from "../session.js";
 import { TimeQueue } from "../../placement/view/time-queue.js";
+
+interface ProbeListener extends Pick<NodeChecks, "noteStats"> {
+  noteReport(report: AppliedReport): void;
+}
 
 /**
  * Probes each node on a separate schedule, which is stored in the node's `tracker`: the leader's
@@ -32,7 +36,7 @@ import { TimeQueue } from "../../placement/view/time-queue.js";
  */
 export class Prober {
   readonly #session: Session;
-  readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
+  readonly #checks: ProbeListener;
   readonly #times: ProbeTimes;
   readonly #coordinationCalls: CoordinationCalls;
   readonly #lateRecords: LateRecords;
@@ -46,7 +50,7 @@ export class Prober {
   /** Recent maximum of the leader's event loop delay, which decays with each tick. */
   #lateMs = 0;
 
-  constructor(session: Session, checks: Pick<NodeChecks, "noteStats" | "noteReport">) {
+  constructor(session: Session, checks: ProbeListener) {
     this.#session = session;
     this.#checks = checks;
     this.#coordinationCalls = new CoordinationCalls(session);
@@ -280,7 +284,8 @@ export class Prober {
       epoch >= this.#leadership.epoch;
     const report = { shards, requestedAtVersion, isBinding };
     const hasReturned = tracker.held === undefined;
-    const { held, changed, resized } = tracker.applyReport(report, epoch, nowMs);
+    const applied = tracker.applyReport(report, epoch, nowMs);
+    const { held, changed } = applied;
     for (const key of changed) internNames(view, held.of(key));
     if (hasEngine) {
       this.#lateRecords.note(
@@ -289,7 +294,7 @@ export class Prober {
         hasReturned,
       );
     }
-    this.#checks.noteReport(held, [...changed, ...resized]);
+    this.#checks.noteReport(applied);
   }
 
   #observe(tracker: NodeTracker, sign: Sign, nowMs: number): void {

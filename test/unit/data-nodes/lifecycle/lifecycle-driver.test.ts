@@ -69,6 +69,16 @@ describe("the leader", () => {
     expect(lifecycleOf(leader).health().managedCount).toBe(0);
   });
 
+  it.each([age(dayMs), documents(9)])("checks no idle index that waits for $kind", async (one) => {
+    const leader = await start([[[], one], deletion]);
+    await leader.clock.advance(5_000);
+    // Each check creates a new object for the wait.
+    const wait = lifecycleOf(leader).waitOf("logs-1")?.wait;
+    expect(wait?.cause).toBe("condition");
+    await leader.clock.advance(2 * limits.retryIntervalMs);
+    expect(lifecycleOf(leader).waitOf("logs-1")?.wait).toBe(wait);
+  });
+
   it("rolls over within 2 s after each index has reached its size", async () => {
     const leader = await start([[[rollover(documents(9))]]], writerCreate);
     for (const name of ["logs-1", "logs-000002", "logs-000003"]) {
