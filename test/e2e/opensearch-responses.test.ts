@@ -66,11 +66,15 @@ it("no recorded index name depends on the day of the recording", () => {
 it("every REST route that a master shares with OpenSearch has a recorded test request", async () => {
   const response = await fetch(`${cluster.url}/_openapi.json`);
   const { paths } = (await response.json()) as { readonly paths: Record<string, object> };
-  const ofSnapshots = requestLines("requests-snapshots.txt").map((line) => {
+  const lines = [
+    ...requestLines("requests-snapshots.txt"),
+    ...requestLines("requests-streams.txt"),
+  ];
+  const ofNodes = lines.map((line) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path };
   });
-  const requests = [...topics().flatMap(requestsOf), ...ofSnapshots];
+  const requests = [...topics().flatMap(requestsOf), ...ofNodes];
   const shared = Object.entries(paths).filter(([path]) =>
     openSearchPaths.has(path.replace(/\{\w+\}/g, ":")),
   );
