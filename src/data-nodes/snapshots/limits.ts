@@ -81,7 +81,7 @@ export const limits = {
   /** Time for which a step that begins an archive reserves a place in that queue. */
   archiveReservationMs: 2_000,
   /** Time for which a proof counts, in addition to the delay of a late deletion. */
-  proofLifeMs: 20 * minuteMs,
+  proofLifeMs: 1_200_000,
   /** The name of an archive has 29 more bytes, and at most 255. */
   nameBaseBytesMax: 226,
   reasonLengthMax: 1_024,
