@@ -31,6 +31,11 @@ function rolesOfRoute(line: string): readonly Role[] {
     : writers;
 }
 
+/** A node cannot call a master on behalf of the certificate of a master or another node. */
+function isPassedOn({ hasCertificate, role }: TestClient): boolean {
+  return !hasCertificate || !["master", "node"].includes(role ?? "");
+}
+
 const documentRoles: Readonly<Record<string, readonly Role[]>> = {
   ...{ IndexDocument: writers, DeleteDocument: writers, BulkIndex: writers },
   ...{ GetDocument: readers, Search: readers, Count: readers },
@@ -128,7 +133,9 @@ describe("data nodes with TLS", () => {
 
   it("each HTTP route allows exactly the documented roles", async () => {
     for (const client of clients) {
-      const expected = lines.filter(having(client.role, rolesOfRoute));
+      // The statistics of data streams come from a master.
+      const reachable = lines.filter((one) => isPassedOn(client) || !one.includes("_data_stream"));
+      const expected = reachable.filter(having(client.role, rolesOfRoute));
       expect(await allowedRoutes(client, node), client.name).toEqual(expected);
       expect((await sendAs(client, node, "GET /ready")).status).toBe(200);
     }
@@ -145,9 +152,8 @@ describe("data nodes with TLS", () => {
   it("a master authorizes a forwarded client request with that client's role", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
-      const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
       for (const line of forwardedLines.filter((one) => !/livez|health|ready|metrics/.test(one))) {
-        const isAllowed = isPassedOn && (await isAllowedRoute(client, master, line));
+        const isAllowed = isPassedOn(client) && (await isAllowedRoute(client, master, line));
         expect(await isAllowedRoute(client, node, line), `${client.name}: ${line}`).toBe(isAllowed);
       }
     }
