@@ -33,6 +33,7 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
     isKnown: true,
     settings: {},
     activeNodeIds: () => [],
+    indexNamesOf: () => [],
   };
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
   const node = { view, barrier } as Pick<ChangeDeps, "view" | "barrier">;
