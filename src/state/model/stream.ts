@@ -29,7 +29,13 @@ export function backingIndexName(stream: string, generation: number): string {
 
 /** The list of snapshots has only the names of indices, so this recognizes streams by them. */
 export function groupByStream(indexNames: Iterable<string>): ReadonlyMap<string, string[]> {
-  const groups = Map.groupBy(indexNames, (name) => /^\.ds-(.+)-\d{6,}$/.exec(name)?.[1] ?? "");
-  groups.delete("");
+  const groups = new Map<string, string[]>();
+  for (const name of indexNames) {
+    const stream = /^\.ds-(.+)-\d{6,}$/.exec(name)?.[1];
+    if (stream === undefined) continue;
+    const group = groups.get(stream);
+    if (group === undefined) groups.set(stream, [name]);
+    else group.push(name);
+  }
   return groups;
 }
