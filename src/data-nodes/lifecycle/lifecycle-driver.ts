@@ -84,8 +84,8 @@ export class LifecycleDriver implements LeaderLifecycle {
     }
   }
 
-  noteProbe(tracker: NodeTracker, stats: ReportedStats): void {
-    this.#sizes.noteProbe(tracker, stats);
+  noteTotals(tracker: NodeTracker, stats: ReportedStats, atMs: number): void {
+    this.#sizes.noteTotals(tracker, stats, atMs);
   }
 
   /** @param keys The shards that differ from the previous report of their node. */

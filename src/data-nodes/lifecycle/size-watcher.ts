@@ -1,6 +1,7 @@
 /**
  * Provides the sizes of indices, and keeps them current for the indices that wait for one. Each
- * probe has the totals of its node, so a node without changes need not send a full report.
+ * probe and each heartbeat has the totals of its node, so a node without changes need not send a
+ * full report.
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { ReportedStats } from "../../placement/view/leader-stats.js";
@@ -12,7 +13,7 @@ import type { Session } from "../session.js";
 import { limits } from "./limits.js";
 
 interface Totals extends Pick<ReportedStats, "docsCount" | "storeSizeBytes"> {
-  /** Monotonic time of the first probe with these totals. */
+  /** Monotonic time of the first probe or heartbeat with these totals. */
   readonly sinceMs: number;
 }
 
@@ -66,10 +67,12 @@ export class SizeWatcher {
     this.#nodeIds.delete(name);
   }
 
-  noteProbe(tracker: NodeTracker, { docsCount, storeSizeBytes }: ReportedStats): void {
+  /** @param atMs Monotonic time at which the probe was sent, or the heartbeat has arrived. */
+  noteTotals(tracker: NodeTracker, stats: ReportedStats, atMs: number): void {
+    const { docsCount, storeSizeBytes } = stats;
     const known = this.#totals.get(tracker);
     if (known?.docsCount === docsCount && known.storeSizeBytes === storeSizeBytes) return;
-    this.#totals.set(tracker, { docsCount, storeSizeBytes, sinceMs: tracker.askedAtMs });
+    this.#totals.set(tracker, { docsCount, storeSizeBytes, sinceMs: atMs });
   }
 
   requestReports(nowMs: number): void {

@@ -168,30 +168,39 @@ export class FakeDataNode {
     return handle();
   }
 
-  #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeResponse> {
-    const shards = [...this.#loadedShards.values()].map((shard) =>
+  /** Returns the statistics that a probe or a heartbeat carries. */
+  totals(): NodeResponse["stats"] {
+    const shards = this.#shardsOnWire();
+    return {
+      totalShards: shards.length,
+      docsCount: shards.reduce((sum, shard) => sum + this.docsOf(shard), 0),
+      storeSizeBytes: 0,
+      cpuUsagePercent: 0,
+      memoryUsagePercent: 0,
+      diskUsagePercent: 0,
+      searchQueriesPerSec: this.cpuLoad?.searchPerSec ?? 0,
+      indexingRatePerSec: this.cpuLoad?.indexingPerSec ?? 0,
+      disk: this.disk,
+      cpuLoad: this.cpuLoad,
+    };
+  }
+
+  #shardsOnWire(): ReportedShard[] {
+    return [...this.#loadedShards.values()].map((shard) =>
       this.capable ? shard : goReportOf(shard),
     );
+  }
+
+  #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeResponse> {
     const value: NodeResponse = {
       nodeId: this.reportedNodeId,
       clusterUuid: this.clusterUuid,
       epoch: this.epoch,
       processUuid: this.reportedProcessUuid,
       coordinationCallAgeMs: this.coordinationCallAgeMs,
-      stats: {
-        totalShards: shards.length,
-        docsCount: shards.reduce((sum, shard) => sum + this.docsOf(shard), 0),
-        storeSizeBytes: 0,
-        cpuUsagePercent: 0,
-        memoryUsagePercent: 0,
-        diskUsagePercent: 0,
-        searchQueriesPerSec: this.cpuLoad?.searchPerSec ?? 0,
-        indexingRatePerSec: this.cpuLoad?.indexingPerSec ?? 0,
-        disk: this.disk,
-        cpuLoad: this.cpuLoad,
-      },
+      stats: this.totals(),
       shards: includeShards
-        ? shards.map((shard) => ({
+        ? this.#shardsOnWire().map((shard) => ({
             ...shard,
             docsCount: this.docsOf(shard),
             sizeBytes: this.bytesOf(shard),

@@ -108,6 +108,23 @@ describe("the leader", () => {
     expect(proposedSteps(leader)).toEqual(["rollover"]);
   });
 
+  it.each([0, 250, 500, 750, 1_000, 1_250, 1_500, 1_750])(
+    "notices a document within 1.5 s if it arrives %i ms after a heartbeat",
+    async (offsetMs) => {
+      const leader = await start([[[rollover(documents(1))]]], writerCreate);
+      const writtenAtMs = 10_000 + offsetMs;
+      for (let atMs = 0; atMs < writtenAtMs + 1_500; atMs += 50) {
+        // Heartbeats replace every second probe.
+        for (const nodeId of atMs % 2_000 === 0 ? ["n1", "n2"] : []) {
+          leader.controller.heartbeat(nodeId, leader.node(nodeId).totals());
+        }
+        if (atMs === writtenAtMs) fill(leader, "logs-1", 1);
+        await leader.clock.advance(50);
+      }
+      expect(proposedSteps(leader)).toEqual(["rollover"]);
+    },
+  );
+
   it("requests no further reports while the sizes do not change", async () => {
     const countReported = async (stage: Stage): Promise<number> => {
       const leader = await start([stage], writerCreate);
