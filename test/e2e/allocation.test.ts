@@ -62,9 +62,7 @@ async function start(argsOfNodes: readonly (readonly string[])[]): Promise<Start
     nodes.set(node.nodeId, node.process);
   }
   await Promise.all(withNodes.nodes.map(untilReady));
-  await eventually("all nodes are healthy", async () =>
-    healthyCount(await asked.state()) === nodes.size ? true : undefined,
-  );
+  await cluster.untilNodesReported(nodes.size);
   return { cluster, asked, admin, nodes, withNodes };
 }
 

@@ -41,11 +41,7 @@ async function start(count: number, extraArgs: readonly string[] = []): Promise<
   await eventually("a leader", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
   const ports = await freePorts(count);
   const nodes = ports.map((port, i) => made.addDevnode(`n${String(i + 1)}`, port, extraArgs));
-  await eventually("all nodes are healthy", async () => {
-    const state = await asked.state();
-    const healthy = state.nodes.filter((node) => node.status === "NODE_STATUS_HEALTHY");
-    return healthy.length === count ? true : undefined;
-  });
+  await made.untilNodesReported(count);
   return { made, asked, nodes, ports };
 }
 

@@ -54,6 +54,7 @@ beforeAll(async () => {
     await cluster.launch(nodeId, ["--tier", nodeId.slice(0, -1), "--path-repo", repositories]);
   }
   await Promise.all(cluster.nodes.map(untilReady));
+  await cluster.masters.untilNodesReported(cluster.nodes.length);
   client = new Client({ nodes: cluster.nodes.map(({ url }) => url), maxRetries: 0 });
   await call("PUT /_snapshot/archive", { type: "fs", settings: { location: "archive" } });
   await call("PUT /_plugins/_ism/policies/logs", { policy });

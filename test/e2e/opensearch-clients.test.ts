@@ -37,11 +37,7 @@ beforeAll(async () => {
   const [one = 0, two = 0] = await freePorts(2);
   cluster.addNode("n1", one, ["--zone", "a"]);
   cluster.addNode("n2", two, ["--zone", "b"]);
-  await eventually("two healthy nodes", async () => {
-    const { nodes } = await master.state();
-    const healthy = nodes.filter(({ status }) => status === "NODE_STATUS_HEALTHY");
-    return healthy.length === 2 || undefined;
-  });
+  await cluster.untilNodesReported(2);
   await master.createIndex("books", { shards: 2, replicas: 1 });
   master.close();
   const health = "/_cluster/health?wait_for_status=green&timeout=20s";

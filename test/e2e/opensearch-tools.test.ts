@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { send } from "../opensearch/requests.js";
 import { skipWithoutClients, tools } from "../support/opensearch-clients.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts } from "../support/processes.js";
+import { freePorts } from "../support/processes.js";
 
 let cluster: ProcessCluster;
 let urls: readonly string[];
@@ -39,8 +39,7 @@ beforeAll(async () => {
   for (const [at, port] of (await freePorts(2)).entries()) {
     cluster.addNode(`n${String(at + 1)}`, port);
   }
-  const health = "/_cluster/health?wait_for_nodes=2&timeout=5s";
-  await eventually("two data nodes", () => call("GET", health), 40_000);
+  await cluster.untilNodesReported(2);
 });
 
 afterAll(() => cluster.close());

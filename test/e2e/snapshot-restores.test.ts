@@ -44,6 +44,7 @@ async function startCluster(mastersCount: number): Promise<void> {
   for (const nodeId of ["n1", "n2"]) await cluster.launch(nodeId, storage.nodeFlags);
   await cluster.masters.ignoreDiskUsage();
   await Promise.all(cluster.nodes.map(untilReady));
+  await cluster.masters.untilNodesReported(cluster.nodes.length);
   // The move of a primary would end the scroll that compares its documents.
   const transient = { "cluster.routing.rebalance.enable": "none" };
   await call("PUT /_cluster/settings", { transient });

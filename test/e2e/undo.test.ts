@@ -54,6 +54,7 @@ describe("a deleted index", () => {
     const nodes = new NodeCluster(cluster);
     for (const nodeId of ["n1", "n2"]) await nodes.launch(nodeId);
     await Promise.all(nodes.nodes.map(untilReady));
+    await cluster.untilNodesReported(2);
     await http(cluster, "PUT /logs?wait_for_active_shards=all", {
       settings: { number_of_shards: 2, refresh_interval: "7s", "blocks.delete": true },
       mappings: { properties: { title: { type: "text" } } },

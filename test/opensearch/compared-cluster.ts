@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts } from "../support/processes.js";
+import { freePorts } from "../support/processes.js";
 import { differencesOf, isAddedMethod } from "./differences.js";
 import { withoutDates } from "./recording.js";
 import { send, type Request, type Response } from "./requests.js";
@@ -26,12 +26,7 @@ export async function startComparedCluster(
     cluster.addDevnode(`n${String(position + 1)}`, port, ["--disk-bytes", "100gb"]);
   }
   const url = `http://127.0.0.1:${String(cluster.config(0).httpPort)}`;
-  await eventually("all data nodes are registered", async () => {
-    const response = await fetch(
-      `${url}/_cluster/health?wait_for_nodes=${String(dataNodesCount)}&timeout=5s`,
-    );
-    return response.status === 200 ? true : undefined;
-  });
+  await cluster.untilNodesReported(dataNodesCount);
   return { url, close: () => cluster.close() };
 }
 

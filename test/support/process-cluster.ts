@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assertDefined } from "../../src/base/assert.js";
+import { AllocationClient } from "./allocation-client.js";
 import {
   devnodeProgram,
   freePorts,
@@ -135,6 +136,21 @@ export class ProcessCluster {
       return true;
     };
     await eventually("the leader accepts the settings", put, 60_000);
+  }
+
+  /**
+   * Waits until `count` data nodes can receive copies. A healthy node is not enough: placement
+   * waits only briefly for its first report, and then puts a new index on the other nodes.
+   */
+  async untilNodesReported(count: number): Promise<void> {
+    const client = new AllocationClient(this.grpcAddress(0));
+    const probe = async (): Promise<true | undefined> =>
+      (await client.readyNodesCount()) === count || undefined;
+    try {
+      await eventually(`${String(count)} data nodes have reported their shards`, probe, 60_000);
+    } finally {
+      client.close();
+    }
   }
 
   #startNode(

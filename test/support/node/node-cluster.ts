@@ -71,6 +71,7 @@ export class NodeCluster {
         return status === 200 || undefined; // Undefined makes `eventually` try again.
       });
       await Promise.all(cluster.nodes.map(untilReady));
+      await cluster.masters.untilNodesReported(nodesCount);
     } catch (error) {
       await cluster.close();
       throw error;
