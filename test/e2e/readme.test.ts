@@ -83,11 +83,19 @@ class TerminalSession {
 }
 
 const controlC = "\x03";
-const outputOfStart = assertDefined(outputPatternsOf("README.md")[0], "the README shows an output");
-const outputOfTest = assertDefined(
-  outputPatternsOf("README.md")[1],
-  "the README shows two outputs",
-);
+const shownOutputs = outputPatternsOf("README.md");
+const outputOfStart = assertDefined(shownOutputs[0], "the README shows the output of npm start");
+const outputOfCurl = assertDefined(shownOutputs[1], "the README shows the output of curl");
+const outputOfTest = assertDefined(shownOutputs[2], "the README shows the output of npm test");
+
+/** Runs the README's write and search. The demo uses other ports if its usual ones are in use. */
+async function expectWriteAndSearch(demoOutput: string): Promise<void> {
+  const [, first = "", second = ""] = /^documents: (\S+), (\S+),/m.exec(demoOutput) ?? [];
+  // With the quote, the second replacement cannot match the result of the first.
+  const replaced = { "'127.0.0.1:9200": `'${first}`, "'127.0.0.1:9201": `'${second}` };
+  const { stdout } = await runBlock("README.md", "Moby-Dick", { replaced, timeoutMs: patienceMs });
+  expect(stdout).toMatch(outputOfCurl);
+}
 
 async function needNamespaces(context: TestContext): Promise<void> {
   await run("unshare", [...apart, "sh", "-c", prepare]).catch(() =>
@@ -132,6 +140,7 @@ describe("the README, on a fresh clone", () => {
           outputs.push(stdout);
         }
         expect(outputs.join()).toMatch(/Treasure Island.*"created".*Doctor Moreau/s);
+        await expectWriteAndSearch(shown.join("\n"));
         expect(leftOver().length).toBeGreaterThan(6);
       } finally {
         session.type(controlC);
