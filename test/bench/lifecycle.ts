@@ -12,7 +12,8 @@ import { formatTable, type Part } from "./report.js";
 import { median } from "./statistics.js";
 
 const clientsCount = 20;
-const settleMs = 15_000;
+/** After the last index, a leader takes a snapshot and collects garbage for about 30 s. */
+const settleMs = 60_000;
 const roundMs = 10_000;
 const stepsCount = 10;
 const ageMs = 3000;
@@ -33,7 +34,7 @@ export async function benchLifecycle(run: Run): Promise<Part> {
   const [control, leader] = await Promise.all([start(run, count, false), start(run, count, true)]);
   // Reading the metrics changes the heap, so both leaders get that request.
   const [firstEntry] = await Promise.all([commitIndexOf(leader), commitIndexOf(control)]);
-  await sleep(settleMs);
+  await sleep(run.isQuick ? roundMs : settleMs);
   const rounds: Round[] = [];
   for (let round = 1; round <= run.rounds; round++) {
     // Both leaders are measured at the same time, because the speed of a machine varies.
@@ -57,13 +58,20 @@ export async function benchLifecycle(run: Run): Promise<Part> {
 }
 
 function reportOf(rounds: Round[], entriesCount: number, delaysMs: Record<string, number[]>): Part {
-  const added = median(rounds.map(([unmanaged, managed]) => managed - unmanaged));
+  // A major garbage collection falls into about every fourth round, and only the mean counts it.
+  const differences = rounds.map(([unmanaged, managed]) => managed - unmanaged);
+  const added = median(differences);
+  const mean = differences.reduce((sum, one) => sum + one, 0) / differences.length;
   const rows = rounds.map((round, at) => [String(at + 1), ...round.map((one) => one.toFixed(2))]);
   return {
     lines: formatTable(["% of a core in round", "without a policy", "with a policy"], rows),
     verdicts: [
       { bar: "idle: no entries", measured: String(entriesCount), met: entriesCount === 0 },
-      { bar: "idle: under 1 % more of a core", measured: `${added.toFixed(2)} %`, met: added < 1 },
+      {
+        bar: "idle: under 1 % more of a core",
+        measured: `median ${added.toFixed(2)} %, mean ${mean.toFixed(2)} %`,
+        met: Math.max(added, mean) < 1,
+      },
       ...Object.entries(delaysMs).map(([name, values]) => ({
         bar: `a step after ${name}: within 2000 ms`,
         measured: `median ${median(values).toFixed(0)} ms, at most ${Math.max(...values)} ms`,
