@@ -171,7 +171,7 @@ type Judge = (ours: Standing, peer: Standing | undefined) => readonly Verdict[];
 export function tableOf(outcomes: readonly Outcome[]): readonly string[] {
   const head = [
     ...["operation", "1 client: p50 ms", "p99 ms", "CPU us"],
-    ...[`${String(manyClientsCount)} clients: ops/s`, "p50 ms", "p99 ms", "CPU us", "failed"],
+    ...[`${String(manyClientsCount)} clients: ops/s`, "p50 ms", "p99 ms", "CPU us"],
   ];
   const ratios = ours(outcomes).flatMap((outcome) => {
     const peer = peerOf(outcome, outcomes);
@@ -217,13 +217,13 @@ function peerOf(one: Outcome, all: readonly Outcome[]): Outcome | undefined {
   return all.find(({ contender }) => contender.system === "etcd" && contender.target === target);
 }
 
-function rowOf({ contender, one, many, failedCount }: Outcome): readonly string[] {
+function rowOf({ contender, one, many }: Outcome): readonly string[] {
   const [alone, together] = [medianOverRounds(one), medianOverRounds(many)];
   return [
     `${contender.system} ${nameOf(contender)}`,
     ...[formatMs(alone.p50Ms), formatMs(alone.p99Ms), costOf(one)],
     ...[together.perSecond.toFixed(0), formatMs(together.p50Ms), formatMs(together.p99Ms)],
-    ...[costOf(many), String(failedCount)],
+    costOf(many),
   ];
 }
 

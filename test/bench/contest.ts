@@ -50,19 +50,17 @@ export interface Round extends RoundFigures {
   readonly serversUs: number;
 }
 
-/** A contender's rounds, and how many of its calls failed. */
+/** A contender's rounds. */
 export interface Outcome {
   readonly contender: Contender;
   readonly one: readonly Round[];
   readonly many: readonly Round[];
-  readonly failedCount: number;
 }
 
 interface Tally {
   readonly contender: Contender;
   readonly one: Round[];
   readonly many: Round[];
-  failedCount: number;
 }
 
 /** Clients of the larger of the two loads. */
@@ -100,9 +98,7 @@ export async function contest(
   plan: Plan,
   say: (text: string) => void,
 ): Promise<readonly Outcome[]> {
-  const tallies = contenders.map((contender): Tally => {
-    return { contender, one: [], many: [], failedCount: 0 };
-  });
+  const tallies = contenders.map((contender): Tally => ({ contender, one: [], many: [] }));
   say("warm-up");
   const warmUpCounts = plan.warmUpCounts ?? warmUpDefaults;
   for (const { calls } of contenders) {
@@ -135,10 +131,9 @@ async function runLoad(
   await pauseTogether(giveTurn, pause(settleMs));
   const serversBeforeMs = processorMs(pids);
   const clientBefore = process.cpuUsage();
-  const { figures, failedCount, callsCount } = await measure(calls, durationMs, giveTurn);
+  const { figures, callsCount } = await measure(calls, durationMs, giveTurn);
   const { user, system } = process.cpuUsage(clientBefore);
   const serversMs = processorMs(pids) - serversBeforeMs;
-  tally.failedCount += failedCount;
   return {
     ...figures,
     clientUs: (user + system) / callsCount,

@@ -17,6 +17,7 @@ import {
 } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 
+import { assertDefined } from "../../src/base/assert.js";
 import { unary } from "../support/master-client.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import { manyClientsCount, type Cluster } from "./contest.js";
@@ -150,6 +151,10 @@ export class EtcdCluster implements Cluster<EtcdClient> {
 
   get pids(): readonly number[] {
     return this.#members.map(({ pid }) => pid);
+  }
+
+  member(at: number): ManagedProcess {
+    return assertDefined(this.#members[at], `etcd has a member ${String(at)}`);
   }
 
   leader(): Promise<number> {

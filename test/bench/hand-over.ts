@@ -1,7 +1,7 @@
 /**
  * Measures a planned leadership transfer as a writer sees it: the longest time between two
- * acknowledged writes, and any failed calls. The writer stays connected to one member, which over
- * the rounds is the old leader, the new leader, or neither.
+ * acknowledged writes. The writer stays connected to one member, which over the rounds is the old
+ * leader, the new leader, or neither.
  */
 import { setTimeout as wait } from "node:timers/promises";
 
@@ -50,11 +50,11 @@ export async function benchHandOver(run: Run): Promise<Part> {
     writer.stop();
     await writing;
   }
+  if (writer.failure !== undefined) throw writer.failure;
   const row = (name: string, figures: readonly number[]): readonly string[] => [
     name,
     ...[Math.min(...figures), median(figures), Math.max(...figures)].map(formatMs),
   ];
-  const failed = `${String(writer.failedCount)} of ${String(writer.callsCount)} calls failed`;
   return {
     lines: [
       "longest time between two acknowledged writes of one writer",
@@ -66,9 +66,9 @@ export async function benchHandOver(run: Run): Promise<Part> {
     ],
     verdicts: [
       {
-        bar: `planned hand-over, longest pause of a writer, median: < ${String(barMs)} ms, no failed call`,
-        measured: `${formatMs(median(gapsMs))} ms, ${failed}`,
-        met: median(gapsMs) < barMs && writer.failedCount === 0,
+        bar: `planned hand-over, longest pause of a writer, median: < ${String(barMs)} ms`,
+        measured: `${formatMs(median(gapsMs))} ms`,
+        met: median(gapsMs) < barMs,
       },
     ],
   };
@@ -79,22 +79,21 @@ class HandOverWriter {
   readonly acknowledgedNs: number[] = [];
   readonly #client: MasterClient;
   #isStopped = false;
-  callsCount = 0;
-  failedCount = 0;
+  /** Set after the first failed call, which ends the writes. */
+  failure: Error | undefined;
 
   constructor(client: MasterClient) {
     this.#client = client;
   }
 
   async run(): Promise<void> {
-    while (!this.#isStopped) {
-      this.callsCount += 1;
-      try {
-        await this.#client.createIndex(`hand-over-${String(this.callsCount)}`);
+    try {
+      while (!this.#isStopped) {
+        await this.#client.createIndex(`hand-over-${String(this.acknowledgedNs.length)}`);
         this.acknowledgedNs.push(nowNs());
-      } catch {
-        this.failedCount += 1;
       }
+    } catch (thrown) {
+      this.failure = new Error("a write failed during a hand-over", { cause: thrown });
     }
   }
 

@@ -19,6 +19,12 @@ const clock = new SharedTimer(systemClock);
 const [address = "", nodesCount = ""] = process.argv.slice(2);
 const { host, port } = splitAddress(address);
 
+/** The parent fails if this program has ended. */
+function fail(reason: unknown): never {
+  console.error(reason);
+  process.exit(1);
+}
+
 const nodeIds = [...surfacesState(Number(nodesCount), 1).nodes.keys()];
 const first = nodeIds.map(async (nodeId, position) => {
   await pause((position * intervalMs) / nodeIds.length);
@@ -37,7 +43,7 @@ const first = nodeIds.map(async (nodeId, position) => {
   };
   while (!(await send())) await pause(intervalMs);
   setInterval(() => {
-    send().catch(console.error);
+    send().then((isAccepted) => isAccepted || fail(`a heartbeat of ${nodeId} failed`), fail);
   }, intervalMs);
 });
 await Promise.all(first);

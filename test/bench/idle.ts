@@ -43,6 +43,7 @@ export async function benchIdle(run: Run): Promise<Part> {
     run.say(`round ${String(round)} of ${String(run.rounds)}`);
     seconds.push(await measure(pid));
   }
+  if (heartbeats.exitCode !== null) throw new Error("a heartbeat failed; see the output above");
   const busyMs = median(seconds.map((one) => one.processorMs));
   const wakesCount = median(seconds.map((one) => one.wakesCount));
   return {

@@ -21,7 +21,6 @@ import { PlannedCluster } from "../support/placement/planned-cluster.js";
 import type { Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import type { Part } from "./report.js";
-import { benchScale } from "./scale.js";
 import { percentile } from "./statistics.js";
 
 const seed = 20_261;
@@ -37,8 +36,7 @@ export async function benchPlan(run: Run): Promise<Part> {
   verdicts.push(...doubleNodes());
   run.say("losing one node of a thousand");
   verdicts.push(...loseNode());
-  const scale = await benchScale(run);
-  verdicts.push(...startShards(), ...scale.verdicts);
+  verdicts.push(...startShards());
   return { lines: [], verdicts };
 }
 

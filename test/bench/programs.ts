@@ -1,6 +1,5 @@
 /** Peers and other programs that the environment names for a run. */
-const { BASELINE, GO_MASTER, ETCD, LOAD_CLIENT, OPENSEARCH, OPENSEARCH_PROGRAM } =
-  globalThis.process.env;
+const { BASELINE, GO_MASTER, ETCD, LOAD_CLIENT, OPENSEARCH_PROGRAM } = globalThis.process.env;
 
 /** Folder of another build of this project. A run then uses no other peer. */
 export const baselineFolder: string | undefined = BASELINE === "" ? undefined : BASELINE;
@@ -12,11 +11,5 @@ export const goMasterProgram: string | undefined = hasPeers ? GO_MASTER : undefi
 export const etcdProgram: string | undefined = hasPeers ? (ETCD ?? "etcd") : undefined;
 /** A client of prepared requests in the place of ours. */
 export const loadProgram: string | undefined = LOAD_CLIENT;
-/** URLs of a running cluster of OpenSearch, separated by commas. */
-export const opensearchUrls: readonly string[] = ((hasPeers ? OPENSEARCH : undefined) ?? "")
-  .split(",")
-  .map((url) => url.trim().replace(/\/+$/, ""))
-  .filter((url) => url !== "");
-
 /** Runs one node of OpenSearch in the foreground, with settings as `-Ekey=value`. */
-export const opensearchProgram: string | undefined = OPENSEARCH_PROGRAM || undefined;
+export const opensearchProgram: string | undefined = (hasPeers && OPENSEARCH_PROGRAM) || undefined;

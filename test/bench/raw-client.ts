@@ -38,6 +38,7 @@ export interface RawLoad {
   readonly rps: number;
   readonly p50: number;
   readonly p99: number;
+  /** Number of failed calls. */
   readonly bad: number;
   /** Size of the last answer. */
   readonly bytes: number;

@@ -42,7 +42,10 @@ export function rawClientName(): string {
   return loadProgram ?? "the project's own";
 }
 
-/** `pids` are the server processes. */
+/**
+ * `pids` are the server processes.
+ * @throws Error if a call has failed. An error is faster than a response, and would raise the rate.
+ */
 export async function runRawLoad(
   owner: Owner,
   calls: RawCalls,
@@ -56,6 +59,9 @@ export async function runRawLoad(
     ...(calls.certificate === undefined ? [] : [calls.certificate]),
   ]);
   const load = JSON.parse(text) as RawLoad;
+  if (load.bad > 0) {
+    throw new Error(`${String(load.bad)} calls of ${calls.method} on ${calls.address} failed`);
+  }
   const callsCount = load.calls ?? load.rps * calls.seconds;
   const perCallUs = (ms: number): number => (ms * 1000) / Math.max(1, callsCount);
   return {

@@ -1,8 +1,11 @@
 /**
  * Measures the call that every search makes, compared with the Go master in the same run:
  * GetClusterState with the routing table, by many callers on a few connections, of a small and of a
- * larger cluster. The client is a program that neither builds nor reads messages.
+ * larger cluster. The client is a program that neither builds nor reads messages. Equal calls on a
+ * constant state share one encoded response, so each load also runs while the state changes.
  */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import { wire } from "../../src/net/protocol/load.js";
 import { MasterClient } from "../support/master-client.js";
 import { eventually } from "../support/processes.js";
@@ -21,6 +24,10 @@ const connectionsCount = 4;
 const loadSeconds = 1.5;
 const warmUpSeconds = 0.5;
 const creatorsCount = 16;
+/** Time between the starts of two changes: the creation and the deletion of an index. */
+const changeGapMs = 50;
+/** The Go master keeps the routing of a deleted index, so new names would enlarge its response. */
+const changingIndex = "changing";
 /** Number of indices, and the required rate as a multiple of the Go master's. */
 const sizes = [
   { indicesCount: 20, ratioMin: 2 },
@@ -37,11 +44,13 @@ export async function benchSearchReads(run: Run): Promise<Part> {
   run.say("starting the masters");
   const masters = await BenchMasters.start(run);
   const go = await GoMaster.start(run.lifetime);
+  await masters.startNodes(1);
   const clients = [new MasterClient(masters.cluster.grpcAddress(await masters.leader()))];
-  if (go !== undefined) clients.push(new MasterClient(go.address));
-  for (const [at, client] of clients.entries()) {
-    const node = await WillingNode.start(run.lifetime, `data-${String(at)}`);
-    await node.register(client);
+  if (go !== undefined) {
+    // The Go master cannot manage quidditch-node.
+    const client = new MasterClient(go.address);
+    clients.push(client);
+    await (await WillingNode.start(run.lifetime, "data-1")).register(client);
   }
   const lines: string[] = [];
   const verdicts: Verdict[] = [];
@@ -61,20 +70,23 @@ export async function benchSearchReads(run: Run): Promise<Part> {
       );
       await allRouted(client, indicesCount);
     }
-    const contenders = await contest(run, contendersOf(masters, go));
-    lines.push("", ...tableOf(indicesCount, contenders));
-    const peer = contenders.find(({ name }) => name === "Go master");
-    for (const ours of contenders) {
-      if (ours === peer) continue;
-      const bar = `GetClusterState, ${String(indicesCount)} indices, ${ours.name}: operations/s >= ${String(ratioMin)} x the Go master's`;
-      verdicts.push(judge(bar, ratioMin, ours, peer));
-      figures.push(...figuresOf(`${String(indicesCount)} indices, ${ours.name}`, ours.results));
+    for (const isChanging of [false, true]) {
+      const title = `${String(indicesCount)} indices${isChanging ? ", changing" : ""}`;
+      const contenders = await contest(run, contendersOf(masters, go), isChanging);
+      lines.push("", ...tableOf(title, contenders));
+      const peer = contenders.find(({ name }) => name === "Go master");
+      for (const ours of contenders.filter((one) => one !== peer)) {
+        const name = `${title}, ${ours.name}`;
+        verdicts.push(judge(name, isChanging ? undefined : ratioMin, ours, peer));
+        figures.push(...figuresOf(name, ours.results));
+      }
     }
   }
   for (const client of clients) client.close();
   const head =
     `GetClusterState with the routing table, ${String(callersCount)} callers on ` +
-    `${String(connectionsCount)} connections; client: ${rawClientName()}`;
+    `${String(connectionsCount)} connections; client: ${rawClientName()}; ` +
+    `a changing state has up to ${String(1000 / changeGapMs)} changes per second`;
   return { lines: [head, ...lines], verdicts, figures };
 }
 
@@ -102,7 +114,11 @@ function contendersOf(masters: BenchMasters, go: GoMaster | undefined): readonly
 }
 
 /** Warms up each contender once, then measures them in turn. */
-async function contest(run: Run, contenders: readonly Contender[]): Promise<readonly Contender[]> {
+async function contest(
+  run: Run,
+  contenders: readonly Contender[],
+  isChanging: boolean,
+): Promise<readonly Contender[]> {
   const request = wire.MasterService.service.GetClusterState.requestSerialize({
     include_routing: true,
   });
@@ -111,28 +127,51 @@ async function contest(run: Run, contenders: readonly Contender[]): Promise<read
       const { address, pids } = await target();
       const calls = { address, method, request, callersCount, connectionsCount };
       const seconds = round === 0 ? warmUpSeconds : loadSeconds;
-      const result = await runRawLoad(run, { ...calls, seconds }, pids);
+      const load = runRawLoad(run, { ...calls, seconds }, pids);
+      const [result] = await Promise.all([load, isChanging && changeStateDuring(load, address)]);
       if (round > 0) results.push(result);
     }
   }
   return contenders;
 }
 
+/** Creates and deletes an index again and again, until `load` has ended. */
+async function changeStateDuring(load: Promise<unknown>, address: string): Promise<void> {
+  const ended = new AbortController();
+  const end = (): void => {
+    ended.abort();
+  };
+  load.then(end, end);
+  const client = new MasterClient(address);
+  try {
+    while (!ended.signal.aborted) {
+      await Promise.all([client.createIndex(changingIndex), sleep(changeGapMs)]);
+      await Promise.all([client.deleteIndex(changingIndex), sleep(changeGapMs)]);
+    }
+  } finally {
+    client.close();
+  }
+}
+
+/** Without `ratioMin`, the figure has no target. */
 function judge(
-  bar: string,
-  ratioMin: number,
+  name: string,
+  ratioMin: number | undefined,
   ours: Contender,
   peer: Contender | undefined,
 ): Verdict {
   const rate = `${median(ours.results.map(({ rps }) => rps)).toFixed(0)}/s`;
-  if (peer === undefined) return { bar, measured: `${rate}; GO_MASTER names no peer`, met: false };
-  const times = ratioByRound(ours.results, peer.results, ({ rps }) => rps);
-  return { bar, measured: `${rate}, ${ratio(times, 1)}`, met: times >= ratioMin };
+  const times = peer && ratioByRound(ours.results, peer.results, ({ rps }) => rps);
+  const measured = `${rate}, ${times === undefined ? "GO_MASTER is not set" : ratio(times, 1)}`;
+  const bar = `GetClusterState, ${name}`;
+  if (ratioMin === undefined) return { bar, measured };
+  const met = times !== undefined && times >= ratioMin;
+  return { bar: `${bar}: operations/s >= ${String(ratioMin)} x the Go master's`, measured, met };
 }
 
-function tableOf(indicesCount: number, contenders: readonly Contender[]): readonly string[] {
+function tableOf(title: string, contenders: readonly Contender[]): readonly string[] {
   const head = [
-    ...[`${String(indicesCount)} indices`, "calls/s", "p50 ms", "p99 ms", "failed", "answer bytes"],
+    ...[title, "calls/s", "p50 ms", "p99 ms", "answer bytes"],
     ...["client us/call", "servers us/call"],
   ];
   const rows = contenders.map(({ name, results }) => {
@@ -142,7 +181,6 @@ function tableOf(indicesCount: number, contenders: readonly Contender[]): readon
       middle(({ rps }) => rps).toFixed(0),
       formatMs(middle(({ p50 }) => p50)),
       formatMs(middle(({ p99 }) => p99)),
-      String(results.reduce((sum, { bad }) => sum + bad, 0)),
       middle(({ bytes }) => bytes).toFixed(0),
       middle(({ clientUs }) => clientUs).toFixed(0),
       middle(({ serversUs }) => serversUs).toFixed(0),
@@ -155,8 +193,9 @@ function tableOf(indicesCount: number, contenders: readonly Contender[]): readon
 async function allRouted(client: MasterClient, indicesCount: number): Promise<void> {
   await eventually("all shards have started", async () => {
     const { routing_table: table } = await client.state();
-    const routed = Object.values(table?.indices ?? {}).filter(
-      ({ shards }) => shards["0"]?.allocation?.state === "SHARD_STATE_STARTED",
+    const routed = Object.entries(table?.indices ?? {}).filter(
+      ([name, { shards }]) =>
+        name !== changingIndex && shards["0"]?.allocation?.state === "SHARD_STATE_STARTED",
     );
     return routed.length === indicesCount ? true : undefined;
   });

@@ -88,7 +88,7 @@ export async function benchTls(run: Run): Promise<Part> {
       met: times >= ratioMin,
     });
   }
-  const head = ["on the leader", "", "calls/s", "p50 ms", "p99 ms", "failed"];
+  const head = ["on the leader", "", "calls/s", "p50 ms", "p99 ms"];
   return {
     lines: [
       `${String(callersCount)} callers on ${String(connectionsCount)} connections, three members ` +
@@ -152,7 +152,6 @@ function rowOf(load: string, side: string, results: readonly RawResult[]): reado
   return [
     ...[load, side, middle(({ rps }) => rps).toFixed(0)],
     ...[formatMs(middle(({ p50 }) => p50)), formatMs(middle(({ p99 }) => p99))],
-    String(results.reduce((sum, { bad }) => sum + bad, 0)),
     ...[middle(({ clientUs }) => clientUs), middle(({ serversUs }) => serversUs)].map((us) =>
       us.toFixed(0),
     ),

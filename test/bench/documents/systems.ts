@@ -34,12 +34,21 @@ export async function startSystems(
   const cluster = await NodeCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
   closeAtEnd(lifetime, cluster);
   const own = { name: "quidditch", nodes: cluster.nodes, masters: cluster.masters.masters };
-  if (only !== undefined || opensearchProgram === undefined) return [own];
-  const roles = cluster.nodes.map(() => "cluster_manager,data");
+  const peer = only === undefined ? await startOpenSearch(lifetime, nodesCount) : undefined;
+  return peer === undefined ? [own] : [own, peer];
+}
+
+/** Returns undefined if the run has no program for OpenSearch. */
+export async function startOpenSearch(
+  lifetime: Lifetime,
+  nodesCount: 2 | 3,
+): Promise<System | undefined> {
+  if (opensearchProgram === undefined) return undefined;
+  const roles = Array.from({ length: nodesCount }, () => "cluster_manager,data");
   const nodes = await startOpenSearchNodes(opensearchProgram, roles, lifetime);
   const peer = { name: "OpenSearch", nodes, masters: [] };
   await untilGreen(peer);
-  return [own, peer];
+  return peer;
 }
 
 export function closeAtEnd(lifetime: Lifetime, cluster: NodeCluster): void {

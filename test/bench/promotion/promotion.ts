@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { limits } from "../../../src/data-nodes/limits.js";
-import { freePorts } from "../../support/processes.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";
@@ -57,8 +56,9 @@ export async function benchPromotion({ rounds, lifetime, say }: Run): Promise<Pa
 }
 
 async function startOwn(lifetime: Lifetime): Promise<Pair> {
-  const { cluster } = await BenchMasters.start({ lifetime });
-  const nodes = (await freePorts(2)).map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
+  const masters = await BenchMasters.start({ lifetime });
+  const { cluster } = masters;
+  const nodes = (await masters.startNodes(2)).map(({ process }) => process);
   killAtEnd(lifetime, nodes);
   const pair = new Pair(`http://127.0.0.1:${String(cluster.config(0).httpPort)}`, nodes);
   await pair.createIndex();

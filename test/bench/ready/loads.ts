@@ -23,8 +23,8 @@ export interface SingleLoad {
 export interface Measured {
   /** One for each index, or one for all indices that were created together. */
   readonly tookMs: readonly number[];
-  /** For one index; undefined for processes that the benchmark did not start. */
-  readonly processorTime: ProcessorTime | undefined;
+  /** For one index. */
+  readonly processorTime: ProcessorTime;
   readonly cancelledCount: number;
 }
 
@@ -45,7 +45,9 @@ export function createSingly(site: Site, load: SingleLoad): Promise<Measured> {
       const name = `${prefix}-${String(i)}`;
       const startMs = performance.now();
       await create(site, name, { ...load, wait: "all", turn: i });
-      if (load.endsWithDocument === true) await site.writeDocument(name);
+      if (load.endsWithDocument === true) {
+        await callHttp("PUT", `${addressOf(site, i)}/${name}/_doc/1`, { title: "first" });
+      }
       tookMs.push(performance.now() - startMs);
     }
     return tookMs;
@@ -95,7 +97,7 @@ async function measured(
 
 /** Data nodes delete the files after the response, which would slow down the next load. */
 async function untilQuiet(site: Site): Promise<void> {
-  const usedMs = (): number => site.processorTime()?.dataNodesMs ?? 0;
+  const usedMs = (): number => site.processorTime().dataNodesMs;
   for (let count = 0; count < settlesCountMax; count += 1) {
     const beforeMs = usedMs();
     await pause(settleMs);
@@ -140,11 +142,10 @@ function addressOf({ urls }: Site, turn: number): string {
 }
 
 function perIndex(
-  before: ProcessorTime | undefined,
-  after: ProcessorTime | undefined,
+  before: ProcessorTime,
+  after: ProcessorTime,
   indicesCount: number,
-): ProcessorTime | undefined {
-  if (before === undefined || after === undefined) return undefined;
+): ProcessorTime {
   return {
     mastersMs: (after.mastersMs - before.mastersMs) / indicesCount,
     dataNodesMs: (after.dataNodesMs - before.dataNodesMs) / indicesCount,

@@ -1,22 +1,20 @@
 /**
  * Time from the request that creates an index until its copies are started, with three masters and
- * three reference data nodes, beside OpenSearch in the same run.
+ * three quidditch-node processes, beside three nodes of OpenSearch in the same run.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
+import { processorMsOf, startOpenSearch, type System, whileFrozen } from "../documents/systems.js";
 import { formatMs, formatTable, type Figure, type Part } from "../report.js";
 import { median, percentile } from "../statistics.js";
 import { createSingly, createTogether, type Measured } from "./loads.js";
-import { findOpenSearch } from "./opensearch.js";
 import { startOwnCluster } from "./own-cluster.js";
-import type { Site } from "./site.js";
+import { nodesCount, type Site } from "./site.js";
 
 interface Load {
   readonly title: string;
   readonly measure: (site: Site, isWarmUp: boolean) => Promise<Measured>;
-  /** Maximum for the median on a machine that does nothing else. */
-  readonly barMs?: number;
   /** Minimum ratio of OpenSearch's time to ours. */
   readonly ratioMin?: number;
 }
@@ -35,30 +33,39 @@ const quickIndicesCount = 50;
 export async function benchReady(run: Run): Promise<Part> {
   run.say("starting masters and data nodes");
   const own = { ...(await startOwnCluster(run)), giveTurn: run.giveTurn };
-  const peer = await findOpenSearch();
-  const sites = peer === undefined ? [own] : [own, peer];
+  const peer = await startOpenSearch(run.lifetime, nodesCount);
+  const peers = peer === undefined ? [] : [peer];
+  const sites = [own, ...peers.map(siteOf)];
   const rows = loadsOf(run).flatMap((load) =>
     sites.map((site): Row => ({ load, site, rounds: [] })),
   );
+  const measure = ({ load, site }: Row, isWarmUp: boolean): Promise<Measured> =>
+    whileFrozen(site === own ? peers : [], () => load.measure(site, isWarmUp));
   run.say("warm-up");
-  for (const { load, site } of rows) await load.measure(site, true);
+  for (const row of rows) await measure(row, true);
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`round ${String(round)} of ${String(run.rounds)}`);
-    for (const { load, site, rounds } of rows) {
-      rounds.push(await load.measure(site, false));
-    }
+    for (const row of rows) row.rounds.push(await measure(row, false));
   }
   const ownRows = rows.filter(({ site }) => site === own);
   return {
     lines: [
       "from the request that creates an index until all its copies are started; " +
-        "requests are sent to the three masters in turn; medians of the rounds",
-      peer === undefined ? "OPENSEARCH names no peer" : `peer: ${peer.name}`,
+        "requests are sent to the three data nodes in turn; medians of the rounds",
       "",
       ...tableOf(rows),
     ],
     verdicts: ownRows.flatMap((row) => judge(row, peerOf(row, rows))),
     figures: ownRows.flatMap(figuresOf),
+  };
+}
+
+function siteOf(peer: System): Site {
+  return {
+    name: peer.name,
+    urls: peer.nodes.map(({ url }) => url),
+    processorTime: () => ({ mastersMs: 0, dataNodesMs: processorMsOf(peer) }),
+    cancelledCount: () => Promise.resolve(0),
   };
 }
 
@@ -79,22 +86,21 @@ function loadsOf({ isQuick, giveTurn }: Run): readonly Load[] {
     },
   });
   return [
-    { ...singly("1 shard", 1, 0), barMs: 8 },
-    { ...singly("1 shard with its replica", 1, 1), barMs: 12 },
+    { ...singly("1 shard", 1, 0), ratioMin: 12 },
+    { ...singly("1 shard with its replica", 1, 1), ratioMin: 20 },
     singly("  until its first document is acknowledged", 1, 1, true),
-    { ...singly("10 shards with their replicas", 10, 1), barMs: 25, ratioMin: 20 },
+    { ...singly("10 shards with their replicas", 10, 1), ratioMin: 30 },
     {
       title: `${String(together)} indices with a replica, 16 clients`,
       measure: (site, isWarmUp) => createTogether(site, isWarmUp ? quickIndicesCount : together),
-      ...(isQuick ? {} : { barMs: 700 }),
-      ratioMin: 20,
+      ratioMin: 30,
     },
   ];
 }
 
 function figuresOf(row: Row): readonly Figure[] {
   const name = row.load.title.trim();
-  const times = row.rounds.flatMap(({ processorTime }) => processorTime ?? []);
+  const times = row.rounds.map(({ processorTime }) => processorTime);
   return [
     { name: `${name}, ms`, values: row.rounds.map(({ tookMs }) => median(tookMs)) },
     { name: `${name}, masters CPU ms`, values: times.map(({ mastersMs }) => mastersMs) },
@@ -107,24 +113,12 @@ function peerOf(row: Row, rows: readonly Row[]): Row | undefined {
 }
 
 function judge(row: Row, peer: Row | undefined): readonly Verdict[] {
-  const { title, barMs, ratioMin } = row.load;
-  const tookMs = medianMs(row);
-  const verdicts: Verdict[] = [];
-  if (barMs !== undefined) {
-    const bar = `${title.trim()}: median <= ${String(barMs)} ms`;
-    const measured = `${formatMs(tookMs)} ms`;
-    // OpenSearch takes processor time even when it has no requests.
-    const judged = peer === undefined ? { met: tookMs <= barMs } : {};
-    const beside = peer === undefined ? "" : ", beside OpenSearch";
-    verdicts.push({ bar, measured: `${measured}${beside}`, ...judged });
-  }
-  if (ratioMin !== undefined) {
-    const bar = `${title.trim()}: OpenSearch takes >= ${String(ratioMin)} x as long`;
-    const times = peer === undefined ? 0 : timesAsLong(peer, row);
-    const measured = peer === undefined ? "OPENSEARCH names no peer" : ratio(times, 1);
-    verdicts.push({ bar, measured, met: times >= ratioMin });
-  }
-  return verdicts;
+  const { title, ratioMin } = row.load;
+  if (ratioMin === undefined) return [];
+  const bar = `${title}: OpenSearch takes >= ${String(ratioMin)} x as long`;
+  if (peer === undefined) return [{ bar, measured: "OPENSEARCH_PROGRAM is not set", met: false }];
+  const times = timesAsLong(peer, row);
+  return [{ bar, measured: ratio(times, 1), met: times >= ratioMin }];
 }
 
 function medianMs({ rounds }: Row): number {
@@ -162,18 +156,14 @@ function tableOf(rows: readonly Row[]): readonly string[] {
 function cellsOf(row: Row): readonly string[] {
   const { load, site, rounds } = row;
   const all = rounds.flatMap(({ tookMs }) => tookMs);
-  const times = rounds.flatMap(({ processorTime }) => processorTime ?? []);
+  const times = rounds.map(({ processorTime }) => processorTime);
   const cancelled = rounds.reduce((sum, { cancelledCount }) => sum + cancelledCount, 0);
   return [
     load.title,
     site.name,
     ...[formatMs(medianMs(row)), formatMs(percentile(all, 90))],
-    ...(times.length === 0
-      ? ["-", "-", "-"]
-      : [
-          formatMs(median(times.map(({ mastersMs }) => mastersMs))),
-          formatMs(median(times.map(({ dataNodesMs }) => dataNodesMs))),
-          String(cancelled),
-        ]),
+    formatMs(median(times.map(({ mastersMs }) => mastersMs))),
+    formatMs(median(times.map(({ dataNodesMs }) => dataNodesMs))),
+    String(cancelled),
   ];
 }

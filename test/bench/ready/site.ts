@@ -1,6 +1,8 @@
 /** A running cluster whose new indices are measured. */
 import type { GiveTurn } from "../turns.js";
 
+export const nodesCount = 3;
+
 /** Processor time since the start of the processes. */
 export interface ProcessorTime {
   readonly mastersMs: number;
@@ -12,12 +14,9 @@ export interface Site {
   readonly name: string;
   /** Only set while two builds are compared. */
   readonly giveTurn?: GiveTurn | undefined;
-  /** Addresses of the REST API, which receive requests in turn. */
+  /** Addresses of the data nodes' REST API, which receive requests in turn. */
   readonly urls: readonly string[];
-  /** Resolves when the document is acknowledged by the first shard of the index. */
-  readonly writeDocument: (indexName: string) => Promise<void>;
-  /** Undefined for processes that the benchmark did not start. */
-  readonly processorTime: () => ProcessorTime | undefined;
+  readonly processorTime: () => ProcessorTime;
   /** Copies cancelled since the last call, such as empty replicas that were late. */
   readonly cancelledCount: () => Promise<number>;
 }

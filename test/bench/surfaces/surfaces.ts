@@ -40,6 +40,8 @@ export async function benchSurfaces(run: Run): Promise<Part> {
     run.say(`round ${String(round + 1)}`);
     const quiet = await measure(daemon, lastsMs);
     const [busy, answers] = await whileUsed(daemon, () => measure(daemon, lastsMs));
+    const [refusal] = Object.values(answers).flatMap(({ refusals }) => refusals);
+    if (refusal !== undefined) throw new Error(`a read failed: ${refusal}`);
     alone.push(quiet);
     used.push(busy);
     served.push(answers);
@@ -61,8 +63,7 @@ export async function benchSurfaces(run: Run): Promise<Part> {
         [rowOf("writes alone", alone), rowOf("everything in use", used)],
       ),
       "",
-      ...formatTable(["read meanwhile", "answers", "MiB", "longest ms", "refused"], rowsOf(served)),
-      ...new Set(served.flatMap((one) => Object.values(one).flatMap(({ refusals }) => refusals))),
+      ...formatTable(["read meanwhile", "answers", "MiB", "longest ms"], rowsOf(served)),
       ...pages.lines,
     ],
     verdicts: [
@@ -137,7 +138,6 @@ function rowsOf(
       ...[name, String(sum(({ answersCount }) => answersCount))],
       (sum(({ bytes }) => bytes) / 2 ** 20).toFixed(0),
       Math.max(...all.map(({ longestMs }) => longestMs)).toFixed(0),
-      String(sum(({ refusals }) => refusals.length)),
     ];
   });
 }

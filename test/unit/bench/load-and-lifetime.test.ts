@@ -2,28 +2,28 @@
 import { describe, expect, it } from "vitest";
 
 import { Lifetime } from "../../bench/lifetime.js";
-import { measure, warmUp } from "../../bench/load.js";
+import { type Call, measure, warmUp } from "../../bench/load.js";
 
 describe("a benchmark run", () => {
-  it("counts failed calls separately from successful calls", async () => {
+  it("counts each call", async () => {
     let calls = 0;
-    const result = await measure(
-      [
-        () => {
-          calls += 1;
-          return calls % 2 === 0 ? Promise.reject(new Error("even")) : Promise.resolve();
-        },
-      ],
-      5,
-    );
-    expect(result.failedCount).toBe(Math.floor(calls / 2));
+    const call = (): Promise<void> => {
+      calls += 1;
+      return Promise.resolve();
+    };
+    const result = await measure([call, call], 5);
+    expect(result.callsCount).toBe(calls);
     expect(result.figures.perSecond).toBeGreaterThan(0);
   });
 
-  it("fails with the error of the last call if no call succeeds", async () => {
+  it.each([
+    ["a load", (call: Call) => measure([call], 60_000)],
+    ["a warm-up", (call: Call) => warmUp([call], 10)],
+  ])("fails if one call of %s fails", async (_, run) => {
     const refused = new Error("refused");
-    const load = measure([() => Promise.reject(refused)], 5);
-    await expect(load).rejects.toMatchObject({ message: "no call succeeded", cause: refused });
+    let calls = 0;
+    const call = (): Promise<void> => (++calls === 3 ? Promise.reject(refused) : Promise.resolve());
+    await expect(run(call)).rejects.toBe(refused);
   });
 });
 

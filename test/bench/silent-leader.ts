@@ -1,0 +1,122 @@
+/**
+ * Measures the write outage after the leader turns silent, as on a machine without power, in turns
+ * with etcd. The leader is frozen, so its sockets stay open. Both systems have their defaults.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { assertDefined } from "../../src/base/assert.js";
+import type { ManagedProcess } from "../support/processes.js";
+import { ratio, type Verdict } from "./bars.js";
+import { BenchMasters } from "./bench-masters.js";
+import type { Run } from "./compare.js";
+import type { Cluster } from "./contest.js";
+import { EtcdCluster, etcdVersion } from "./etcd.js";
+import { formatMs, formatTable, type Part } from "./report.js";
+import { median } from "./statistics.js";
+
+const shareMax = 0.5;
+/** Time for a thawed member to rejoin. The freeze then falls at a random time between heartbeats. */
+const steadyMs = 2000;
+const phaseMsMax = 100;
+/**
+ * A write that a follower has forwarded to the frozen leader can wait for seconds. So the client
+ * starts a new write at this interval, without waiting for the earlier ones.
+ */
+const attemptGapMs = 20;
+const budgetMs = 20_000;
+
+interface Side {
+  readonly name: string;
+  readonly measureMs: () => Promise<number>;
+  readonly outagesMs: number[];
+}
+
+export async function benchSilentLeader(run: Run): Promise<Part> {
+  run.say("starting the clusters");
+  const masters = await BenchMasters.start(run);
+  const own = sideOf("quidditch", masters, {
+    processOf: (member) => masters.cluster.master(member),
+    write: (client, name) => client.createIndex(name),
+  });
+  const peer = await startEtcd(run);
+  const sides = peer === undefined ? [own] : [own, peer];
+  for (let round = 1; round <= run.rounds; round += 1) {
+    run.say(`round ${String(round)} of ${String(run.rounds)}`);
+    for (const { measureMs, outagesMs } of sides) outagesMs.push(await measureMs());
+  }
+  const rows = sides.map(({ name, outagesMs: all }) => [
+    name,
+    ...[Math.min(...all), median(all), Math.max(...all)].map(formatMs),
+  ]);
+  return {
+    lines: [
+      "from the freeze of the leader to the first acknowledged write on a follower",
+      "",
+      ...formatTable(["", "min ms", "median ms", "max ms"], rows),
+    ],
+    verdicts: [judge(own, peer)],
+  };
+}
+
+async function startEtcd({ lifetime }: Run): Promise<Side | undefined> {
+  const version = etcdVersion();
+  if (version === undefined) return undefined;
+  const etcd = await EtcdCluster.start(lifetime);
+  return sideOf(version, etcd, {
+    processOf: (member) => etcd.member(member),
+    write: (client, name) => client.put(name, Buffer.from(name)),
+  });
+}
+
+function sideOf<Client>(
+  name: string,
+  cluster: Cluster<Client>,
+  calls: {
+    readonly processOf: (member: number) => ManagedProcess;
+    readonly write: (client: Client, name: string) => Promise<unknown>;
+  },
+): Side {
+  let writesCount = 0;
+  const measureMs = async (): Promise<number> => {
+    await sleep(steadyMs);
+    const leader = await cluster.leader();
+    const follower = (leader + 1) % cluster.pids.length;
+    const client = assertDefined(cluster.clients(follower)[0], "there are clients");
+    const write = (): Promise<unknown> => calls.write(client, `silent-${String(++writesCount)}`);
+    await write();
+    await sleep(Math.random() * phaseMsMax);
+    const frozen = calls.processOf(leader);
+    const startMs = performance.now();
+    frozen.signal("SIGSTOP");
+    try {
+      return (await firstAcknowledgedMs(write)) - startMs;
+    } finally {
+      frozen.signal("SIGCONT");
+    }
+  };
+  return { name, measureMs, outagesMs: [] };
+}
+
+/** Returns the time of the first acknowledgement. Earlier writes may fail. */
+async function firstAcknowledgedMs(write: () => Promise<unknown>): Promise<number> {
+  const untilMs = performance.now() + budgetMs;
+  const acknowledgedMs: number[] = [];
+  let lastFailure: unknown;
+  while (performance.now() < untilMs) {
+    write().then(
+      () => acknowledgedMs.push(performance.now()),
+      (thrown: unknown) => (lastFailure = thrown),
+    );
+    await sleep(attemptGapMs);
+    const [firstMs] = acknowledgedMs;
+    if (firstMs !== undefined) return firstMs;
+  }
+  throw new Error("no write was acknowledged after the freeze", { cause: lastFailure });
+}
+
+function judge(own: Side, peer: Side | undefined): Verdict {
+  const bar = `frozen leader to the first acknowledged write: <= ${ratio(shareMax, 1)} etcd's median`;
+  if (peer === undefined) return { bar, measured: "no etcd on the PATH or in ETCD", met: false };
+  const [ownMs, peerMs] = [median(own.outagesMs), median(peer.outagesMs)];
+  return { bar, measured: ratio(ownMs, peerMs), met: ownMs <= shareMax * peerMs };
+}
