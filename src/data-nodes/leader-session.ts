@@ -122,7 +122,7 @@ export class LeaderSession {
     this.#prober = new Prober(this.shared, {
       noteStats: (tracker, stats) => {
         this.#checks.noteStats(tracker, stats);
-        this.lifecycle.noteTotals(tracker, stats, tracker.askedAtMs);
+        this.lifecycle.noteProbe(tracker, stats);
       },
       noteReport: ({ held, changed, resized, updated }) => {
         this.#checks.noteReport(held, [...changed, ...resized]);
@@ -204,7 +204,7 @@ export class LeaderSession {
     tracker.lastSeenWallMs = clock.wallMs();
     tracker.noteHeartbeat(clock.monotonicMs());
     this.#checks.noteStats(tracker, stats);
-    this.lifecycle.noteTotals(tracker, stats, tracker.heartbeatAtMs);
+    this.lifecycle.noteHeartbeat(tracker, stats);
   }
 
   *shardStats(names?: Iterable<string>): Generator<readonly ReportedShardStats[], undefined> {

@@ -84,8 +84,12 @@ export class LifecycleDriver implements LeaderLifecycle {
     }
   }
 
-  noteTotals(tracker: NodeTracker, stats: ReportedStats, atMs: number): void {
-    this.#sizes.noteTotals(tracker, stats, atMs);
+  noteProbe(tracker: NodeTracker, stats: ReportedStats): void {
+    this.#sizes.noteProbe(tracker, stats);
+  }
+
+  noteHeartbeat(tracker: NodeTracker, stats: ReportedStats): void {
+    this.#sizes.noteHeartbeat(tracker, stats);
   }
 
   /** @param keys The shards that differ from the previous report of their node. */

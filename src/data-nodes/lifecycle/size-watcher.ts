@@ -12,7 +12,9 @@ import { fits } from "../requests/keep-or-delete.js";
 import type { Session } from "../session.js";
 import { limits } from "./limits.js";
 
-interface Totals extends Pick<ReportedStats, "docsCount" | "storeSizeBytes"> {
+type Totals = Pick<ReportedStats, "docsCount" | "storeSizeBytes">;
+
+interface KnownTotals extends Totals {
   /** Monotonic time of the first probe or heartbeat with these totals. */
   readonly sinceMs: number;
 }
@@ -23,7 +25,8 @@ export class SizeWatcher {
   readonly #nodeIds = new Map<string, readonly string[]>();
   /** Number of watched primaries by node ID, never 0. */
   readonly #counts = new Map<string, number>();
-  readonly #totals = new WeakMap<NodeTracker, Totals>();
+  readonly #totals = new WeakMap<NodeTracker, KnownTotals>();
+  readonly #lastHeartbeats = new WeakMap<NodeTracker, Totals>();
 
   constructor(trackers: Session["trackers"]) {
     this.#trackers = trackers;
@@ -67,12 +70,18 @@ export class SizeWatcher {
     this.#nodeIds.delete(name);
   }
 
-  /** @param atMs Monotonic time at which the probe was sent, or the heartbeat has arrived. */
-  noteTotals(tracker: NodeTracker, stats: ReportedStats, atMs: number): void {
-    const { docsCount, storeSizeBytes } = stats;
-    const known = this.#totals.get(tracker);
-    if (known?.docsCount === docsCount && known.storeSizeBytes === storeSizeBytes) return;
-    this.#totals.set(tracker, { docsCount, storeSizeBytes, sinceMs: atMs });
+  noteProbe(tracker: NodeTracker, totals: Totals): void {
+    this.#noteTotals(tracker, totals, tracker.askedAtMs);
+  }
+
+  /**
+   * Heartbeats replace every second probe. A node may omit their totals, which then always differ
+   * from those of its probes, so only a change since the last heartbeat counts.
+   */
+  noteHeartbeat(tracker: NodeTracker, totals: Totals): void {
+    if (isSame(this.#lastHeartbeats.get(tracker), totals)) return;
+    this.#lastHeartbeats.set(tracker, totals);
+    this.#noteTotals(tracker, totals, tracker.heartbeatAtMs);
   }
 
   requestReports(nowMs: number): void {
@@ -88,9 +97,19 @@ export class SizeWatcher {
     }
   }
 
+  #noteTotals(tracker: NodeTracker, totals: Totals, sinceMs: number): void {
+    if (isSame(this.#totals.get(tracker), totals)) return;
+    const { docsCount, storeSizeBytes } = totals;
+    this.#totals.set(tracker, { docsCount, storeSizeBytes, sinceMs });
+  }
+
   #count(nodeId: string, addedCount: number): void {
     const count = (this.#counts.get(nodeId) ?? 0) + addedCount;
     if (count === 0) this.#counts.delete(nodeId);
     else this.#counts.set(nodeId, count);
   }
+}
+
+function isSame(known: Totals | undefined, totals: Totals): boolean {
+  return known?.docsCount === totals.docsCount && known.storeSizeBytes === totals.storeSizeBytes;
 }

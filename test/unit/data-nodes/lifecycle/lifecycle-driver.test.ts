@@ -136,6 +136,36 @@ describe("the leader", () => {
     expect(await countReported([[rollover(documents(9))]])).toBe(await countReported([[]]));
   });
 
+  it.each([
+    ["the totals", {}],
+    ["no totals", { docsCount: 0, storeSizeBytes: 0 }],
+    ["other totals than probes", { storeSizeBytes: 7 }],
+  ])("requests no further reports after heartbeats with %s", async (_, replaced) => {
+    const countReported = async (stage: Stage): Promise<number> => {
+      const leader = await start([stage], writerCreate);
+      fill(leader, "logs-1", 3);
+      const beat = async (times: number): Promise<void> => {
+        for (let time = 0; time < times; time += 1) {
+          for (const nodeId of ["n1", "n2"]) {
+            leader.controller.heartbeat(nodeId, { ...leader.node(nodeId).totals(), ...replaced });
+          }
+          await leader.clock.advance(2_000);
+        }
+      };
+      await beat(3);
+      let count = 0;
+      for (const nodeId of ["n1", "n2"]) {
+        leader.node(nodeId).bytesOf = () => {
+          count += 1;
+          return 0;
+        };
+      }
+      await beat(10);
+      return count;
+    };
+    expect(await countReported([[rollover(documents(9))]])).toBe(await countReported([[]]));
+  });
+
   it("writes no entry for a rejected step, and continues when the cause ends", async () => {
     const leader = await start([[[rollover(documents(1))]]], writerCreate);
     const key = "cluster.blocks.create_index";
