@@ -54,6 +54,17 @@ export function parseFile(
   return new FileReader(fileName, text, keys, env).read();
 }
 
+/** A broken file can have thousands of errors, whose stack traces would take half of the time. */
+function parseYaml(text: string, lineCounter: LineCounter): Document.Parsed {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return parseDocument(text, { lineCounter, prettyErrors: false });
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
 interface KeyLocation {
   readonly key: string;
   readonly offset: number;
@@ -77,7 +88,7 @@ class FileReader {
   constructor(fileName: string, text: string, keys: KeyTable, env: Environment) {
     this.#fileName = fileName;
     this.#text = withoutJsonComments(text);
-    this.#document = parseDocument(this.#text, { lineCounter: this.#lines, prettyErrors: false });
+    this.#document = parseYaml(this.#text, this.#lines);
     this.#keys = keys;
     this.#env = env;
     const all = [...keys.known, ...keys.withoutEffect.keys()];

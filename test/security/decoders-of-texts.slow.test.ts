@@ -3,7 +3,7 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { FatalError, MasterError } from "../../src/base/errors.js";
 import { loadConfig } from "../../src/config/load.js";
@@ -36,6 +36,10 @@ describe("the configuration loader", () => {
       "tls:\n  ca_file: /a\n  grpc: &all\n    mode: optional\n  http: *all\n  raft: {<<: *all}\n",
       "data_dir: ${HOME:-/data}\n# a comment\nhttp_port: 9400\n",
     ].map((text) => Buffer.from(text));
+    // V8 compiles the parser during its first long input, which doubles the time of that input.
+    for (const file of files) {
+      expect(() => load(file.toString().repeat(1000))).toThrow(FatalError);
+    }
     await fuzzDecoder({
       inputs: corrupted(fc.constantFrom(...files)),
       read: (bytes) => load(bytes.toString("utf8")),
