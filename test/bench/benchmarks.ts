@@ -27,7 +27,7 @@ import { benchWork } from "./work/work.js";
 export interface Benchmark {
   readonly run: (run: Run) => Promise<Part>;
   readonly defaultRounds: number;
-  /** True if a missed bar fails the run, because it depends on neither a peer nor a disk. */
+  /** True if a missed bar fails a run of this benchmark alone. Such bars need no peer. */
   readonly failsBelowBars?: boolean;
   /**
    * Set if the benchmark can compare two builds: the factor for its number of turns in `all`. It is
@@ -54,7 +54,7 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["growth", { run: benchGrowth, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],
   ["tls", { run: benchTls, defaultRounds: 5 }],
-  ["scale", { run: benchScale, defaultRounds: 1, turnsFactor: 1 }],
+  ["scale", { run: benchScale, defaultRounds: 1, failsBelowBars: true, turnsFactor: 1 }],
   ["surfaces", { run: benchSurfaces, defaultRounds: 6 }],
   ["idle", { run: benchIdle, defaultRounds: 5 }],
   ["simulator", { run: benchSimulator, defaultRounds: 1 }],

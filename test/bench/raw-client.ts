@@ -38,7 +38,7 @@ export interface RawLoad {
   readonly rps: number;
   readonly p50: number;
   readonly p99: number;
-  /** Number of failed calls. */
+  /** Number of failed calls, including those before the measurement. */
   readonly bad: number;
   /** Size of the last answer. */
   readonly bytes: number;
@@ -192,20 +192,22 @@ async function run(args: readonly string[]): Promise<RawLoad> {
     { length: connectionsCount },
     () => new Connection(target, method, body),
   );
+  let bad = 0;
   const callers = Array.from({ length: callersCount }, (_, caller) => {
     const connection = assertDefined(connections[caller % connectionsCount], "it is connected");
-    return () => connection.send();
+    return async () => {
+      const answerBytes = await connection.send();
+      if (answerBytes === 0) bad += 1;
+      return answerBytes;
+    };
   });
   await warmUp(callers, warmUpCallsCount);
   const tookMs: number[] = [];
-  let bad = 0;
   let bytes = 0;
   const loop = async (send: () => Promise<number>, untilMs: number): Promise<void> => {
     for (let sentMs = performance.now(); sentMs < untilMs; sentMs = performance.now()) {
-      const answerBytes = await send();
+      bytes = await send();
       tookMs.push(performance.now() - sentMs);
-      if (answerBytes === 0) bad += 1;
-      else bytes = answerBytes;
     }
   };
   const loadMs = await runInSlices(

@@ -37,7 +37,7 @@ const sizes = [
 interface Contender {
   readonly name: string;
   readonly target: () => Promise<{ readonly address: string; readonly pids: readonly number[] }>;
-  readonly results: RawResult[];
+  readonly results: (RawResult & { readonly changesPerSecond: number })[];
 }
 
 export async function benchSearchReads(run: Run): Promise<Part> {
@@ -70,7 +70,8 @@ export async function benchSearchReads(run: Run): Promise<Part> {
       );
       await allRouted(client, indicesCount);
     }
-    for (const isChanging of [false, true]) {
+    // The changes of one build would also run during the turns of another.
+    for (const isChanging of run.giveTurn === undefined ? [false, true] : [false]) {
       const title = `${String(indicesCount)} indices${isChanging ? ", changing" : ""}`;
       const contenders = await contest(run, contendersOf(masters, go), isChanging);
       lines.push("", ...tableOf(title, contenders));
@@ -128,26 +129,30 @@ async function contest(
       const calls = { address, method, request, callersCount, connectionsCount };
       const seconds = round === 0 ? warmUpSeconds : loadSeconds;
       const load = runRawLoad(run, { ...calls, seconds }, pids);
-      const [result] = await Promise.all([load, isChanging && changeStateDuring(load, address)]);
-      if (round > 0) results.push(result);
+      const changes = isChanging ? changeStateDuring(load, address) : 0;
+      const [result, changesPerSecond] = await Promise.all([load, changes]);
+      if (round > 0) results.push({ ...result, changesPerSecond });
     }
   }
   return contenders;
 }
 
-/** Creates and deletes an index again and again, until `load` has ended. */
-async function changeStateDuring(load: Promise<unknown>, address: string): Promise<void> {
+/** Creates and deletes an index until `load` has ended. Returns the changes per second. */
+async function changeStateDuring(load: Promise<unknown>, address: string): Promise<number> {
   const ended = new AbortController();
   const end = (): void => {
     ended.abort();
   };
   load.then(end, end);
   const client = new MasterClient(address);
+  const startMs = performance.now();
   try {
-    while (!ended.signal.aborted) {
+    let changesCount = 0;
+    for (; !ended.signal.aborted; changesCount += 2) {
       await Promise.all([client.createIndex(changingIndex), sleep(changeGapMs)]);
       await Promise.all([client.deleteIndex(changingIndex), sleep(changeGapMs)]);
     }
+    return (changesCount * 1000) / (performance.now() - startMs);
   } finally {
     client.close();
   }
@@ -172,7 +177,7 @@ function judge(
 function tableOf(title: string, contenders: readonly Contender[]): readonly string[] {
   const head = [
     ...[title, "calls/s", "p50 ms", "p99 ms", "answer bytes"],
-    ...["client us/call", "servers us/call"],
+    ...["client us/call", "servers us/call", "changes/s"],
   ];
   const rows = contenders.map(({ name, results }) => {
     const middle = (figure: (one: RawResult) => number): number => median(results.map(figure));
@@ -184,6 +189,7 @@ function tableOf(title: string, contenders: readonly Contender[]): readonly stri
       middle(({ bytes }) => bytes).toFixed(0),
       middle(({ clientUs }) => clientUs).toFixed(0),
       middle(({ serversUs }) => serversUs).toFixed(0),
+      median(results.map(({ changesPerSecond }) => changesPerSecond)).toFixed(0),
     ];
   });
   return formatTable(head, rows);

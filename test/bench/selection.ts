@@ -25,8 +25,9 @@ export function selectedBy(
   wanted: string,
   { rounds, hasBaseline }: { readonly rounds: number | undefined; readonly hasBaseline: boolean },
 ): Selection[] {
-  return [...benchmarks].flatMap(([name, benchmark]) => {
+  return [...benchmarks].flatMap(([name, listed]) => {
     if (wanted !== name && wanted !== "all") return [];
+    const benchmark = wanted === name ? listed : { ...listed, failsBelowBars: false };
     if (!hasBaseline) return { name, benchmark, rounds: rounds ?? benchmark.defaultRounds };
     const factor = wanted === name ? 1 : benchmark.turnsFactor;
     if (factor === undefined) return [];
@@ -56,7 +57,6 @@ export async function runBenchmarks(
       { ...run, rounds, lifetime, say },
       baselineFolder,
     );
-    await lifetime.close();
     const load = `load ${loadBefore} before, ${machineLoad()} after`;
     lines.push("", `== ${name} (rounds: ${String(rounds)}; ${load})`, ...outcome.lines);
     verdicts.push(...outcome.verdicts);
@@ -72,9 +72,11 @@ async function runOne(
   baselineFolder: string | undefined,
 ): Promise<Outcome> {
   try {
-    const part = await (baselineFolder === undefined
-      ? measure(run)
-      : compareWithBaseline(measure, run, baselineFolder));
+    const part = await (
+      baselineFolder === undefined
+        ? measure(run)
+        : compareWithBaseline(measure, run, baselineFolder)
+    ).finally(() => run.lifetime.close());
     return { ...part, hasFailed: failsBelowBars && part.verdicts.some(({ met }) => met === false) };
   } catch (thrown) {
     const verdict = { bar: name, measured: "it did not run to its end", met: false };

@@ -5,7 +5,13 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
-import { processorMsOf, startOpenSearch, type System, whileFrozen } from "../documents/systems.js";
+import {
+  processorMsOf,
+  startOpenSearch,
+  type System,
+  untilIdle,
+  whileFrozen,
+} from "../documents/systems.js";
 import { formatMs, formatTable, type Figure, type Part } from "../report.js";
 import { median, percentile } from "../statistics.js";
 import { createSingly, createTogether, type Measured } from "./loads.js";
@@ -28,6 +34,7 @@ interface Row {
 
 const indicesCount = 200;
 const quickIndicesCount = 50;
+const thawMsMax = 5000;
 
 /** `npm run bench -- ready`. */
 export async function benchReady(run: Run): Promise<Part> {
@@ -39,8 +46,12 @@ export async function benchReady(run: Run): Promise<Part> {
   const rows = loadsOf(run).flatMap((load) =>
     sites.map((site): Row => ({ load, site, rounds: [] })),
   );
-  const measure = ({ load, site }: Row, isWarmUp: boolean): Promise<Measured> =>
-    whileFrozen(site === own ? peers : [], () => load.measure(site, isWarmUp));
+  const measure = async ({ load, site }: Row, isWarmUp: boolean): Promise<Measured> => {
+    if (site === own) return whileFrozen(peers, () => load.measure(site, isWarmUp));
+    // Work that was overdue after the freeze must not count for OpenSearch.
+    for (const one of peers) await untilIdle(one, thawMsMax);
+    return load.measure(site, isWarmUp);
+  };
   run.say("warm-up");
   for (const row of rows) await measure(row, true);
   for (let round = 1; round <= run.rounds; round += 1) {

@@ -19,20 +19,16 @@ export async function measurePages(run: Run, httpUrl: string): Promise<Part> {
   run.say("opening the pages of the dashboard");
   const bar = `each page of the dashboard appears in < ${String(barMs)} ms`;
   const args = [...process.execArgv, program, httpUrl, ...addresses];
-  try {
-    const { stdout } = await promisify(execFile)(process.execPath, args);
-    const timesMs = JSON.parse(stdout) as readonly number[][];
-    const rows = timesMs.map((ms, at) => [
-      addresses[at] ?? "",
-      median(ms).toFixed(0),
-      Math.max(...ms).toFixed(0),
-    ]);
-    const longestMs = Math.max(...timesMs.flat());
-    return {
-      lines: ["", ...formatTable(["page of the dashboard", "median ms", "longest ms"], rows)],
-      verdicts: [{ bar, measured: `${longestMs.toFixed(0)} ms at most`, met: longestMs < barMs }],
-    };
-  } catch (thrown) {
-    return { lines: [String(thrown)], verdicts: [{ bar, measured: "it did not run", met: false }] };
-  }
+  const { stdout } = await promisify(execFile)(process.execPath, args);
+  const timesMs = JSON.parse(stdout) as readonly number[][];
+  const rows = timesMs.map((ms, at) => [
+    addresses[at] ?? "",
+    median(ms).toFixed(0),
+    Math.max(...ms).toFixed(0),
+  ]);
+  const longestMs = Math.max(...timesMs.flat());
+  return {
+    lines: ["", ...formatTable(["page of the dashboard", "median ms", "longest ms"], rows)],
+    verdicts: [{ bar, measured: `${longestMs.toFixed(0)} ms at most`, met: longestMs < barMs }],
+  };
 }

@@ -38,6 +38,14 @@ describe("the selection of benchmarks", () => {
     ]);
   });
 
+  it("lets a missed bar fail only a benchmark that was named", () => {
+    const failing = (wanted: string): string[] =>
+      selectedBy(wanted, defaults).flatMap(({ name, benchmark }) =>
+        benchmark.failsBelowBars === true ? name : [],
+      );
+    expect([failing("stalls"), failing("all")]).toEqual([["stalls"], []]);
+  });
+
   it("is empty for an unknown name", () => {
     expect(selectedBy("writes", defaults)).toEqual([]);
   });
@@ -61,6 +69,16 @@ describe("a run of several benchmarks", () => {
     expect(hasFailed).toBe(true);
     expect(lines.join("\n")).toContain("a call failed");
     expect(verdicts.map(({ bar }) => bar)).toEqual(["b0", "fast"]);
+  });
+
+  it("keeps the earlier results if the cleanup of a benchmark fails", async () => {
+    const stuck: Benchmark["run"] = (run) => {
+      run.lifetime.add({ close: () => Promise.reject(new Error("busy")) });
+      return missed(run);
+    };
+    const { hasFailed, verdicts } = await outcomeOf({ run: missed }, { run: stuck });
+    expect(hasFailed).toBe(true);
+    expect(verdicts.map(({ bar }) => bar)).toEqual(["fast", "b1"]);
   });
 
   it.each([true, false])("obeys failsBelowBars: %s for a missed bar", async (failsBelowBars) => {
