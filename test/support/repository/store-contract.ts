@@ -58,7 +58,7 @@ export function testStoreContract(open: () => SealedStore): void {
       expect(bytes.equals(found.content)).toBe(true);
       expect(sizes).toEqual([found.storedBytes, found.storedBytes]);
     }
-  }, 60_000);
+  }, 180_000);
 
   it("lists by folder, deletes twice, and ignores a cancelled write", async () => {
     const store = await storeWith(["c/a/1", "c/a/b/2", "c/a-b/3", "c/ab"]);

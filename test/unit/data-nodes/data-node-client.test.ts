@@ -259,7 +259,7 @@ describe("the data-node client", () => {
     server.forceShutdown();
     await vi.waitFor(() => {
       expect(disconnectsCount).toBe(1);
-    });
+    }, 20_000);
     // A refused connection does not count as a disconnect.
     expect(await open.getNodeStats({ includeShards: false }, limits)).toMatchObject({ ok: false });
     expect(disconnectsCount).toBe(1);

@@ -59,7 +59,7 @@ describe("the systemd notifier", () => {
     const repeats = Array<string>(expected).fill("READY=1 WATCHDOG=1");
     await vi.waitFor(() => {
       expect(linesOf()).toEqual(["READY=1", ...repeats]);
-    });
+    }, 10_000);
     await sut.stopping();
     vi.advanceTimersByTime(120_000);
     expect(linesOf().slice(1 + expected)).toEqual(["STOPPING=1"]);

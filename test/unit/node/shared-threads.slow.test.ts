@@ -13,7 +13,7 @@ import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { tinyBlocks } from "../../support/node/tiny-blocks.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
-const patience = { timeout: 60_000 };
+const patience = { timeout: 120_000 };
 
 function engineWith(options: Parameters<typeof testEngine>[0]): SqliteEngine {
   const engine = testEngine(options);

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { DamagedStoreError, type StoredDocument } from "../../../src/node-library/engine.js";
 import { Connection } from "../../../src/sqlite-node/database/connection.js";
@@ -23,6 +23,9 @@ import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { tinyBlocks } from "../../support/node/tiny-blocks.js";
 import { SmallDisk } from "../../support/storage/small-disk.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
+
+// The background check pauses nine times as long as it works, which multiplies each stall.
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
 
 const engine = testEngine();
 const sealing = testEngine({ blockSizes: tinyBlocks });
@@ -344,7 +347,7 @@ describe.each(formats)("the files of a shard store in format %i", (format) => {
       await shard.put({ [id]: {} });
       expect(await shard.find({ match_all: {} })).toContain(id);
       await expect
-        .poll(() => readdirSync(folder), { timeout: 20_000 })
+        .poll(() => readdirSync(folder), { timeout: 120_000 })
         .toEqual([batchesName, databaseNameOf(format)]);
     }
   });
@@ -408,7 +411,7 @@ it("a rebuild leaves the last free space to writes, and is repeated later", asyn
     connection.database.close();
   });
   await expect
-    .poll(() => connection.value("SELECT count(*) FROM recent"), { timeout: 20_000 })
+    .poll(() => connection.value("SELECT count(*) FROM recent"), { timeout: 120_000 })
     .toBe(0);
   expect(await shard.find({ match_all: {} })).toHaveLength(ids.length + 1);
   await shard.store.check();

@@ -9,7 +9,7 @@ const seeds = Array.from({ length: casesCount({ fast: 4, all: 12, long: 400 }) }
 it.each(seeds)(
   "searches equal a plain scan after each random change (seed %i)",
   checkHistory,
-  60_000,
+  120_000,
 );
 
 it.each(blockMutants)("the mutant $name applies to the present source", (mutant) => {

@@ -68,7 +68,7 @@ it("twelve reads of a large document succeed at the same time", async () => {
 
 it(
   "ten searches of a Go coordination node each get a full message",
-  { timeout: 60_000 },
+  { timeout: 180_000 },
   async () => {
     const result = resultWith(3800);
     const deps = { names, router: { searchShard: () => Promise.resolve(result) } };

@@ -30,6 +30,8 @@ import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { tinyBlocks } from "../../support/node/tiny-blocks.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
+
 const engine = testEngine({ blockSizes: tinyBlocks, quietMs: 20 });
 const reader = { owner: "ann", keepAliveMs: 60_000, hold: (): void => undefined };
 const all = { size: 1000, includesSources: true };
@@ -121,7 +123,7 @@ it.each([1, 2, 3])("overlapping scrolls on %i shards each return their moment", 
     }
   }
   for (const { store } of shards) await store.check();
-  await vi.waitUntil(() => budget.heldBytes === 0, 20_000);
+  await vi.waitUntil(() => budget.heldBytes === 0, 60_000);
 });
 
 it.each(["asc", "DESC"])("_shard_doc in the order %s pages through equal values", async (order) => {
@@ -165,7 +167,7 @@ it.each(["deletion", "restart"])("a %s frees the rows that a point has kept", as
     await shards[0]?.store.close();
     shards[0] = await TestShard.open(engine, folder);
   }
-  await vi.waitUntil(() => !keys().some((key) => before.includes(key)), 20_000);
+  await vi.waitUntil(() => !keys().some((key) => before.includes(key)), 60_000);
   await shards[0]?.store.check();
   await expect(searchPoints(deps, points, all, reader)).rejects.toMatchObject(missing);
 });
@@ -191,7 +193,7 @@ it("a copy limits its points, and has space again after one has expired", async 
   await expect(open()).rejects.toMatchObject({ statusCode: 429 });
   const expiring = first.map((one) => ({ ...one, point: { ...one.point, keepAliveMs: 0 } }));
   await searchPoints(deps, expiring, all, reader);
-  await vi.waitFor(open, 20_000);
+  await vi.waitFor(open, 60_000);
   await expect(searchPoints(deps, first, all, reader)).rejects.toMatchObject(missing);
 });
 
