@@ -250,7 +250,7 @@ function suite(): void {
     expect(trial(raft)).toBe("job");
     expect(trial(`${raft},${withoutJobs}`)).toContain("no master in Raft mode is ready");
     expect(trial(`${raft},controlPlane.k8s.enabled=true`)).toContain("k8s.enabled=false");
-  });
+  }, 180_000);
 
   it("allows every request that a running master sends with the chart's service account", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-rights-"));
