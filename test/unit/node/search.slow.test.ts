@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import type { SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 
 const engine = testEngine();
@@ -136,19 +137,31 @@ describe.each([1, 2])("a search in format %i", (format) => {
     expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
   });
 
-  it("does not delay a concurrent write, even if the search is slow enough to time out", async () => {
-    const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
-    onTestFinished(() => limited.stop());
-    const shard = await TestShard.open(limited, undefined, format);
-    await shard.put(Object.fromEntries(Array.from({ length: 10_000 }, (_, at) => [at, {}])));
-    if (format === 2) await shard.put({ long: { text: "a ".repeat(300_000) } });
+  /** Opens a shard in its own engine, with a query that needs many seconds. */
+  async function openWithSlowQuery(options: Partial<SqliteEngineOptions> = {}) {
+    const ownEngine = testEngine({ searchThreadsCount: 1, ...options });
+    onTestFinished(() => ownEngine.stop());
+    const shard = await TestShard.open(ownEngine, undefined, format);
+    if (format === 1) {
+      await shard.put(Object.fromEntries(Array.from({ length: 10_000 }, (_, at) => [at, {}])));
+    } else await shard.put({ long: { text: "a ".repeat(300_000) } });
     await shard.search({ size: 0 });
     const should = Array.from({ length: 400 }, () => ({ bool: { must: { match_all: {} } } }));
-    const slow = shard.find(
-      format === 1 ? { bool: { should } } : { match_phrase: { text: "a ".repeat(1000) } },
-    );
+    const phrase = { match_phrase: { text: "a ".repeat(1000) } };
+    return { shard, query: format === 1 ? { bool: { should } } : phrase };
+  }
+
+  it("ends at the time limit of the engine", async () => {
+    const { shard, query } = await openWithSlowQuery({ searchMsMax: 300 });
+    expect(await shard.find(query)).toContain("timeout_exception");
+  });
+
+  it("does not delay a concurrent write, even if the search is slow enough to time out", async () => {
+    const { shard, query } = await openWithSlowQuery();
+    // Only this request gets a short limit, because a busy machine can exceed it in any search.
+    const slow = shard.search({ query, timeoutMs: 2000 });
     expect(await Promise.race([slow, shard.put({ a: {} })])).toBeUndefined();
-    expect(await slow).toContain("timeout_exception");
+    expect(await slow).toMatchObject({ kind: "rejected", type: "timeout_exception" });
     expect(await shard.find({ ids: { values: ["a"] } })).toEqual(["a"]);
   });
 });
