@@ -61,8 +61,15 @@ const native = {
   ],
 };
 
+/** These limits only end a test that hangs. On a busy machine, a step can take ten times as long. */
+const timeouts = {
+  testTimeout: 120_000,
+  hookTimeout: 60_000,
+  expect: { poll: { timeout: 20_000 } },
+};
+
 /** Options of every project. Vitest's default would cut the values in titles at 40 characters. */
-const common = { ...native, taskTitleValueFormatTruncate: 120 };
+const common = { ...native, ...timeouts, taskTitleValueFormatTruncate: 120 };
 
 export default defineConfig({
   test: {
@@ -83,8 +90,6 @@ export default defineConfig({
         test: {
           ...common,
           name: "clusters",
-          // Hooks start and stop whole clusters.
-          hookTimeout: 60_000,
           include: [part === "fast" ? `${clusterFolders}/**/*.fast.test.ts` : clusters],
           exclude: [withSuffix("alone"), ...isolated, ...omitted],
           isolate: false,

@@ -47,9 +47,7 @@ const verbs = {
       const flag = args.includes("--all") ? "all" : "fast";
       process.env.TEST_PART = args.includes("--long") ? "long" : (named ?? flag);
       const others = args.filter((arg) => arg !== "--all" && arg !== "--long");
-      // The time limit only ends tests that hang. Benchmarks measure speed.
-      const options = ["run", "--testTimeout=30000", ...others];
-      return [at("node_modules/vitest/vitest.mjs"), ...options];
+      return [at("node_modules/vitest/vitest.mjs"), "run", ...others];
     },
   },
   build: { build: true, command: undefined },

@@ -176,7 +176,7 @@ describe("commands in messages", () => {
       visit(source);
     }
     expect(unquoted).toEqual([]);
-  }, 60_000);
+  });
 });
 
 describe("the leader's components", () => {

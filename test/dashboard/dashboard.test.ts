@@ -125,7 +125,7 @@ it("the dashboard retries a failed long poll as a request that returns immediate
   expect(isLongPoll.slice(0, 3)).toEqual([false, true, false]);
   await page.getByText("Live from").waitFor();
   await page.close();
-}, 120_000);
+});
 
 it("the dashboard marks its data as stale if requests to the master time out", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
@@ -141,7 +141,7 @@ it("the dashboard marks its data as stale if requests to the master time out", a
     .poll(() => page.locator(".old-data").innerText(), { timeout: patienceMs })
     .toContain("this master does not respond");
   await page.close();
-}, 120_000);
+});
 
 it("the token that a user enters after a 401 survives a page reload", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
@@ -166,7 +166,7 @@ it("the token that a user enters after a 401 survives a page reload", async (con
   await shows(page, "nodes", /n1.*n2.*n3/s);
   expect(await page.evaluate(() => localStorage.length)).toBe(0);
   await page.close();
-}, 120_000);
+});
 
 it("a change of the address directly after the first rendering is followed", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
@@ -180,7 +180,7 @@ it("a change of the address directly after the first rendering is followed", asy
   await page.goto(`http://127.0.0.1:${String(scene.cluster.config(0).httpPort)}/`);
   await expect.poll(() => page.locator("#nodes").count(), { timeout: 30_000 }).toBe(1);
   await page.close();
-}, 120_000);
+});
 
 it("open pages keep updating through a drain, a lost node and a lost leader", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);

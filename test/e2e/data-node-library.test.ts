@@ -131,7 +131,7 @@ it("reads of a 4 MiB document reflect closing, deleting and recreating its index
   await create(2);
   await untilRead("missing");
   expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
-}, 90_000);
+});
 
 it.each(examplePages)(
   "the built data node library works in the example project of %s, with type checking",
@@ -210,4 +210,4 @@ it("an engine with disk format 2 extends the mapping of an index that precedes i
   await expect(startDataNode({ ...options, engine: { ...newer, formatMax: 1 } })).rejects.toThrow(
     "it has format 2",
   );
-}, 90_000);
+});

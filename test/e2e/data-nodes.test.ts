@@ -172,7 +172,7 @@ describe("four data nodes with a replicated index", () => {
       expect(ids).toEqual(expect.arrayContaining(written.get(shard.shard_id) ?? []));
       primary.close();
     }
-  }, 120_000);
+  });
 });
 
 describe("simulated legacy (Go) data nodes", () => {
@@ -200,7 +200,7 @@ describe("simulated legacy (Go) data nodes", () => {
       expect(now?.allocation?.node_id).toBe(victim.name);
     }
     expect(ordersIn(victim)).toEqual([]);
-  }, 120_000);
+  });
 
   it("do not recreate lost shards after a restart with an empty disk, so cluster health stays RED", async () => {
     const made = await start(2, ["--mode", "go"]);
@@ -220,7 +220,7 @@ describe("simulated legacy (Go) data nodes", () => {
     });
     expect((await asked.state()).status).toBe("CLUSTER_STATUS_RED");
     expect(ordersIn(victim)).toEqual([]);
-  }, 120_000);
+  });
 
   it("are never assigned replica shards", async () => {
     const { asked } = await start(2, ["--mode", "go"]);
@@ -239,7 +239,7 @@ describe("simulated legacy (Go) data nodes", () => {
     expect(replicas.map((copy) => copy.state)).toEqual(
       replicas.map(() => "SHARD_STATE_UNASSIGNED"),
     );
-  }, 60_000);
+  });
 
   it("keep their old shards as dangling shards when they join a new cluster", async () => {
     const first = await start(1, ["--mode", "go"]);
@@ -269,7 +269,7 @@ describe("simulated legacy (Go) data nodes", () => {
       .slice(logLength)
       .match(/"event":"(create|delete)-shard/g);
     expect(orders).toBeNull();
-  }, 120_000);
+  });
 
   it("block the reuse of a deleted index's name until the old files are removed", async () => {
     const { made, asked, nodes } = await start(1, ["--mode", "go"]);
@@ -299,7 +299,7 @@ describe("simulated legacy (Go) data nodes", () => {
       ),
     );
     await reached(asked, "GREEN");
-  }, 120_000);
+  });
 });
 
 /** CreateShard and DeleteShard orders that a node logged since its last start. */

@@ -135,7 +135,7 @@ describe("a master with a full disk", () => {
       await asked.createIndex("after");
       return true;
     });
-  }, 120_000);
+  });
 
   it("forwards reads and writes to the leader if it is a follower", async (context) => {
     const disk = smallDisk(400);
@@ -174,7 +174,7 @@ describe("a master with a full disk", () => {
       60_000,
     );
     await asked.deleteIndex(through);
-  }, 120_000);
+  });
 });
 
 describe("a member with garbage bytes after the end of its log", () => {
@@ -220,7 +220,7 @@ describe("a member with garbage bytes after the end of its log", () => {
     } finally {
       other.close();
     }
-  }, 120_000);
+  });
 });
 
 // Faster: unit/cluster/recovery/revival, e2e/cli
@@ -276,7 +276,7 @@ describe.runIf(runsSlowScenarios)("three masters, two with a damaged Raft log ta
       });
       return true;
     });
-  }, 120_000);
+  });
 });
 
 describe("a master", () => {
@@ -295,7 +295,7 @@ describe("a master", () => {
     expect(fatal[0]).toContain(file);
     expect(fatal[0]).toMatch(/offset/);
     expect(statSync(file).mtimeMs).toBe(before);
-  }, 60_000);
+  });
 
   it("loses no acknowledged write after a torn write at the end of its Raft log", async () => {
     const { made, asked } = await withIndices(20);
@@ -309,7 +309,7 @@ describe("a master", () => {
     const acknowledged = Array.from({ length: 20 }, (_, n) => `index-${String(n)}`);
     expect(indices.map((index) => index.index_name).sort()).toEqual(acknowledged.sort());
     await asked.createIndex("after");
-  }, 60_000);
+  });
 
   it("refuses to start if another master is using its data directory", async () => {
     const { made, asked } = await withIndices(1);
@@ -328,7 +328,7 @@ describe("a master", () => {
     twin.close();
     await other.close();
     await asked.createIndex("undisturbed");
-  }, 60_000);
+  });
 
   it("refuses to start if its Raft log file was truncated", async () => {
     const { made } = await withIndices(20);
@@ -337,5 +337,5 @@ describe("a master", () => {
     truncateSync(file, Math.floor(end / 2));
     made.master(0).start();
     expect((await made.master(0).exit()).code).toBe(79);
-  }, 60_000);
+  });
 });

@@ -54,7 +54,7 @@ describe("a cluster of three masters", () => {
       const explained = new Set([...acknowledged, ...unknown]);
       expect(names.filter((name) => !explained.has(name))).toEqual([]);
     }
-  }, 60_000);
+  });
 
   it("comes back with the same state after all members are killed at once", async () => {
     const made = await prepareMasters();
@@ -81,5 +81,5 @@ describe("a cluster of three masters", () => {
     }
     expect(before?.clusterUuid).not.toBe("");
     for (const i of [0, 1, 2]) expect(await indexNames(i)).toEqual(names);
-  }, 60_000);
+  });
 });

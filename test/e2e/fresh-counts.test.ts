@@ -54,7 +54,7 @@ it("each master counts a document right after its write", async () => {
       expect(await countOn({ url })).toBe(writtenCount);
     });
   }
-}, 120_000);
+});
 
 it("a rollover counts the last write", async () => {
   await repeatIfStalled(async () => {
@@ -65,7 +65,7 @@ it("a rollover counts the last write", async () => {
       await write();
     }
   });
-}, 120_000);
+});
 
 it("_refresh on a node or a master updates the counts of many shards", async () => {
   const settings = { number_of_shards: freshShardsCountMax, "routing.allocation.enable": "none" };
@@ -79,7 +79,7 @@ it("_refresh on a node or a master updates the counts of many shards", async () 
       expect(await countOn(server)).toBe(writtenCount);
     });
   }
-}, 120_000);
+});
 
 it("_refresh succeeds while a node or all masters hang", async () => {
   cluster.node(1).process.signal("SIGSTOP");

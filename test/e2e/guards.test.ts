@@ -151,7 +151,7 @@ it("a master reveals no key, token or password in its responses or logs", async 
     for (const secret of secrets) expect(text).not.toContain(secret);
   }
   certificates.remove();
-}, 120_000);
+});
 
 it.each(["optional", "required"] as const)(
   "a master with expired certificates accepts commands on its local socket (TLS mode %s)",
@@ -188,4 +188,4 @@ it("a master rejects changes while its required audit log is on a full disk", as
   await eventually("it can be written", async () =>
     (await change()).code === 0 ? true : undefined,
   );
-}, 120_000);
+});

@@ -101,7 +101,7 @@ it("the commands in docs/backup.md copy the mapping, the settings and the exact 
   const response = await fetch(`${url}/books-copy/_doc/${encodeURIComponent(oddId)}`);
   expect(await response.text()).toContain(`"_source":${exact}`);
   expect((await run("import books-copy books.ndjson")).stderr).toContain("already exists");
-}, 120_000);
+});
 
 it("both commands resume, and the export keeps the documents of its start", async () => {
   await call("PUT /books/_settings", { "index.blocks.write": false });
@@ -118,7 +118,7 @@ it("both commands resume, and the export keeps the documents of its start", asyn
   const { stderr } = await run("import resumed resumed");
   expect(stderr).toContain(`resuming the import after ${batchDocumentsCountMax} documents`);
   expect(await call("GET /resumed/_count")).toMatchObject({ count: booksCount });
-}, 120_000);
+});
 
 it("an export continues with a warning after its point in time has ended", async () => {
   await interrupt("export books-copy late", "_search?");
@@ -191,7 +191,7 @@ it("an import notices each truncation before it creates the index", async () => 
     }
   }
   expect(await call("GET /cut")).toMatchObject({ status: 404 });
-}, 120_000);
+});
 
 it.each([
   ["windows", `\uFEFF${small.replaceAll("\n", "\r\n\r\n").trimEnd()}`],

@@ -188,7 +188,7 @@ function describeDaemons(): void {
     expect(cluster.master(killed).log()).not.toContain("log-lost");
     expect(await cluster.master(left).stop()).toEqual({ code: 0, signal: null });
     expect(existsSync(cluster.config(left).dataDir)).toBe(false);
-  }, 120_000);
+  });
 }
 
 describe("masters that store their log in a real Kubernetes API server", () => {

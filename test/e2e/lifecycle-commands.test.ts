@@ -68,7 +68,7 @@ it("creates a stream with one command", async () => {
   expect(stdout).toMatch(/"result":"created".*logs-000001 .* hot +\S+Z roll over/s);
   expect(await admin("stream create logs --keep 1h", 1)).toMatch(/exists/);
   expect(await admin("lifecycle list")).toMatch(/^logs +1 +logs .* keep for 30d$/m);
-}, 120_000);
+});
 
 it("changes the rules of a stream, and keeps the omitted ones", async () => {
   await admin("stream update logs --rollover-size 1.5GB");
@@ -79,7 +79,7 @@ it("changes the rules of a stream, and keeps the omitted ones", async () => {
   );
   expect(await admin("stream update logs --keep 2d --dry-run")).toMatch(/in 3 days +delete/);
   expect(await admin("stream update logs --warm-after never")).toContain("keep for 90d");
-}, 120_000);
+});
 
 it("announces a deletion after the time was shortened, and cancels it after the correction", async () => {
   expect(await admin("stream rollover logs")).toContain("writes to .ds-logs-000002");
@@ -89,7 +89,7 @@ it("announces a deletion after the time was shortened, and cancels it after the 
   await runBlock("docs/lifecycle.md", "lifecycle stop", shell());
   await expect.poll(() => admin("status"), patience).not.toMatch(/overdue/);
   expect(await admin(`lifecycle plan ${first}`)).toMatch(/in 30 days +delete/);
-}, 120_000);
+});
 
 it("previews, stores and adds a policy from a file", async () => {
   const { stdout } = await runBlock("docs/lifecycle.md", "cat >audit.json", shell());
@@ -98,7 +98,7 @@ it("previews, stores and adds a policy from a file", async () => {
   expect(await admin("lifecycle remove adit-*", 1)).toContain("no index matches");
   await admin("lifecycle delete audit", 1);
   await admin("lifecycle remove audit-1");
-}, 120_000);
+});
 
 it("reads a file from a Windows editor, and names the line of a syntax error", async () => {
   const file = pathOf("edited.json");
@@ -117,7 +117,7 @@ it("announces the deletion of an old index that gets a policy, with a command th
   await admin(command);
   await expect.poll(() => admin("status"), patience).toContain("policies are stopped");
   await admin("lifecycle start");
-}, 120_000);
+});
 
 it("adds a policy to a stream without one, but leaves a detached index alone", async () => {
   expect(await admin("stream create events --replicas 0")).toContain("no policy applies");
@@ -166,7 +166,7 @@ it("replaces a stream from a snapshot, including its write index", async () => {
     expect((await send(cluster.node(), "GET /web/_count")).body).toMatchObject({ count: 1 });
   }
   expect(await admin("lifecycle retry web")).toContain("resumed 2 indices");
-}, 120_000);
+});
 
 it("--keep forever also saves an index that waits for its deletion", async () => {
   await admin("lifecycle change web .ds-web-000001 --state delete");

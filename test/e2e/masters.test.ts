@@ -68,7 +68,7 @@ describe("a graceful stop of the leader", () => {
     const lines = made.masters.flatMap((master) => master.log().split("\n"));
     const alarms = /"peer-refused-hello"|"level":"warn".*"peer-disconnected"|"level":"error"/;
     expect(lines.filter((line) => alarms.test(line))).toEqual([]);
-  }, 60_000);
+  });
 });
 
 describe("cluster formation", () => {
@@ -96,7 +96,7 @@ describe("cluster formation", () => {
     await waiting.catch((error: unknown) => {
       expect((error as { code: number }).code).toBe(status.FAILED_PRECONDITION);
     });
-  }, 60_000);
+  });
 
   it("lets a master shut down cleanly while it waits for its peers", async () => {
     const made = await prepareMasters();
@@ -111,7 +111,7 @@ describe("cluster formation", () => {
       expect(await master.stop()).toEqual({ code: 0, signal: null });
       expect(master.log()).not.toContain('"level":"fatal"');
     }
-  }, 60_000);
+  });
 
   // Faster: unit/cluster/recovery/cluster-bootstrap, npm run chaos
   it.runIf(runsSlowScenarios)(
@@ -206,7 +206,7 @@ describe("a cluster without a quorum", () => {
     made.master(1).start();
     made.master(2).start();
     expect(await says("ready\n")).toBe(0);
-  }, 60_000);
+  });
 
   it("serves stale reads, but no linearizable reads or writes", async () => {
     const made = await prepareMasters();
@@ -226,5 +226,5 @@ describe("a cluster without a quorum", () => {
     const write = client(last).createIndex("unseen", { timeoutMs: 3000 });
     expect([...refused, status.UNAVAILABLE]).toContain(await codeOf(write));
     expect((await client(last).state("CONSISTENCY_LOCAL")).indices).toHaveLength(1);
-  }, 60_000);
+  });
 });

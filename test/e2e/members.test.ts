@@ -199,7 +199,7 @@ describe("the command 'quidditch-admin member'", () => {
     expect(voters(after)).toEqual([follower.nodeId, made.config(followers[1]).nodeId, "m4"].sort());
     expect(after.removed).toHaveLength(1);
     await expectHeld(place, load.acknowledged);
-  }, 60_000);
+  });
 
   it("refuses to remove a member that is needed for the quorum, and says why", async () => {
     const { made, leader, followers } = await started();
@@ -222,7 +222,7 @@ describe("the command 'quidditch-admin member'", () => {
     const unknown = await runAdmin("member", "remove", "m9", ...endpoint(made.config(leader)));
     expect(unknown).toMatchObject({ code: 1, stdout: "" });
     expect(unknown.stderr).toContain("there is no member m9; the members are m");
-  }, 60_000);
+  });
 });
 
 describe("a new master that has not been added to the cluster yet", () => {
@@ -235,7 +235,7 @@ describe("a new master that has not been added to the cluster yet", () => {
     });
     expect(shown).toMatch(/^attention\n/);
     expect(shown).toContain(`The leader of the cluster is ${made.master(leader).name}`);
-  }, 60_000);
+  });
 });
 
 // Faster: unit/cluster/replica/members, npm run chaos
@@ -266,7 +266,7 @@ describe.runIf(runsSlowScenarios)("the command 'member replace'", () => {
     expect(after).toMatchObject({ is_joint: false, removed: [expect.any(Number)] });
     await converged([...stay, place]);
     await expectHeld(place, load.acknowledged);
-  }, 60_000);
+  });
 });
 
 /** Newest file with this suffix below a folder. */
@@ -322,7 +322,7 @@ describe("quidditch-admin", () => {
     const deleted = await runAdmin("wal", "verify", dataDir);
     expect(deleted.code).toBe(exitCode.dataRefused);
     expect(deleted.stderr).toContain("is missing or has no segment");
-  }, 60_000);
+  });
 });
 
 describe("a cluster without a leader", () => {
@@ -342,7 +342,7 @@ describe("a cluster without a leader", () => {
     // It had contact only with the former leader.
     expect(stdout).toMatch(/^m[23] .* voter .* ago$/m);
     expect(stderr).toMatch(/no leader was reached/);
-  }, 120_000);
+  });
 });
 
 describe("the lists of nodes in REST", () => {
@@ -365,7 +365,7 @@ describe("the lists of nodes in REST", () => {
     await untilListed([leader, follower]);
     made.master(stopped).start();
     await untilListed([0, 1, 2]);
-  }, 120_000);
+  });
 });
 
 describe("a cluster in which two of three masters run with empty disks", () => {

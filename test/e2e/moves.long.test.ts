@@ -97,7 +97,7 @@ it("masters that swap addresses reconnect and lose nothing", async () => {
   const { indices } = await client.state();
   expect(indices.map((index) => index.index_name).sort()).toEqual(["after", "before"]);
   client.close();
-}, 120_000);
+});
 
 it("a master that was started without peers needs no restart to join masters that list it as a peer", async () => {
   const all = await places();
@@ -112,4 +112,4 @@ it("a master that was started without peers needs no restart to join masters tha
   for (const [at, place] of others.entries()) start(place, ports[at + 1] ?? 0, ports);
   await areAt(all, ports);
   expect(alone.pid).toBe(pid);
-}, 120_000);
+});

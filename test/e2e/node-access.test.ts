@@ -139,7 +139,7 @@ describe("data nodes with TLS", () => {
       expect(await allowedRoutes(client, node), client.name).toEqual(expected);
       expect((await sendAs(client, node, "GET /ready")).status).toBe(200);
     }
-  }, 120_000);
+  });
 
   it("each gRPC method allows only its documented roles and kinds of credentials", async () => {
     for (const client of clients) {
@@ -181,7 +181,7 @@ describe("data nodes with TLS", () => {
         .poll(() => auditLinesOf(secured), { timeout: 30_000 })
         .toContainEqual(expect.objectContaining(line));
     }
-  }, 120_000);
+  });
 
   it("a request forwarded to a master gets 401 if the client certificate is revoked", async () => {
     const client = secured.client("leaver", true, "admin");

@@ -99,7 +99,7 @@ it("changes by query work on a data stream, and a copy follows its rollover", as
   await call("POST /events/_delete_by_query", { query: { match: { kind: "odd" } } });
   expect(await idsIn("events")).toEqual(ids.filter((_, n) => n % 2 === 0));
   await call("DELETE /_data_stream/events");
-}, 120_000);
+});
 
 describe("changes by query", () => {
   beforeAll(() => fill("books"));
@@ -138,7 +138,7 @@ describe("changes by query", () => {
     const request = { source: { index: "large" }, dest: { index: "large-2" } };
     const { body } = await call("POST /_reindex", request);
     expect(body).toMatchObject({ created: 30, batches: 2, failures: [] });
-  }, 120_000);
+  });
 
   it("copies selected fields, and stops at conflicts unless it may proceed", async () => {
     const source = { index: ["books"], sort: "n", size: 4, _source: ["n"] };

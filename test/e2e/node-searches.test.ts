@@ -79,7 +79,7 @@ it("too many scrolls get status 429, while searches continue", async () => {
   expect(idsOf(await call("GET /busy/_search"))).toEqual(["1"]);
   expect((await call("DELETE /_search/scroll/_all")).status).toBe(200);
   expect((await open()).status).toBe(200);
-}, 60_000);
+});
 
 it.each(["\n", "\r\n"])(
   "_msearch answers each search in order, with the line end %j",

@@ -132,7 +132,7 @@ describe("the masters' REST API", () => {
   it("returns the expected status for each call of OpenSearch's Go client", async (context) => {
     skipWithoutClients(context, "go");
     expect(surprises(await throughAllMasters(() => clientPrograms.go(urls)))).toEqual([]);
-  }, 60_000);
+  });
 
   it("returns the expected status for each call of OpenSearch's two Java clients", async (context) => {
     skipWithoutClients(context, "java");
@@ -143,7 +143,7 @@ describe("the masters' REST API", () => {
     for (const { main, lines: outcomes } of clients) {
       expect(surprises(outcomes, unreadable), main).toEqual([]);
     }
-  }, 120_000);
+  });
 });
 
 async function outcomeOf(client: Client, [name, parameters = {}]: Call): Promise<string> {
@@ -234,4 +234,4 @@ it("OpenSearch's JavaScript client keeps managing an index after the leader is k
   await cluster.masters.find(({ name }) => name === leader?.node)?.kill();
   expect((await client.indices.delete({ index: "moved" })).body).toEqual({ acknowledged: true });
   await client.close();
-}, 60_000);
+});

@@ -96,7 +96,7 @@ it("elasticdump restores the settings, mappings and aliases of an index", async 
   const { books } = await call<{ readonly books: object }>("GET", `/books/${analysisPath}`);
   expect(await call("GET", `/copy/${analysisPath}`)).toEqual({ copy: books });
   await call("DELETE", "/books,copy");
-}, 120_000);
+});
 
 it("elasticdump restores legacy, component and composable index templates", async (context) => {
   skipWithoutClients(context, "elasticdump");
@@ -119,7 +119,7 @@ it("elasticdump restores legacy, component and composable index templates", asyn
   await restore();
   expect(await stored()).toEqual(before);
   await deleteAll();
-}, 120_000);
+});
 
 it("Curator rolls over, moves, closes and deletes indices", async (context) => {
   skipWithoutClients(context, "curator");
@@ -172,4 +172,4 @@ it("Curator rolls over, moves, closes and deletes indices", async (context) => {
   expect(await call("GET", "/_cluster/settings?flat_settings")).toMatchObject({
     transient: { "cluster.routing.rebalance.enable": "none" },
   });
-}, 120_000);
+});

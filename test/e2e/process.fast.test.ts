@@ -69,7 +69,7 @@ describe("a master that cannot write to stderr", () => {
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
-  }, 30_000);
+  });
 
   it("keeps serving and counts dropped log lines if stderr is a broken pipe", async () => {
     const made = await serving();
@@ -82,7 +82,7 @@ describe("a master that cannot write to stderr", () => {
       (await lostLines(made)) > 0 ? true : undefined,
     );
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
-  }, 30_000);
+  });
 
   it("keeps serving and counts dropped log lines if stderr is a full pipe", async () => {
     const path = join(scratchDirectory(), "pipe");
@@ -99,7 +99,7 @@ describe("a master that cannot write to stderr", () => {
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
-  }, 30_000);
+  });
 });
 
 describe("a master", () => {
@@ -121,5 +121,5 @@ describe("a master", () => {
     await said('"signal":"SIGUSR2"');
     await client?.createIndex("a");
     expect(await master.stop()).toEqual({ code: 0, signal: null });
-  }, 30_000);
+  });
 });

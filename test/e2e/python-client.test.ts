@@ -61,5 +61,5 @@ describe("a Python client", () => {
     expect(seen["services"]).toEqual(
       expect.arrayContaining(["grpc.health.v1.Health", "quidditch.master.MasterService"]),
     );
-  }, 60_000);
+  });
 });

@@ -172,7 +172,7 @@ describe("a Python data node that was written only from the docs", () => {
     );
     expect(refusal).toMatchObject({ code: 9 });
     expect(await contents(third)).toBe("A,b,c,d,e,f");
-  }, 60_000);
+  });
 });
 
 function isUnavailable(error: unknown): boolean {

@@ -270,5 +270,5 @@ describe("index undelete --as", () => {
     await untilHealth("green");
     expect(await idsOf("books*")).toEqual(["books-old/later", "books-old/old", "books/new"]);
     expect(await idsOf("books-old", { term: { tag: "Deep Red" } })).toHaveLength(2);
-  }, 120_000);
+  });
 });

@@ -46,7 +46,7 @@ const steps = [
 it("the Python client creates, lists, restores and deletes a snapshot", async (context) => {
   skipWithoutClients(context, "python");
   expect(await clientPrograms.python(urls, "snapshots.py")).toEqual(steps);
-}, 120_000);
+});
 
 it("both Java clients create, list, restore and delete a snapshot", async (context) => {
   skipWithoutClients(context, "java");
@@ -55,7 +55,7 @@ it("both Java clients create, list, restore and delete a snapshot", async (conte
   expect(await clientPrograms.java(urls, classFolder, mainClasses)).toEqual(
     mainClasses.map((main) => ({ main, lines: steps })),
   );
-}, 120_000);
+});
 
 it("Curator creates, lists, restores and deletes snapshots", async (context) => {
   skipWithoutClients(context, "curator");
@@ -67,7 +67,7 @@ it("Curator creates, lists, restores and deletes snapshots", async (context) => 
   expect(log.at(-1)).toContain("Job completed");
   expect(await call("GET /curator-books/_count")).toMatchObject({ count: 50 });
   expect(await call("GET /_cat/snapshots/curator?h=id,status")).toMatch(/^newer-[\d.]+ SUCCESS\n$/);
-}, 120_000);
+});
 
 it("the JavaScript client creates, edits, explains and deletes a policy", async () => {
   await register("scheduled");
@@ -143,4 +143,4 @@ it("wait_for_completion returns the result of a snapshot after the leader is kil
     (await send(follower, "DELETE /_snapshot/slow/block*")).status === 200 || undefined;
   await eventually("the first snapshot is cancelled", cancel, 60_000);
   expect((await queued).body).toMatchObject({ snapshot: { snapshot: "queued", state: "SUCCESS" } });
-}, 120_000);
+});

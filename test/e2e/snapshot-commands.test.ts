@@ -76,13 +76,13 @@ it("protects a cluster, and shows the age of its restorable state", async () => 
   await untilStatus((text) => text.includes("snapshot backups: restorable to"));
   const { body } = await send(cluster.master(), "GET /metrics");
   expect(body).toMatch(/restorable_age_seconds\{repository="backups",policy="backups"\} \d/);
-}, 120_000);
+});
 
 it("keeps a changed schedule if the protection is repeated", async () => {
   const { stdout } = await runBlock("docs/snapshots.md", "snapshot schedule", replacing({}));
   expect(stdout).toMatch(/nothing was changed\ndeleted snapshot before-migration/);
   expect(await admin(`snapshot protect ${folder}/`)).toMatch(/30 1 .* Europe\/Berlin.* for 30d/);
-}, 120_000);
+});
 
 it.each([
   ["protect {folder}/other", /registered with another location/],
@@ -116,7 +116,7 @@ it("restores deleted documents beside the index, and instead of it", async () =>
   expect(await idsOf("library")).toBe("1 2 3 4");
   for (const undo of stdout.match(/(?<=quidditch-admin ).*/g) ?? []) await admin(undo);
   await expect.poll(() => idsOf("books-replaced"), { timeout: 30_000 }).toBe("1 2 3 4 5");
-}, 120_000);
+});
 
 it("reports a damaged object as a finding, until a new snapshot passes the test", async () => {
   await admin("snapshot create --policy backups");
@@ -129,7 +129,7 @@ it("reports a damaged object as a finding, until a new snapshot passes the test"
   await admin("snapshot create --policy backups");
   await admin("snapshot test --policy backups");
   await untilStatus((text) => !text.includes("The last restore test"));
-}, 120_000);
+});
 
 it("restores a lost cluster, and removes its snapshots", async () => {
   const [oldUuid = ""] = readdirSync(folder);

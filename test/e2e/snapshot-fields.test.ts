@@ -26,4 +26,4 @@ it("guesses the fields that are newer than the snapshot again", async () => {
   await expect
     .poll(() => call("GET /copy/_mapping"), { timeout: 60_000 })
     .toMatchObject({ copy: { mappings: { properties: { pages: { type: "long" } } } } });
-}, 120_000);
+});

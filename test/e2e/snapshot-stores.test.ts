@@ -60,7 +60,7 @@ it("no registration makes a node write outside path_repo", async () => {
   }
   expect(fs.readdirSync(outside)).toEqual([]);
   expect(fs.existsSync(join(allowed, "../beside"))).toBe(false);
-}, 60_000);
+});
 
 it("no key for S3 appears in a response, a log, the state, a backup or a snapshot", async (context) => {
   if (!hasSeaweed) context.skip(seaweedMissingReason);
@@ -104,7 +104,7 @@ it("no key for S3 appears in a response, a log, the state, a backup or a snapsho
     const { content } = await store.read(key, signal);
     expect(Buffer.from(content).toString(), key).not.toMatch(secrets);
   }
-}, 120_000);
+});
 
 function filesWith(pattern: RegExp, folder: string): string[] {
   return fs
@@ -132,4 +132,4 @@ it("a node with a hanging mount uses other repositories, and exits with status 0
   expect(await call("PUT /_snapshot/healthy/one?wait_for_completion=true")).toContain("SUCCESS");
   expect(await cluster.node().process.stop()).toEqual({ code: 0, signal: null });
   await hanging;
-}, 120_000);
+});

@@ -85,7 +85,7 @@ describe("a deleted index", () => {
     expect((await http(cluster, "POST /logs/_undelete")).status).toBe(404);
     await waitUntilConverged(cluster, all);
     await expectOnEachCopy(nodes, { logs: [...ids, ...laterIds] });
-  }, 90_000);
+  });
 
   // Faster: unit/data-nodes/deleted-indices
   it.runIf(runsSlowScenarios)(
@@ -146,5 +146,5 @@ describe.runIf(runsSlowScenarios)("a change of a cluster setting", () => {
       }
       expect(await settings()).toBe(before);
     }
-  }, 60_000);
+  });
 });

@@ -73,7 +73,7 @@ function describeFailures(): void {
       await server.restart("api");
       await world.pass(2000);
       await writers.stopAndCheck();
-    }, 90_000);
+    });
 
     it("are applied exactly once if etcd pauses with writes in flight", async () => {
       const writers = await begun();
@@ -82,7 +82,7 @@ function describeFailures(): void {
       server.resume("etcd");
       await world.pass(1000);
       await writers.stopAndCheck();
-    }, 90_000);
+    });
 
     it("are applied exactly once if the leader is cut off with a write in flight", async () => {
       const writers = await begun();
@@ -92,7 +92,7 @@ function describeFailures(): void {
       masters.heal();
       await world.pass(500);
       await writers.stopAndCheck();
-    }, 90_000);
+    });
 
     it("are applied exactly once if etcd is compacted while a master is cut off", async () => {
       const writers = await begun();
@@ -104,7 +104,7 @@ function describeFailures(): void {
       masters.heal();
       await world.pass(1000);
       await writers.stopAndCheck();
-    }, 90_000);
+    });
 
     it("stay readable while etcd is full and new writes fail", async () => {
       await kept();
@@ -117,7 +117,7 @@ function describeFailures(): void {
       await masters.leader();
       await masters.propose(0, indexCreate("free"));
       await masters.untilAgreed();
-    }, 90_000);
+    });
   });
 
   describe("masters with a damaged log", () => {
@@ -131,7 +131,7 @@ function describeFailures(): void {
       }
       api.close();
       await expectStopped();
-    }, 90_000);
+    });
 
     it("reject writes and keep their state if etcd was restored from a backup", async () => {
       await server.kill("etcd");
@@ -144,12 +144,12 @@ function describeFailures(): void {
       await server.restart("etcd");
       await server.restart("api");
       await expectStopped();
-    }, 120_000);
+    });
 
     it("reject writes and keep their state if the CRD was deleted", async () => {
       await kept();
       await server.removeDefinition("quidditchlogs.quidditch.io");
       await expectStopped();
-    }, 90_000);
+    });
   });
 }

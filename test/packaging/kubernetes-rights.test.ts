@@ -271,7 +271,7 @@ function suite(): void {
     const used = new Set(calls.map(({ right }) => right));
     const unused = [...viewRights, ...stateRights].filter((right) => !used.has(right));
     expect(unused.filter((right) => !rareRights.includes(right))).toEqual([]);
-  }, 120_000);
+  });
 
   async function tokenOf(account: string): Promise<string> {
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`;

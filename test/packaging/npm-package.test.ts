@@ -63,7 +63,7 @@ it("the npm package contains only the files needed at run time", async () => {
   expect(programs.filter((path) => /\.(map|ts|tsbuildinfo)$|^dist\/demo\//.test(path))).toEqual([]);
   const names = ["admin", "devnode", "master", "node"].map((name) => `dist/quidditch-${name}`);
   expect(paths).toEqual(expect.arrayContaining([...names, "dist/proto/api.binpb"]));
-}, 60_000);
+});
 
 it("a fresh npm install runs a master and a data node with a green index", async (context) => {
   if (missing !== undefined) skipOptional(context, missing);

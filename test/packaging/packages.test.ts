@@ -209,7 +209,7 @@ describe("installation from a release package", () => {
     expect(said).toContain("/usr/lib/quidditch-master.by-hand/dist/old.js");
     expect(said).toMatch(/^peers: \[\]\nenabled\nquidditch-master \d/m);
     expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
-  }, 60_000);
+  });
 
   it("the .deb package keeps configuration and data when it is reinstalled or removed", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
@@ -230,7 +230,7 @@ describe("installation from a release package", () => {
     expect(said).toContain("1. list the masters of the cluster in /etc/quidditch/master.yml");
     expect(said).toContain("\npeers: []\nmasters: [m1]\n");
     expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
-  }, 60_000);
+  });
 
   it("the tarball's installer removes an older release's files and enables the systemd service", async (context) => {
     if (missing !== undefined) skipOptional(context, missing);
@@ -245,5 +245,5 @@ describe("installation from a release package", () => {
     expect(stdout).toContain("2. systemctl start quidditch-master");
     expect(stdout).toMatch(/dist\nnode_modules\npackage.json\nproto\nenabled\nquidditch-master \d/);
     expect(stdout).toContain("master.yml\nnode.yml\n");
-  }, 60_000);
+  });
 });

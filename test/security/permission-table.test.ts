@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { connect as connectSecured } from "node:tls";
 import { readFileSync } from "node:fs";
 
-import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, describe, expect, it } from "vitest";
 
 import { type AccessRole, accessRoles } from "../../src/base/access-role.js";
 import { grpcPermissions } from "../../src/security/access/permissions.js";
@@ -32,8 +32,6 @@ import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
 import { startTlsListener, type RunningListener } from "../support/security/tls/start-listener.js";
 import * as members from "../support/net/peers/members.js";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 /** Permissions as documented in docs/security.md. The product has its own table. */
 const may: Readonly<Record<AccessRole, string>> = {

@@ -105,26 +105,22 @@ it.each<[string, (started: Started) => void]>([
 });
 
 it.each([
-  ["runs the fast suite by default", [], "fast run --testTimeout=30000"],
-  [
-    "passes an option on to vitest",
-    ["--reporter=dot"],
-    "fast run --testTimeout=30000 --reporter=dot",
-  ],
+  ["runs the fast suite by default", [], "fast run"],
+  ["passes an option on to vitest", ["--reporter=dot"], "fast run --reporter=dot"],
   [
     "--long runs the long test suite with the given file filter",
     ["--long", "forecast"],
-    "long run --testTimeout=30000 forecast",
+    "long run forecast",
   ],
   [
     "--all passes further options on to vitest",
     ["--all", "--reporter=dot"],
-    "all run --testTimeout=30000 --reporter=dot",
+    "all run --reporter=dot",
   ],
   [
     "runs only the named file if it is given a path",
     ["test/e2e/masters.test.ts"],
-    "named run --testTimeout=30000 test/e2e/masters.test.ts",
+    "named run test/e2e/masters.test.ts",
   ],
 ])("npm test %s", (_, args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];

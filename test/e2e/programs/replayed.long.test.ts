@@ -171,7 +171,7 @@ it("Telegraf's metrics can be filtered by a tag and aggregated", async () => {
     hits: { total: { value: 2 } },
     aggregations: { 1: { value: 7.5 } },
   });
-}, 30_000);
+});
 
 it("Fluent Bit's lines are found by time", async () => {
   const action = { create: { _index: "fluent-bit" } };
@@ -179,7 +179,7 @@ it("Fluent Bit's lines are found by time", async () => {
   expect(await panel("fluent-bit", "order", { aggs: { 1: perMinute() } })).toMatchObject({
     aggregations: { 1: minuteCounts(1, 1, 0, 0, 0) },
   });
-}, 30_000);
+});
 
 it("Vector's compressed lines with nanoseconds are found by time", async () => {
   await call("GET /_cluster/health");
@@ -192,4 +192,4 @@ it("Vector's compressed lines with nanoseconds are found by time", async () => {
   expect(await call("POST /vector-*/_search", { query, sort: ["timestamp"] })).toMatchObject({
     hits: { hits: [{ _source: { message: "card has expired" }, sort: [minuteMs(3)] }] },
   });
-}, 30_000);
+});

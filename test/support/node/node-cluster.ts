@@ -66,10 +66,11 @@ export class NodeCluster {
       for (const nodeId of nodeIds) await cluster.launch(nodeId, ["--path-repo", repositories]);
       // Turns off the disk limits, because the disk of the test machine may be nearly full.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
-      await eventually("the leader accepts the settings", async () => {
+      const put = async (): Promise<true | undefined> => {
         const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });
         return status === 200 || undefined; // Undefined makes `eventually` try again.
-      });
+      };
+      await eventually("the leader accepts the settings", put, 60_000);
       await Promise.all(cluster.nodes.map(untilReady));
       await cluster.masters.untilNodesReported(nodesCount);
     } catch (error) {

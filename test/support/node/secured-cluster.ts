@@ -53,7 +53,8 @@ export class SecuredCluster {
         ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
     const noDiskLimits = "cluster.routing.allocation.disk.threshold_enabled=false";
-    await eventually("the master is ready", () => tryAsAdmin("settings", "set", noDiskLimits));
+    const putSettings = (): Promise<unknown> => tryAsAdmin("settings", "set", noDiskLimits);
+    await eventually("the master is ready", putSettings, 60_000);
     const tokenCreations = accessRoles.map(async (role) => {
       const output = await tryAsAdmin("token", "create", `${role}-token`, "--role", role);
       const secret = /qm_\S+/.exec(output ?? "")?.[0] ?? ""; // Each secret starts with "qm_".
@@ -98,9 +99,9 @@ export class SecuredCluster {
     const tlsFlags = hasTls ? ["--ca", ca, "--cert", cert, "--key", key] : [];
     const node = await this.cluster.launch(nodeId, [...tlsFlags, ...flags]);
     const client = this.client("probe", hasTls);
-    await eventually(`${nodeId} is ready`, async () => {
-      return (await sendAs(client, node, "GET /ready")).status === 200 || undefined;
-    });
+    const checkReady = async (): Promise<true | undefined> =>
+      (await sendAs(client, node, "GET /ready")).status === 200 || undefined;
+    await eventually(`${nodeId} is ready`, checkReady, 60_000);
     return node;
   }
 

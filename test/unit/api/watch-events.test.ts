@@ -48,7 +48,7 @@ it("every watcher of the cluster state receives each index with its complete map
   expect(fieldCounts(eventsOf(delta, () => false))).toEqual(counts);
   expect(fieldCounts(eventsOf(delta, () => false))).toEqual(counts);
   expect(fieldCounts(snapshotEvents(after))).toEqual(counts);
-}, 30_000);
+});
 
 it.each([1, 1000])(
   "cached watch events do not keep old cluster states in memory (mapped fields: %i)",

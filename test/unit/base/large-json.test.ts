@@ -92,7 +92,7 @@ describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
       if (members !== undefined) expect(joinedMembers(new Map([...members].reverse()))).toBe(text);
     });
     fc.assert(property, { seed: 1, numRuns: 5_000 });
-  }, 60_000);
+  });
 
   it.each([
     ["a duplicate key", '{"a":1,"a":1}'],

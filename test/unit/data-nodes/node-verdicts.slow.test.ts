@@ -167,7 +167,7 @@ describe("an outage of 120 out of 240 data nodes", () => {
     expect(offline()).toEqual([]);
     const leader = harness.controller.leader();
     expect(leader.nodeStats("n1")?.isReady).toBe(true);
-  }, 120_000);
+  });
 });
 
 describe("a leader that was paused", () => {

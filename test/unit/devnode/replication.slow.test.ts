@@ -126,7 +126,7 @@ describe("a recovery from the primary", () => {
     await replica.create(replicaRequest("b2", first));
     await harness.master.until(() => harness.master.started.length > 1);
     await expect
-      .poll(() => replica.onlyShardStats(), { timeout: 20_000 })
+      .poll(() => replica.onlyShardStats())
       .toMatchObject({ state: "SHARD_STATE_STARTED" });
     expect(await replica.list()).toEqual(["kept"]);
     expect(await replica.onlyShardStats()).toMatchObject({ allocation_id: "b2" });

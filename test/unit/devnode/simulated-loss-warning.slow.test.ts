@@ -76,7 +76,7 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     const later = await zonedCluster();
     await fillTo(later, percentOn(4 + 4));
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
-  }, 120_000);
+  });
 
   it("ends when deleting an index frees enough space", async () => {
     const cluster = await zonedCluster();
@@ -102,7 +102,7 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     expect([...plane.fixture.state.tombstones.values()][0]?.kept).toBeDefined();
     await unassignedAfterLoss(cluster);
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
-  }, 60_000);
+  });
 
   it("disappears once a zone is actually lost", async () => {
     const cluster = await zonedCluster();
@@ -118,5 +118,5 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     expect(findings.map(({ text }) => text)).toEqual([
       `If zone a is lost, ${String(count)} shards cannot be placed`,
     ]);
-  }, 120_000);
+  });
 });

@@ -23,7 +23,7 @@ it("docs/grpc.md matches the .proto files and the method definitions in the code
   const generated = await grpcReference(page);
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
-}, 120_000);
+});
 
 it("docs/grpc.md has one section for each method, and no duplicate anchors", () => {
   const page = readFileSync(path, "utf8");

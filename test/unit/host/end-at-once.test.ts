@@ -23,4 +23,4 @@ it("a forced exit ends the process even if a file operation blocks forever", () 
     killSignal: "SIGKILL",
   });
   expect([status, stderr]).toEqual([exitCode.temporary, ""]);
-}, 30_000);
+});

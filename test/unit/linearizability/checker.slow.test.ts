@@ -228,7 +228,7 @@ describe("the linearizability checker", () => {
       const result = checkLinearizable(registerModel, lying);
       expect(result.verdict).toBe("not-linearizable");
     }
-  }, 120_000);
+  });
 });
 
 describe("the linearizability checker, given several keys", () => {

@@ -106,7 +106,7 @@ it("a half-recovered replica accepts writes after a forced promotion to primary"
   await shard.untilAllStarted();
   expect(await shard.contentOn(replica)).toHaveLength(kept.length + 1);
   expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
-}, 120_000);
+});
 
 it("a shard keeps acknowledged writes that the primary's disk has lost", async () => {
   const shard = await ScriptedShard.open(2);

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { mapping } from "../../opensearch/shard/cases.js";
 import { mappedCaseOf } from "../../opensearch/shard/mapped-cases.js";
 import {
@@ -9,8 +9,6 @@ import {
 } from "../../opensearch/shard/mapped-transcript.js";
 import { recordingUrl, transcriptOf } from "../../opensearch/shard/transcript.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 it.each([1, 2])(
   "the responses of format %i to random writes and searches match those of OpenSearch",

@@ -25,7 +25,7 @@ import { SmallDisk } from "../../support/storage/small-disk.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
 // The background check pauses nine times as long as it works, which multiplies each stall.
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
+vi.setConfig({ testTimeout: 300_000 });
 
 const engine = testEngine();
 const sealing = testEngine({ blockSizes: tinyBlocks });

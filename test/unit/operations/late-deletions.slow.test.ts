@@ -1,9 +1,7 @@
 /** The hour that an operator has after a mistake in a lifecycle policy, in virtual time. */
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
-
-vi.setConfig({ hookTimeout: 60_000 });
 
 const minuteMs = 60_000;
 let operated: OperatedCluster;

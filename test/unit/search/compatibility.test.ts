@@ -1,5 +1,5 @@
 /** Requests that succeed in format 1 have the same results during and after the conversion. */
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { ExactNumber, parseJson } from "../../../src/base/exact-number.js";
 import type { ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
@@ -8,8 +8,6 @@ import { casesCount } from "../../support/cases.js";
 import { type Dice, diceOf, nestedQuery, sortOptions } from "../../support/node/dice.js";
 import type { LocalShard } from "../../support/node/local-shard.js";
 import { declaring, openShard, withValues } from "./opened-shard.js";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const seeds = Array.from({ length: casesCount({ fast: 2, all: 6, long: 60 }) }, (_, at) => at + 2);
 const numbers = [

@@ -105,7 +105,7 @@ describe("the simulator's option --from random", () => {
     const [notice, report = ""] = output.toString().split("\n");
     const { seed } = JSON.parse(report) as { readonly seed: number };
     expect(notice).toBe(`random start; to repeat this run, use --from ${String(seed)}`);
-  }, 120_000);
+  });
 });
 
 describe("the list of fault and request IDs that the simulator skips (--drop)", () => {

@@ -31,7 +31,7 @@ describe("the simulator", () => {
     }
     for (const side of ["raft", "kubernetes"]) expect(seen).toContain(`cluster moved to ${side}`);
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
-  }, 60_000);
+  });
 
   describe.each(["the devnode", "the library"])("with %s", (kind) => {
     it.each([

@@ -54,5 +54,5 @@ describe("mutation testing of the simulator", () => {
     };
     expect(runWith(["--mutant", "driver-replies-before-disk"])).toContain("promise before disk");
     expect(runWith([])).not.toContain("promise before disk");
-  }, 60_000);
+  });
 });

@@ -30,7 +30,7 @@ describe("the simulator", () => {
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
     const some = await runSeed(1, { dropped: new Set([1, 2, 3]), isTwice: false });
     expect(new Set([all.traceHash, other.traceHash, some.traceHash]).size).toBe(3);
-  }, 60_000);
+  });
 });
 
 describe("the simulator's plan of faults and requests", () => {

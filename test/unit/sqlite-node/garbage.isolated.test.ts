@@ -5,7 +5,7 @@ import { urgentResidentBytesMin } from "../../../src/sqlite-node/limits.js";
 import { limitGarbage, limitMainGarbage } from "../../../src/sqlite-node/sqlite/garbage.js";
 import { collectGarbage } from "../../support/garbage.js";
 
-it("the memory of many small objects returns to the system", { timeout: 60_000 }, async () => {
+it("the memory of many small objects returns to the system", async () => {
   const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
   limitGarbage();
   const peakBytes = process.memoryUsage.rss();
@@ -15,7 +15,7 @@ it("the memory of many small objects returns to the system", { timeout: 60_000 }
   expect(peakBytes - process.memoryUsage.rss()).toBeGreaterThan(200 * 2 ** 20);
 });
 
-it("the main thread returns memory with incremental collections", { timeout: 60_000 }, async () => {
+it("the main thread returns memory with incremental collections", async () => {
   const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
   await collectGarbage();
   const peakBytes = process.memoryUsage.rss();

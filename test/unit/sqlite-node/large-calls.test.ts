@@ -95,12 +95,12 @@ function writeAll(outcome: object): Promise<Buffer> {
   return bulkIndex(decodeBulkRequest(request), deps as never, new MemoryBudget().lease().hold);
 }
 
-it("BulkIndex has the status of its items if too many fail", { timeout: 60_000 }, async () => {
+it("BulkIndex has the status of its items if too many fail", async () => {
   const call = writeAll({ result: "unavailable", reason: "no primary" });
   await expect(call).rejects.toMatchObject({ statusCode: 503 });
 });
 
-it("BulkIndex accepts more items than _bulk", { timeout: 60_000 }, async () => {
+it("BulkIndex accepts more items than _bulk", async () => {
   const bytes = await writeAll({ result: "created", ...numbers });
   const response = dataMessages.BulkIndexResponse.deserialize(bytes);
   expect(response.has_errors).toBe(true);

@@ -30,8 +30,6 @@ import { testEngine, TestShard } from "../../support/node/test-shard.js";
 import { tinyBlocks } from "../../support/node/tiny-blocks.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
-
 const engine = testEngine({ blockSizes: tinyBlocks, quietMs: 20 });
 const reader = { owner: "ann", keepAliveMs: 60_000, hold: (): void => undefined };
 const all = { size: 1000, includesSources: true };

@@ -216,7 +216,7 @@ describe("the ring buffer that stores the history of shard moves", () => {
     expect(decoded.ok && decoded.state.lastMoveSeq).toBe(size + 1);
     swap(1);
     expect(chain(resumed, "logs").map((record) => record.seq)).toEqual([size + 2, size + 1, size]);
-  }, 30_000);
+  });
 });
 
 function failure(cluster: StateFixture, more: object, slot = 1): Command {

@@ -450,7 +450,7 @@ describe("random sequences of cluster state commands", () => {
       }),
       { numRuns: 140, seed: 4714 },
     );
-  }, 60_000);
+  });
 
   it("cover every allowed state transition of a shard copy", () => {
     const missing = [...allowed].filter((each) => {

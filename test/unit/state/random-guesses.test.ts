@@ -1,6 +1,6 @@
 /** Random guesses and requests of clients for the same few fields. */
 import fc from "fast-check";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 
 import { runToEnd } from "../../../src/base/steps.js";
 import { mappingsProblem } from "../../../src/state/commands/mappings.js";
@@ -11,8 +11,6 @@ import { parseMapping } from "../../../src/state/mappings/requested-mapping.js";
 import type { IndexRecord } from "../../../src/state/model/model.js";
 import { engineNode } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const step = fc.record({
   isGuess: fc.boolean(),

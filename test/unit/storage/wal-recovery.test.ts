@@ -307,7 +307,7 @@ describe("opening a log that predates the latest snapshot", () => {
 });
 
 describe("opening a damaged log", () => {
-  it("fails without modifying a file, whichever byte was changed", { timeout: 60_000 }, () => {
+  it("fails without modifying a file, whichever byte was changed", () => {
     const disk = diskWithLog();
     const random = createRandom(11);
     for (const path of segmentPaths(disk)) {

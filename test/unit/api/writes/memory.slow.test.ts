@@ -116,7 +116,7 @@ it("a master at its memory limit accepts a small increase of number_of_replicas,
   controlPlane.accept({ kind: "index.settings", name: "wide", patch: { numberOfReplicas: 32 } });
   expect(await statusOf({ "index.plugins.a": "b" })).toBe(400);
   expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
-}, 30_000);
+});
 
 it("the master's memory limit for the cluster state counts the replicas that index.auto_expand_replicas adds", async () => {
   const settings = { number_of_shards: 100, number_of_replicas: 0 };

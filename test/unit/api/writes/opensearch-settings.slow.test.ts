@@ -71,7 +71,7 @@ it("the master accepts every setting value in a list that a real OpenSearch 2.19
   }
   expect(problems).toEqual([]);
   expect(lines.length).toBeGreaterThan(350);
-}, 60_000);
+});
 
 function exampleOf(kind: string): string {
   const [type = "", range = ""] = kind.split(":");

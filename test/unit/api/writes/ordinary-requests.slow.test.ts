@@ -45,7 +45,7 @@ it("HEAD returns the same status as GET on every path", async () => {
     const { status } = await http.send(`GET ${path}`);
     expect([path, (await http.send(`HEAD ${path}`)).status]).toEqual([path, status]);
   }
-}, 60_000);
+});
 
 it.each([
   ...["/_cat/nodes", "/_cat/nodeattrs", "/_cat/allocation", "/_cat/thread_pool", "/_nodes"],

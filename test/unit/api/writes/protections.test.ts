@@ -159,7 +159,7 @@ it("an index template is rejected if its component templates together exceed the
   expect(await composed("b")).toBe("200");
   expect(await put("b", large)).toContain("400");
   expect(await create("t1")).toBe("200");
-}, 30_000);
+});
 
 it("an index rejects further settings once all its settings together would exceed the size limit", async () => {
   await start();

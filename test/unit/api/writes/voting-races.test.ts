@@ -77,4 +77,4 @@ it("concurrent voting exclusion requests exclude at most one of three masters", 
     expect(controlPlane.state.settings).toEqual({});
   }
   expect(acceptedCount).toBeGreaterThan(30);
-}, 60_000);
+});

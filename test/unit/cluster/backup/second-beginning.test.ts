@@ -39,7 +39,7 @@ describe(
   },
 );
 
-describe("restoring the masters from the backup of another cluster", { timeout: 30_000 }, () => {
+describe("restoring the masters from the backup of another cluster", () => {
   it("reports the data nodes whose data does not match the backup's cluster UUID", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);

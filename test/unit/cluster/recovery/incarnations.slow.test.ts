@@ -50,7 +50,7 @@ function acknowledges(at: number): Promise<boolean> {
   );
 }
 
-describe("two disaster recoveries from different masters", { timeout: 60_000 }, () => {
+describe("two disaster recoveries from different masters", () => {
   async function reviveTwice(wallOffsetMs: number): Promise<void> {
     await formAndStop();
     await revive(0);
@@ -84,7 +84,7 @@ describe("two disaster recoveries from different masters", { timeout: 60_000 }, 
   });
 });
 
-describe("an old cluster that outlives a disaster recovery", { timeout: 60_000 }, () => {
+describe("an old cluster that outlives a disaster recovery", () => {
   async function split(size: number): Promise<void> {
     await formAndStop(size);
     await revive(0);
@@ -145,7 +145,7 @@ describe("an old cluster that outlives a disaster recovery", { timeout: 60_000 }
   });
 });
 
-describe("a disaster recovery", { timeout: 60_000 }, () => {
+describe("a disaster recovery", () => {
   it("cancels a pending replacement of the surviving member", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -160,7 +160,7 @@ describe("a disaster recovery", { timeout: 60_000 }, () => {
   });
 });
 
-describe("after a disaster recovery, an old master", { timeout: 60_000 }, () => {
+describe("after a disaster recovery, an old master", () => {
   it("rejoins under a new ID even if its log is empty", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -190,7 +190,7 @@ describe("after a disaster recovery, an old master", { timeout: 60_000 }, () => 
   });
 });
 
-describe("the status warning about leftover masters on old releases", { timeout: 60_000 }, () => {
+describe("the status warning about leftover masters on old releases", () => {
   async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
     await members.settle(
       members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),

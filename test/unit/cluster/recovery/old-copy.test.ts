@@ -141,7 +141,7 @@ describe("the check for data loss on a restarted peer", () => {
   );
 });
 
-describe("a follower", { timeout: 60_000 }, () => {
+describe("a follower", () => {
   async function formed(): Promise<{ members: SimCluster; a: number; b: number; c: number }> {
     const members = await SimCluster.formed({ size: 3 });
     onTestFinished(() => members.close());

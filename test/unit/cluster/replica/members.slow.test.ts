@@ -280,7 +280,7 @@ async function endsRemoved(members: SimCluster, at: number): Promise<void> {
 }
 
 describe("a cluster", () => {
-  it("grows from three members to five and shrinks to three", { timeout: 30_000 }, async () => {
+  it("grows from three members to five and shrinks to three", async () => {
     const members = await formed();
     const writers = new MemberWriters(members, [0, 1, 2]);
     await grow(members, 3, 1);

@@ -60,10 +60,10 @@ describe("a store in SeaweedFS", () => {
     await expect(store.read("c/format", signal)).rejects.toThrow(/status 403.*s3.keys_file/);
     writeFileSync(keysFile, `access_key: ${accessKey}\nsecret_key: ${secretKey}`);
     await store.write("c/format", content, signal);
-  }, 60_000);
+  });
 
   it("reports a missing bucket instead of an empty list", async () => {
     const listing = open({}, "missing").list({ prefix: "", isShallow: true }, signal);
     await expect(listing).rejects.toThrow("create the bucket");
-  }, 60_000);
+  });
 });

@@ -32,7 +32,7 @@ async function expectAllToFail(store: SealedStore, folder: string, text: string)
   await expect(keysOf(store, folder)).rejects.toThrow(text);
 }
 
-describe("a repository in a folder", { timeout: 60_000 }, () => {
+describe("a repository in a folder", () => {
   it("must be inside path_repo", () => {
     const root = join(scratchDirectory(), "allowed");
     const stores = openStores({ folders: [`${root}/`] });

@@ -54,7 +54,7 @@ const page = (isTruncated: boolean, rest = ""): RequestListener =>
   );
 const token = "<NextContinuationToken>t</NextContinuationToken>";
 
-describe("a repository in S3", { timeout: 60_000 }, () => {
+describe("a repository in S3", () => {
   it("repeats a write after the statuses 429 and 503, and sends only an MD5 checksum", async () => {
     const { store, requests } = await serve(reply(429), reply(503), success);
     await store.put("c/a", content, signal);

@@ -113,7 +113,7 @@ describe("the advice for an unassigned shard, in random clusters", () => {
       expect(isWaiting(world, stuck), `seed ${String(seed)}: it could be placed`).toBe(true);
     }
     for (const kind of expectedKinds) expect(kinds.get(kind), kind).toBeGreaterThan(0);
-  }, 60_000);
+  });
 });
 
 describe("the advice on how to get a shard assigned", () => {

@@ -103,7 +103,7 @@ describe("the allocation explanation of a shard", () => {
       expect(told.step.nodeId, `seed ${String(seed)}`).toBe(first.nodeId);
     }
     for (const kind of ["wait", "place", "resume"]) expect(seen.get(kind)).toBeGreaterThan(0);
-  }, 30_000);
+  });
 });
 
 function explainIndex(

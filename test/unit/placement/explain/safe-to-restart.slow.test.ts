@@ -181,7 +181,7 @@ describe("the largest set of nodes that can restart together", () => {
     expect(manyTogether).toBeGreaterThan(20);
     expect(proven).toBeGreaterThan(60);
     expect(unsafe).toBeGreaterThan(20);
-  }, 120_000);
+  });
 
   it("includes almost half of the nodes if shards are replicated in a ring", () => {
     const cluster = StateFixture.withNodes(40);

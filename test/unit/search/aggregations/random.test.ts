@@ -1,13 +1,11 @@
 /** Random aggregations equal a plain scan, and the recorded responses of OpenSearch. */
 import { readFileSync } from "node:fs";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { digestOf, ownLinesOf } from "../../../opensearch/aggregations/transcript.js";
 import { recordedSeeds, recordingUrl } from "../../../opensearch/aggregations/transcript.js";
 import { diceOf } from "../../../support/node/dice.js";
 import { LocalIndex } from "../../../support/node/local-index.js";
 import { aggregationOf, queryOf, type Source, sourceOf } from "./plain-aggregations.js";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 it.each([1, 2, 3, 4, 5])("aggregations on %i shards equal a plain scan", async (shardsCount) => {
   const dice = diceOf(shardsCount);
