@@ -1,7 +1,7 @@
 /**
  * Lets Node run the `.ts` files of the project without a build. Node removes the types, and this
  * module resolves relative imports of `.js` files to the `.ts` files. For programs in `test/` that
- * run without vitest: `node --import ./test/support/ts-imports.mjs FILE.ts`.
+ * run without vitest: `npx node --import ./test/support/ts-imports.mjs FILE.ts`.
  */
 import { existsSync } from "node:fs";
 import { enableCompileCache, registerHooks } from "node:module";
