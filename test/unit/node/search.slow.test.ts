@@ -138,7 +138,9 @@ describe.each([1, 2])("a search in format %i", (format) => {
   });
 
   /** Opens a shard in its own engine, with a query that needs many seconds. */
-  async function openWithSlowQuery(options: Partial<SqliteEngineOptions> = {}) {
+  async function openWithSlowQuery(
+    options: Partial<SqliteEngineOptions> = {},
+  ): Promise<{ shard: TestShard; query: unknown }> {
     const ownEngine = testEngine({ searchThreadsCount: 1, ...options });
     onTestFinished(() => ownEngine.stop());
     const shard = await TestShard.open(ownEngine, undefined, format);
