@@ -26,11 +26,11 @@ beforeAll(async () => {
   const pages = folders
     .map((folder) => `test/${folder}/README.md`)
     .filter((page) => readFileSync(join(root, page), "utf8").includes("```sh"));
-  const all = await recordCalls(["npm", "node", "git", "sudo"], async (variables) => {
+  const all = await recordCalls(["npm", "npx", "git", "sudo"], async (variables) => {
     await runPage("docs/testing.md", { variables });
     for (const page of pages) await runPage(page, { variables });
   });
-  calls = all.map((call) => (call[0] === "sudo" ? call.slice(1) : call));
+  calls = all.map((call) => (call[0] === "sudo" || call[0] === "npx" ? call.slice(1) : call));
   expect(calls.length).toBeGreaterThan(12);
 });
 
