@@ -149,14 +149,14 @@ class Search<State, Input, Output> {
    * outcome are optional, so they are tried last, and only where they change the state.
    */
   run(): Verdict {
-    let entry = this.#completedRing.next;
+    let entry = this.#firstCandidate();
     while (this.#completedRing.next !== this.#completedRing) {
       if (entry.kind === "call" || entry.kind === "unknown") {
         if (this.#stepsCount >= this.#stepsMax) {
           this.#noteDeepest();
           return "unknown";
         }
-        entry = this.#place(entry) ? this.#completedRing.next : this.#following(entry);
+        entry = this.#place(entry) ? this.#firstCandidate() : this.#following(entry);
         continue;
       }
       // Nothing more may come before this return: the last choice was wrong.
@@ -175,10 +175,25 @@ class Search<State, Input, Output> {
     return "linearizable";
   }
 
+  #firstCandidate(): Entry {
+    for (let entry = this.#completedRing.next; entry.kind === "call"; entry = entry.next) {
+      if (this.#isFittingObservation(entry)) return entry;
+    }
+    return this.#completedRing.next;
+  }
+
+  /** Such an operation can move to the front of any valid order, so it needs no alternative. */
+  #isFittingObservation(entry: Entry): boolean {
+    const { input, output } = this.#operationOf(entry);
+    if (this.#model.isObservation?.(input, output) !== true) return false;
+    if (this.#stepsCount >= this.#stepsMax) return false;
+    return this.#stepAll(input, output)?.key === this.#key;
+  }
+
   /** The next candidate after one that was tried: unknown ones end at the first return, too. */
   #following(entry: Entry): Entry {
     const { next } = entry;
-    if (entry.kind === "call") return next;
+    if (entry.kind === "call") return this.#isFittingObservation(entry) ? this.#unknownRing : next;
     if (next.kind === "head" || next.at > this.#firstReturn().at) return this.#unknownRing;
     return next;
   }

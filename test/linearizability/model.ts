@@ -31,6 +31,11 @@ export interface Model<State, Input, Output> {
     input: Input,
     output: Output | undefined,
   ) => readonly State[] | undefined;
+  /**
+   * True if the operation never changes the object, like a read. The search places it as soon as it
+   * fits, and tries no later position. Otherwise, concurrent reads take exponential time.
+   */
+  readonly isObservation?: (input: Input, output: Output | undefined) => boolean;
   /** Equal states have equal keys, others have not. */
   readonly key: (state: State) => string;
   /** Names the independent object that the operation is about; absent = there is one object. */

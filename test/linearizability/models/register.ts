@@ -29,6 +29,8 @@ export const registerModel: Model<number | undefined, RegisterInput, RegisterOut
       }
     }
   },
+  isObservation: (input, output) =>
+    input.kind === "read" || (output?.kind === "cas" && !output.applied),
   key: (state) => String(state),
   describe: (input, output) => {
     switch (input.kind) {

@@ -27,6 +27,8 @@ export const documentModel: Model<State, DocumentCall, DocumentAnswer> = {
   init: { text: "", stamp: "" },
   key: ({ text, stamp }) => `${text} ${stamp}`,
   partition: ({ id }) => id,
+  isObservation: ({ action }, answer) =>
+    action === "read" || ["conflict", "missing", "not_found"].includes(answer?.result ?? ""),
   describe: ({ action, text, expected }, answer) =>
     `${action} ${text} ${expected ?? ""} -> ${Object.values(answer ?? ["unknown"]).join(" ")}`,
   step: (state, call, answer) => {

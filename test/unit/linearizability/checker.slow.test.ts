@@ -216,6 +216,17 @@ describe("the linearizability checker", () => {
     expect(verdicts["not-linearizable"]).toBeGreaterThan(200);
   });
 
+  it.each([
+    ["linearizable", 2],
+    ["not-linearizable", 99],
+  ])("finds many concurrent reads %s in few steps", (verdict, lastValue) => {
+    const reads = Array.from({ length: 60 }, (_, at) => read(2, 9, at % 2 === 0 ? undefined : 1));
+    const failed = Array.from({ length: 20 }, () => cas(2, 9, [7, 8, false]));
+    // The writes must be placed in the opposite order of their calls.
+    const history = [write(0, 9, 2), write(1, 9, 1), ...reads, ...failed, read(10, 11, lastValue)];
+    expect(checkLinearizable(registerModel, history, { stepsMax: 10_000 }).verdict).toBe(verdict);
+  });
+
   it("rejects long histories that read a value that was never written", () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const sizes = { clientsCount: 8, operationsCount: 300, unknownPercent: 2 };
