@@ -22,6 +22,7 @@ export class Scene extends ControllerRun<DocumentsConfig> {
   onLeaderVersion: ((version: number) => void) | undefined;
   /** Receives each write that a primary has committed. */
   onAcknowledged: ((node: LibraryNode, request: Request<"Write">) => void) | undefined;
+  #processesCount = 0;
 
   constructor(cluster: DevNodeCluster, config: DocumentsConfig, nodePrefix = "n") {
     super(cluster, config);
@@ -44,6 +45,12 @@ export class Scene extends ControllerRun<DocumentsConfig> {
 
   get index(): IndexRecord {
     return assertDefined(this.state.indices.get(indexName), "the index exists");
+  }
+
+  /** A primary would take the writes of two routers with the same UUID for repetitions. */
+  newProcessUuid(): string {
+    this.#processesCount += 1;
+    return `q${this.#processesCount}`;
   }
 
   /** Runs in the background. An error is a violation. */

@@ -19,7 +19,6 @@ describe("the simulator", () => {
       expect(seen).toContain("cluster moved to kubernetes");
       expect(seen).toContain("cluster moved to raft");
     },
-    60_000,
   );
 
   it("covers Helm upgrades that change the masters' storage backend and count", async () => {
@@ -39,15 +38,11 @@ describe("the simulator", () => {
       ["creates a replica whose allocation was cancelled", 424],
       ["creates a shard copy after the index was deleted", 435269507],
       ["acts on an outdated shard assignment after it has rejoined", 435269292],
-    ])(
-      "passes a run in which a node %s (seed %i)",
-      async (_, seed) => {
-        const config = { ...drawConfig(seed), usesDevnode: kind === "the devnode" };
-        const { violation } = await simulateWith(seed, config, drawRaftPlan(seed, config));
-        expect(violation).toBeUndefined();
-      },
-      60_000,
-    );
+    ])("passes a run in which a node %s (seed %i)", async (_, seed) => {
+      const config = { ...drawConfig(seed), usesDevnode: kind === "the devnode" };
+      const { violation } = await simulateWith(seed, config, drawRaftPlan(seed, config));
+      expect(violation).toBeUndefined();
+    });
   });
 
   it.each([
@@ -67,16 +62,14 @@ describe("the simulator", () => {
     ["a replica is removed just after its primary has stopped", "documents", 385147235],
     ["a node deletes a copy while it registers", "system", 542746675],
     ["the disk of a primary is erased right after an adoption", "documents", 889301995],
+    ["two changes by query start within 3 ms", "snapshots", 12432105],
+    ["dozens of calls for one document wait for a failover", "snapshots", 12432038],
     ["a backup has an index that will get disk format 2 with its first copy", "documents", 3156],
     ["an empty primary is forced on a full disk", "system", 887269311],
     ["a move follows a cancelled copy whose objects were deleted", "disaster", 477658109],
-  ] as const)(
-    "passes a run in which %s (--mode %s --seed %i)",
-    async (_, name, seed) => {
-      expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
-    },
-    60_000,
-  );
+  ] as const)("passes a run in which %s (--mode %s --seed %i)", async (_, name, seed) => {
+    expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
+  });
 
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
   it.each([971, 983])("passes a run in which masters are lost (seed %i)", async (seed) => {

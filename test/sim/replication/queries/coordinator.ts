@@ -26,7 +26,7 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
   const links = withLostOutcomes(linksOver(cluster.networkOf(`c${number}`), clock), scene);
   const stopping = new AbortController().signal;
   const routerDeps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
-  const router = new Router(routerDeps, `q${number}`, config.tuning.batchBytesTarget);
+  const router = new Router(routerDeps, scene.newProcessUuid(), config.tuning.batchBytesTarget);
   // No index is created or deleted in the storm, so the names need no updates.
   const view: Partial<ChangeDeps["view"]> = {
     indices: new Map(scene.state.indices.sortedValues().map((one) => [one.name, viewOf(one)])),
