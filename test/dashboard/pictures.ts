@@ -2,7 +2,7 @@
  * Creates the pictures of the README and of docs/dashboard.md with Chromium. They show a cluster of
  * real processes that has lost a zone.
  *
- *     node --import ./test/support/ts-imports.mjs test/dashboard/pictures.ts docs/pictures
+ *     npx node --import ./test/support/ts-imports.mjs test/dashboard/pictures.ts docs/pictures
  */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";

@@ -32,8 +32,9 @@ export interface Model<State, Input, Output> {
     output: Output | undefined,
   ) => readonly State[] | undefined;
   /**
-   * True if the operation never changes the object, like a read. The search places it as soon as it
-   * fits, and tries no later position. Otherwise, concurrent reads take exponential time.
+   * True if the operation never changes the object, like a read. As soon as it fits and leaves the
+   * state of the model unchanged, the search places it and tries no later position. Otherwise,
+   * concurrent reads take exponential time.
    */
   readonly isObservation?: (input: Input, output: Output | undefined) => boolean;
   /** Equal states have equal keys, others have not. */

@@ -2,7 +2,7 @@
  * Records the names that a release offers in `recorded/COMMIT.txt`: on each line a probe, a tab,
  * and its names.
  *
- *   node --import ./test/support/ts-imports.mjs test/releases/record.ts COMMIT [FOLDER_OF_THE_BUILD]
+ *   npx node --import ./test/support/ts-imports.mjs test/releases/record.ts COMMIT [FOLDER_OF_THE_BUILD]
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

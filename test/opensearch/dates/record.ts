@@ -2,7 +2,7 @@
  * Compares the date parser with that of OpenSearch 2.19, and records the first results of each
  * group. It needs Java, and the folder with the jars of OpenSearch.
  *
- *     node --import ./test/support/ts-imports.mjs test/opensearch/dates/record.ts LIB
+ *     npx node --import ./test/support/ts-imports.mjs test/opensearch/dates/record.ts LIB
  */
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

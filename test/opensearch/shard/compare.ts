@@ -2,7 +2,7 @@
  * Prints where a real OpenSearch responds differently to mapped-cases.ts. It creates one index, and
  * deletes it. Without seeds, it also updates the recordings. `--index` can name the index.
  *
- *     node --import ./test/support/ts-imports.mjs test/opensearch/shard/compare.ts URL [SEED...]
+ *     npx node --import ./test/support/ts-imports.mjs test/opensearch/shard/compare.ts URL [SEED...]
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";

@@ -1,7 +1,7 @@
 /**
  * Records the responses of a real OpenSearch to cases.ts. It creates one index, and deletes it.
  *
- *     node --import ./test/support/ts-imports.mjs test/opensearch/shard/record.ts URL
+ *     npx node --import ./test/support/ts-imports.mjs test/opensearch/shard/record.ts URL
  */
 import { writeFileSync } from "node:fs";
 import { parseJson } from "../../../src/base/exact-number.js";

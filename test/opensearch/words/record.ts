@@ -3,7 +3,7 @@
  * results for the texts in cases.ts. Real text comes from the translations in /usr/share/locale.
  * It creates the index, and deletes it.
  *
- *     node --import ./test/support/ts-imports.mjs test/opensearch/words/record.ts URL/INDEX
+ *     npx node --import ./test/support/ts-imports.mjs test/opensearch/words/record.ts URL/INDEX
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import {

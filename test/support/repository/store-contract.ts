@@ -72,7 +72,7 @@ export function testStoreContract(open: () => SealedStore): void {
       new BadObjectError("c/a/1", "missing"),
     );
     expect(await keysOf(store, "c/a/")).toEqual(["c/a/b/2"]);
-  }, 60_000);
+  });
 
   it("lists more than 1000 keys and folders, even while the first ones are deleted", async () => {
     const folders = Array.from({ length: 1010 }, (_, at) => `c/many/${at}/`).sort();

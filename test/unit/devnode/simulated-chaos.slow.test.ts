@@ -4,7 +4,6 @@ import { runChaos } from "../../support/devnode/simulated-chaos.js";
 
 const options = { shardsCount: 2, faultsMs: 60_000 };
 
-// A storm is much work for one test: a busy machine may take its time.
 describe("data nodes under random faults", () => {
   it.each([1, 2, 3, 4, 5, 6])("lose no write and recover all copies (seed %i)", async (seed) => {
     const report = await runChaos({ ...options, seed, nodesCount: 3 + (seed % 3) });

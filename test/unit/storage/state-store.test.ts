@@ -190,66 +190,58 @@ describe("the on-disk store of the cluster state", () => {
     await again.close();
   });
 
-  it(
-    "has the old or the new content if a full replacement stops at any disk call",
-    { timeout: 60_000 },
-    async () => {
-      const parent = scratchDirectory();
-      const oldItems = manyItems(4);
-      const newItems = manyItems(9, 10);
-      const outcomes = new Set<number>();
-      for (let stopAt = 1; stopAt <= 14; stopAt += 1) {
-        const directory = join(parent, `state-${stopAt}`);
-        await (await filled(directory, oldItems)).close();
-        const stopping = stoppingDisk(stopAt);
-        const store = await openStateStore({
-          disk: stopping,
-          directory,
-          bootId: "boot-1",
-          openKeyValue: openLevel,
-        });
-        const loaded = await loadItems(store, hashItems).catch(() => undefined);
-        if (loaded !== undefined) {
-          await store.replaceAll(newItems, appliedAt(8, newItems)).catch(() => undefined);
-        }
-        await store.close().catch(() => undefined);
-        const again = await open(directory);
-        const found = await loadItems(again, hashItems);
-        if (found.kind === "loaded") outcomes.add(found.applied.logIndex);
-        else throw new Error(found.reason);
-        await again.close();
+  it("has the old or the new content if a full replacement stops at any disk call", async () => {
+    const parent = scratchDirectory();
+    const oldItems = manyItems(4);
+    const newItems = manyItems(9, 10);
+    const outcomes = new Set<number>();
+    for (let stopAt = 1; stopAt <= 14; stopAt += 1) {
+      const directory = join(parent, `state-${stopAt}`);
+      await (await filled(directory, oldItems)).close();
+      const stopping = stoppingDisk(stopAt);
+      const store = await openStateStore({
+        disk: stopping,
+        directory,
+        bootId: "boot-1",
+        openKeyValue: openLevel,
+      });
+      const loaded = await loadItems(store, hashItems).catch(() => undefined);
+      if (loaded !== undefined) {
+        await store.replaceAll(newItems, appliedAt(8, newItems)).catch(() => undefined);
       }
-      expect(outcomes).toEqual(new Set([5, 8]));
-    },
-  );
+      await store.close().catch(() => undefined);
+      const again = await open(directory);
+      const found = await loadItems(again, hashItems);
+      if (found.kind === "loaded") outcomes.add(found.applied.logIndex);
+      else throw new Error(found.reason);
+      await again.close();
+    }
+    expect(outcomes).toEqual(new Set([5, 8]));
+  });
 
-  it(
-    "never returns wrong data after a bit flip in LevelDB's table or log files",
-    { timeout: 60_000 },
-    async () => {
-      const parent = scratchDirectory();
-      const items = manyItems(1500, 120);
-      const random = createRandom(3);
-      const reasons = new Set<string>();
-      for (const kind of [".log", ".ldb"] as const) {
-        const original = join(parent, `original${kind}`);
-        const store = await filled(original, items);
-        if (kind === ".ldb") await store.replaceAll(items, appliedAt(5, items));
-        await store.close();
-        for (let attempt = 0; attempt < 12; attempt += 1) {
-          const directory = join(parent, `damaged${kind}-${attempt}`);
-          copyTree(original, directory);
-          flipByte(generationDirectory(directory), kind, random.below(2 ** 32));
-          const damaged = await open(directory);
-          const loaded = await loadItems(damaged, hashItems);
-          if (loaded.kind === "loaded") expect(hashItems(loaded.items)).toBe(hashItems(items));
-          else reasons.add(loaded.reason.replace(/\d+/g, "n").slice(0, 12));
-          await damaged.close();
-        }
+  it("never returns wrong data after a bit flip in LevelDB's table or log files", async () => {
+    const parent = scratchDirectory();
+    const items = manyItems(1500, 120);
+    const random = createRandom(3);
+    const reasons = new Set<string>();
+    for (const kind of [".log", ".ldb"] as const) {
+      const original = join(parent, `original${kind}`);
+      const store = await filled(original, items);
+      if (kind === ".ldb") await store.replaceAll(items, appliedAt(5, items));
+      await store.close();
+      for (let attempt = 0; attempt < 12; attempt += 1) {
+        const directory = join(parent, `damaged${kind}-${attempt}`);
+        copyTree(original, directory);
+        flipByte(generationDirectory(directory), kind, random.below(2 ** 32));
+        const damaged = await open(directory);
+        const loaded = await loadItems(damaged, hashItems);
+        if (loaded.kind === "loaded") expect(hashItems(loaded.items)).toBe(hashItems(items));
+        else reasons.add(loaded.reason.replace(/\d+/g, "n").slice(0, 12));
+        await damaged.close();
       }
-      expect(reasons.size).toBeGreaterThan(0);
-    },
-  );
+    }
+    expect(reasons.size).toBeGreaterThan(0);
+  });
 
   it("detects lost records by comparing their number with the stored count", async () => {
     const directory = join(scratchDirectory(), "state");

@@ -629,30 +629,26 @@ describe("the log under power cuts", () => {
     return error instanceof FatalError && error.cause instanceof DiskCrash;
   }
 
-  it(
-    "keeps all acknowledged entries, at whichever disk call the power fails",
-    { timeout: 60_000 },
-    () => {
-      const whole = new MemoryDisk();
-      const pictures = expectedContents(sampleBatches());
-      expect(runUntilCrash(whole)).toBe(10);
-      const outcomes = new Set<string>();
-      for (let crashAt = 1; crashAt <= whole.mutations + 1; crashAt += 1) {
-        for (let seed = 0; seed < 6; seed += 1) {
-          const disk = new MemoryDisk();
-          disk.crashAt = crashAt;
-          const acknowledged = runUntilCrash(disk);
-          const { recovered } = openSmallLog(disk.crash(createRandom(crashAt * 100 + seed)));
-          outcomes.add(recovered.finding.kind);
-          const allowed = pictures.slice(acknowledged, acknowledged + 2);
-          const found = { ...contentOf(recovered) };
-          if (found.floor !== 42) expect(allowed).toContainEqual(found);
-          else expect(found.entries).toEqual(pictures.at(-1)?.entries.slice(2));
-        }
+  it("keeps all acknowledged entries, at whichever disk call the power fails", () => {
+    const whole = new MemoryDisk();
+    const pictures = expectedContents(sampleBatches());
+    expect(runUntilCrash(whole)).toBe(10);
+    const outcomes = new Set<string>();
+    for (let crashAt = 1; crashAt <= whole.mutations + 1; crashAt += 1) {
+      for (let seed = 0; seed < 6; seed += 1) {
+        const disk = new MemoryDisk();
+        disk.crashAt = crashAt;
+        const acknowledged = runUntilCrash(disk);
+        const { recovered } = openSmallLog(disk.crash(createRandom(crashAt * 100 + seed)));
+        outcomes.add(recovered.finding.kind);
+        const allowed = pictures.slice(acknowledged, acknowledged + 2);
+        const found = { ...contentOf(recovered) };
+        if (found.floor !== 42) expect(allowed).toContainEqual(found);
+        else expect(found.entries).toEqual(pictures.at(-1)?.entries.slice(2));
       }
-      expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
-    },
-  );
+    }
+    expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
+  });
 
   it("keeps all acknowledged entries if the power fails during recovery", () => {
     const pictures = expectedContents(sampleBatches());

@@ -16,28 +16,24 @@ async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Pr
   return ended;
 }
 
-describe(
-  "a cluster whose masters are restored twice from the same backup",
-  { timeout: 30_000 },
-  () => {
-    it("keeps the documents that were written between the two restores", async () => {
-      const cluster = await DevNodeCluster.withNodes(1, 3);
-      await cluster.createIndex("logs", 2, 1);
-      expect(await cluster.untilComplete("logs")).toBe(true);
-      const { state } = cluster.plane.fixture;
-      const begun = await restored(cluster, cluster.restore(state));
-      expect(await cluster.untilComplete("logs")).toBe(true);
-      await cluster.setReplicas("logs", 2);
-      expect(await cluster.untilComplete("logs")).toBe(true);
-      expect(await writeDocument(cluster, "logs", "a", "between")).toBe(true);
-      await restored(cluster, cluster.restore(state, begun));
-      expect(await cluster.untilComplete("logs")).toBe(true);
-      expect(await writeDocument(cluster, "logs", "b", "after")).toBe(true);
-      expect(cluster.writesLostOnCopies("logs")).toEqual([]);
-      expect(cluster.duplicatePrimaries()).toEqual([]);
-    });
-  },
-);
+describe("a cluster whose masters are restored twice from the same backup", () => {
+  it("keeps the documents that were written between the two restores", async () => {
+    const cluster = await DevNodeCluster.withNodes(1, 3);
+    await cluster.createIndex("logs", 2, 1);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    const { state } = cluster.plane.fixture;
+    const begun = await restored(cluster, cluster.restore(state));
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    await cluster.setReplicas("logs", 2);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    expect(await writeDocument(cluster, "logs", "a", "between")).toBe(true);
+    await restored(cluster, cluster.restore(state, begun));
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    expect(await writeDocument(cluster, "logs", "b", "after")).toBe(true);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
+    expect(cluster.duplicatePrimaries()).toEqual([]);
+  });
+});
 
 describe("restoring the masters from the backup of another cluster", () => {
   it("reports the data nodes whose data does not match the backup's cluster UUID", async () => {

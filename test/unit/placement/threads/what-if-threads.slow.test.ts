@@ -58,7 +58,7 @@ describe("a what-if allocation plan in a worker thread", () => {
     expect(await threads.rebalance(asked, signal)).toEqual(
       await inlineWhatIf.rebalance(asked, signal),
     );
-  }, 20_000);
+  });
 
   it("is rejected as overloaded if two other plans are pending", async () => {
     const state = startedState();
@@ -73,7 +73,7 @@ describe("a what-if allocation plan in a worker thread", () => {
     );
     expect(codes).toEqual(["cancelled", "cancelled", "overloaded"]);
     await expect(threads.rebalance({ state, indexNames: [] }, signal)).resolves.toEqual([]);
-  }, 20_000);
+  });
 });
 
 describe("the simulation of node and zone outages in a worker thread", () => {
@@ -95,7 +95,7 @@ describe("the simulation of node and zone outages in a worker thread", () => {
       { value: { ok: true } },
       { reason: { code: "overloaded" } },
     ]);
-  }, 20_000);
+  });
 });
 
 describe("sending the leader's state to a worker thread", () => {

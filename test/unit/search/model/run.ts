@@ -1,7 +1,7 @@
 /**
  * Checks the histories of a range of seeds, and prints the first difference.
  *
- *     node --import ./test/support/ts-imports.mjs test/unit/search/model/run.ts FIRST LAST [MUTANT]
+ *     npx node --import ./test/support/ts-imports.mjs test/unit/search/model/run.ts FIRST LAST [MUTANT]
  */
 import { AssertionError } from "node:assert";
 import { assertDefined } from "../../../../src/base/assert.js";
