@@ -1,13 +1,9 @@
 /** Document counts right after writes, with three masters and two data nodes. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { freshShardsCountMax, statsTtlMs } from "../../src/api/limits.js";
-import { limits } from "../../src/data-nodes/limits.js";
-import { refreshPauseMs, refreshWaitMs } from "../../src/sqlite-node/limits.js";
+import { freshShardsCountMax } from "../../src/api/limits.js";
 import { NodeCluster, send } from "../support/node/node-cluster.js";
 
-const attemptsCountMax = 4;
 let cluster: NodeCluster;
 let writtenCount = 0;
 
@@ -27,44 +23,21 @@ async function countOn(server: { readonly url: string }): Promise<number> {
   return Number((await send(server, "GET /_cat/count?h=count")).body);
 }
 
-/**
- * Masters and nodes wait only briefly for new counts, and then use the old ones for some seconds.
- * Repeats a failed check only if it took long enough for such a wait to expire.
- */
-async function repeatIfStalled(check: () => Promise<void>): Promise<void> {
-  const waitMs = Math.min(limits.freshReportWaitMs, refreshWaitMs);
-  for (let count = 1; count < attemptsCountMax; count++) {
-    const startMs = performance.now();
-    try {
-      await check();
-      return;
-    } catch (error) {
-      if (performance.now() - startMs < waitMs) throw error;
-    }
-    await sleep(Math.max(statsTtlMs, refreshPauseMs));
-  }
-  await check();
-}
-
 it("each master counts a document right after its write", async () => {
   for (const position of [0, 1, 2, 0, 1, 2]) {
+    await write();
     const url = `http://127.0.0.1:${cluster.masters.config(position).httpPort}`;
-    await repeatIfStalled(async () => {
-      await write();
-      expect(await countOn({ url })).toBe(writtenCount);
-    });
+    expect(await countOn({ url })).toBe(writtenCount);
   }
 });
 
 it("a rollover counts the last write", async () => {
-  await repeatIfStalled(async () => {
-    const conditions = { max_docs: writtenCount + 1 };
-    for (const isMet of [false, true]) {
-      const { body } = await send(cluster.node(), "POST /logs/_rollover", { conditions });
-      expect(body).toMatchObject({ rolled_over: isMet });
-      await write();
-    }
-  });
+  const conditions = { max_docs: writtenCount + 1 };
+  for (const isMet of [false, true]) {
+    const { body } = await send(cluster.node(), "POST /logs/_rollover", { conditions });
+    expect(body).toMatchObject({ rolled_over: isMet });
+    await write();
+  }
 });
 
 it("_refresh on a node or a master updates the counts of many shards", async () => {
@@ -72,12 +45,10 @@ it("_refresh on a node or a master updates the counts of many shards", async () 
   const created = await send(cluster.node(), "PUT /wide?wait_for_active_shards=0", { settings });
   expect(created.status).toBe(200);
   for (const server of [cluster.master(), cluster.node()]) {
-    await repeatIfStalled(async () => {
-      await countOn(server);
-      await write();
-      await send(server, "POST /logs-*/_refresh");
-      expect(await countOn(server)).toBe(writtenCount);
-    });
+    await countOn(server);
+    await write();
+    await send(server, "POST /logs-*/_refresh");
+    expect(await countOn(server)).toBe(writtenCount);
   }
 });
 

@@ -70,9 +70,7 @@ it("30,000 terms that do not fit a guess take little time", () => {
   const shard = withValues(openShard(), ["2024-01-01", 5, true, "w7"]);
   const query = { terms: { a: Array.from({ length: 30_000 }, (_, at) => `w${at}`) } };
   expect(shard.find(query)).toBe("3");
-  // A garbage collection can slow down a single run.
-  const timesMs = [1, 2, 3].map(() => processorMsOf(() => shard.find(query)));
-  expect(Math.min(...timesMs)).toBeLessThan(500);
+  expect(processorMsOf(() => shard.find(query))).toBeLessThan(500);
 });
 
 it.each([1, null])("a long array of %s under a name with many parts takes little time", (value) => {
