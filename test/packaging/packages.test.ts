@@ -3,6 +3,7 @@
  * the effects of their scripts. `machines.sh` has them on real systemd machines.
  */
 import { execFile, spawnSync } from "node:child_process";
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -101,6 +102,18 @@ describe("the release packages", () => {
     expect(readdirSync(join(unpacked, "usr/lib/quidditch-master")).sort()).toEqual(
       ["dist", "node_modules", "package.json", "proto"].sort(),
     );
+  });
+
+  it("keep each released configuration file unchanged, so that dpkg asks no question", () => {
+    const sums = filesBelow("etc").map((path) => [
+      path,
+      hash("md5", readFileSync(join(unpacked, path))),
+    ]);
+    // dpkg has stored these checksums on each machine with release 0.6.
+    expect(sums).toEqual([
+      ["etc/quidditch/master.yml", "c1e86b3994fc437dfb13a9cb790c4f2a"],
+      ["etc/quidditch/node.yml", "a9348f53e2b08ce88037f21cb51536d9"],
+    ]);
   });
 
   it("contain only the build output needed at run time, and the Node.js binary", () => {

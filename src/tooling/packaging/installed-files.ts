@@ -29,10 +29,13 @@ import { flagHelps as nodeFlags } from "../../sqlite-node/config/node-config.js"
 const program = "usr/lib/quidditch-master";
 const documents = "usr/share/doc/quidditch-master";
 
-/** The installed configuration files, each with its source. An upgrade keeps their changes. */
+/**
+ * The installed configuration files, each with its source. An upgrade keeps the operator's edits.
+ * The sources must never change: dpkg would ask which version to keep, and fail without a terminal.
+ */
 export const configurationFiles: ReadonlyMap<string, string> = new Map([
   ["etc/quidditch/master.yml", "src/tooling/packaging/master.yml"],
-  ["etc/quidditch/node.yml", "config/node.yml"],
+  ["etc/quidditch/node.yml", "src/tooling/packaging/node.yml"],
 ]);
 
 export function installedFiles(

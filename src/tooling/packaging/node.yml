@@ -1,0 +1,69 @@
+# Configuration of quidditch-node, read from --config FILE, otherwise from /etc/quidditch,
+# $HOME/.quidditch or the current directory. Each commented-out key shows its default, or an example
+# if it has none: remove the # to set it. Only `masters` is required. Flags and QUIDDITCH_NODE_*
+# variables override this file. `quidditch-node config check` reports errors in it.
+
+# Name of this node, unique in the cluster. Default: host name.
+#node_id: data-1
+
+# Addresses of the masters, with their gRPC ports. Required.
+#masters: [master-1:9301, master-2:9301, master-3:9301]
+
+# Directory for the documents.
+#data_dir: /var/lib/quidditch/node
+
+# Address to listen on for masters and other nodes. 0.0.0.0 means all addresses of the machine.
+# Other machines cannot reach 127.0.0.1.
+#bind_addr: 127.0.0.1
+
+# Address that other machines use for this node. Default: bind_addr, or the address from which the
+# node calls the masters.
+#advertise_addr: data-1.example.org
+
+# Port for masters, other nodes and Go coordination nodes; 0 selects a free port.
+#grpc_port: 9303
+
+# Address to listen on for clients. Without TLS, each host that reaches it can read and change all
+# documents. Default: bind_addr with TLS, and loopback without.
+#http_bind_addr: 0.0.0.0
+
+# Port for clients, metrics and health checks; 0 selects a free port.
+#http_port: 9200
+
+# Origins of web pages that can use the HTTP API. An origin has the form https://tools.example.org.
+#http_cors_origins: []
+
+# Zone of this node, to spread the copies of a shard over zones. Default: none.
+#zone: zone-a
+
+# Storage tier, for indices that prefer one. Default: none.
+#tier: hot
+
+# Further labels for allocation settings. Default: none.
+#labels: [rack=r1]
+
+# Maximum number of copies on this node; 0 means no limit.
+#max_shards: 0
+
+# Maximum speed of all recoveries that this node receives.
+#recovery_bytes_per_sec: 40MiB
+
+# Minimum level of log lines.
+#log_level: info
+
+# Certificates of the accepted CAs; with this file, both ports require TLS.
+#tls.ca_file: /etc/quidditch/node-tls/ca.crt
+
+# Certificate of this node.
+#tls.cert_file: /etc/quidditch/node-tls/tls.crt
+
+# Private key of this certificate.
+#tls.key_file: /etc/quidditch/node-tls/tls.key
+
+# Serial numbers of revoked certificates.
+#tls.revoked_file: /etc/quidditch/node-tls/revoked.txt
+
+# Callers that can use the gRPC port without TLS: coordination, node. coordination allows the five
+# calls of Go coordination nodes. node allows replication while the masters accept plain text, so
+# that nodes can switch to TLS one at a time. Default: none.
+#tls.plain_text_roles: [coordination]
