@@ -62,8 +62,8 @@ export const accessCommands: readonly Command[] = [
     flags: ["dir", "yes"],
     summary: "Revoke all certificates that were issued to NAME",
     details: [
-      "Masters reject them after you copy revoked.txt from the CA directory to each master, to",
-      "the path in tls.revoked_file. They do not need a restart.",
+      "Copy revoked.txt from the CA directory to each master and each data node, to the path in",
+      "tls.revoked_file. They then reject the certificates, without a restart.",
     ],
     read: (line) => ({ directory: directoryOf(line), holder: line.operand(0) }),
     run: async (options, context) =>

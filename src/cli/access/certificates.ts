@@ -39,8 +39,8 @@ export async function revokeCertificates(
   return withFileErrors(() => {
     const file = open(directory, context).revoke(holder);
     context.terminal.out(
-      `revoked all certificates of ${holder}. Copy ${file} to each master, to the path in ` +
-        "tls.revoked_file",
+      `revoked all certificates of ${holder}. Copy ${file} to each master and each data node, ` +
+        "to the path in tls.revoked_file",
     );
   });
 }

@@ -129,7 +129,10 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "tls init --dir {scratch}/tls", output: /^created the CA certificate/ },
   { line: "tls issue node n1 --dir {scratch}/tls", output: /certificate for the node n1/ },
   { line: "tls list --dir {scratch}/tls", output: /\bn1\b/ },
-  { line: "tls revoke n1 --dir {scratch}/tls", output: /^revoked all certificates of n1/ },
+  {
+    line: "tls revoke n1 --dir {scratch}/tls",
+    output: /^revoked all certificates of n1.*each master and each data node/,
+  },
   { line: "wal inspect {data}", output: /segment/ },
   { line: "wal verify {data}", output: /intact|a write in progress/ },
   { line: "cluster revive {data}", output: /is running: stop it first/, exit: refused },
