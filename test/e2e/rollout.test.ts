@@ -217,7 +217,7 @@ it(
     expect(stdout).toMatch(/^NODE +HOST +ZONE\nn1 .* a\nn4 .* a\nrestarted 5 of 5 data nodes\n$/);
     expect(restarted.splice(0).sort()).toEqual(nodeIds);
     const install = { "ssh {host} sudo dpkg --install quidditch-master.deb": `${restart} {node}` };
-    await runBlock("docs/upgrade.md", "node rollout", { ...how, replaced: install });
+    await runBlock("docs/upgrade.md", "rollout -- ssh", { ...how, replaced: install });
     expect(restarted.splice(0).sort()).toEqual(nodeIds);
     const before = `ansible-playbook() { ${restart} \${3//,/ }; }`;
     await runBlock("docs/rollout.md", "ansible-playbook", { ...how, before });

@@ -1,11 +1,13 @@
 /** The commands of docs/ship-logs.md. programs/rsyslog-stream.long.test.ts runs those for rsyslog. */
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { NodeCluster, send } from "../support/node/node-cluster.js";
 import { type BlockOptions, outputPatternsOf, runBlock } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
+import type { Found } from "./programs/target.js";
 
 const patienceMs = 120_000;
 let cluster: NodeCluster;
@@ -49,6 +51,59 @@ it(
     await admin("snapshot restore .ds-logs-000001 --at latest --as restored");
     const { body } = await send(cluster.node(), "GET /restored/_count?q=message:payment");
     expect(body).toMatchObject({ count: 1 });
+  },
+  3 * patienceMs,
+);
+
+async function ship(message: string): Promise<void> {
+  const line = { "@timestamp": new Date(), message };
+  expect(await send(cluster.node(), "POST /logs/_doc", line)).toMatchObject({ status: 201 });
+}
+
+async function messages(): Promise<string[]> {
+  const { body } = await send<Found>(cluster.node(), "GET /logs/_search");
+  return body.hits.hits.map((hit) => String(hit._source["message"])).sort();
+}
+
+const payments = { match: { message: "payment" } };
+
+it.each([
+  { route: "POST /logs/_delete_by_query", body: { query: payments }, source: "snapshots" },
+  { route: "DELETE /_data_stream/logs", source: "snapshots" },
+  { route: "DELETE /_data_stream/logs", source: "deleted indices" },
+])(
+  "after $route, the commands of docs/snapshots.md restore each line once from $source",
+  async ({ route, body, source }) => {
+    await ship("in an older index");
+    await admin("stream rollover logs");
+    await ship("payment received");
+    if (source === "snapshots") await admin("snapshot create --policy backups");
+    const before = await messages();
+    const moment = new Date().toISOString();
+    // The pause gives the deletion a later millisecond than the moment.
+    await sleep(20);
+    await send(cluster.node(), route, body);
+    await ship("after the mistake");
+    expect(await messages()).not.toContain("payment failed");
+
+    if (source === "snapshots") {
+      await runBlock(
+        "docs/snapshots.md",
+        "old{index}",
+        replacing({ "2026-03-14T09:30:00Z": moment }),
+      );
+    } else {
+      for (const number of ["000001", "000002"])
+        await runBlock("docs/snapshots.md", "index undelete", replacing({ "000001": number }));
+    }
+    const options = replacing({
+      "localhost:9200": cluster.node().url,
+      ...(body && { '{"match_all": {}}': JSON.stringify(body.query) }),
+    });
+    await runBlock("docs/snapshots.md", "match_all", options);
+    expect(await messages()).toEqual([...before, "after the mistake"].sort());
+    const old = await send<object>(cluster.node(), "GET /old.ds-logs-*");
+    for (const name of Object.keys(old.body)) await admin(`index delete ${name}`);
   },
   3 * patienceMs,
 );

@@ -110,7 +110,7 @@ it("restores deleted documents beside the index, and instead of it", async () =>
   await runBlock("docs/snapshots.md", "--as books-restored", options);
   expect([await idsOf("books-restored"), await idsOf("library")]).toEqual(["1 2 3 4", "5"]);
   const curl = replacing({ "localhost:9200": cluster.node().url });
-  await runBlock("docs/snapshots.md", "_reindex", curl);
+  await runBlock("docs/snapshots.md", '"index": "books"', curl);
   expect(await idsOf("books")).toBe("1 2 3 4 5");
   const { stdout } = await runBlock("docs/snapshots.md", "00Z --replace", options);
   expect(await idsOf("library")).toBe("1 2 3 4");

@@ -22,10 +22,12 @@ import { adminProgram, eventually, freePorts, masterProgram } from "../support/p
 import { SteadyLoad } from "../support/steady-load.js";
 
 /** With the names of the masters in {@link ProcessCluster}. */
-const commands = blockText("docs/security.md", "quidditch-admin tls init").replaceAll(
-  /\bmaster-(\d)/g,
-  "m$1",
-);
+const commands = [
+  blockText("docs/security.md", "quidditch-admin tls init"),
+  blockText("docs/security.md", "mode: required"),
+]
+  .join("")
+  .replaceAll(/\bmaster-(\d)/g, "m$1");
 const certificatesEnd = commands.indexOf("cat > tls.yml");
 
 /** Time limit for a start on a busy machine. */
@@ -179,7 +181,7 @@ it(
     });
     const { stdout: status } = await runBlock("docs/security.md", "QUIDDITCH_ADMIN_CA", {
       directory: made.directory,
-      replaced: { "master-1:9301": made.grpcAddress(0) },
+      replaced: { "master-1:9301,master-2:9301,master-3:9301": made.grpcAddress(0) },
       // Without data nodes the indices of the load are red, which is the code 10.
       before: 'quidditch-admin() { command quidditch-admin "$@" || test $? = 10; }',
     });
@@ -189,10 +191,8 @@ it(
       ...["--http-addr", `127.0.0.1:${String(made.config(0).httpPort)}`],
     ]);
     expect(await new Promise((resolve) => health.on("close", resolve))).toBe(0);
-    await runBlock("docs/security.md", "quidditch-admin tls issue node data-1", {
-      directory: made.directory,
-      replaced: { "data-1": "n1" },
-    });
+    const issued = await runAdmin("tls", "issue", "node", "n1", "--dir", folder);
+    expect(issued).toMatchObject({ code: 0 });
     const [port = 0] = await freePorts(1);
     const node = made.addNode("n1", port, flagsFor(join(folder, "n1")));
     await eventually(

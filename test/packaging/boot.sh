@@ -8,6 +8,8 @@ declare -A machines=(
 )
 # The container's process outside, and its systemd.
 declare -A nspawn_of=() init_of=()
+# More flags of systemd-nspawn for each machine.
+boot_flags=()
 
 # Makes the bridge, and a place in memory for what machines write.
 make_network() {
@@ -49,7 +51,7 @@ boot() { # NAME DEBIAN
       if mkdir -p "$group" 2> /dev/null; then echo "$BASHPID" > "$group/cgroup.procs" || true; fi
     done
     exec systemd-nspawn --quiet --boot --register=no --keep-unit --kill-signal=SIGKILL \
-      --network-bridge=machines --machine="$name" --directory="$root" \
+      --network-bridge=machines --machine="$name" --directory="$root" "${boot_flags[@]}" \
       > "$work/$name.console" 2>&1 < /dev/null
   ) 2> /dev/null &
   nspawn_of[$name]=$!

@@ -5,6 +5,7 @@
 # fourth one meanwhile tries what the service unit promises (service-unit.sh). Finally, two machines
 # are lost permanently, and a spare takes the vote of the first one.
 # With --lost-machines, only this last part runs, with the default settings. It takes 12 minutes.
+# With --manual, the steps of manual.sh run instead.
 # Ends with 0 = all passed, 1 = a check failed, 77 = left out, with the reason.
 # Run `npm run package -- --arch x64` first. The machines are containers with systemd as process 1,
 # in namespaces that end with this script. QUIDDITCH_CACHE names the folder where Debian is kept.
@@ -15,7 +16,7 @@ cache=${QUIDDITCH_CACHE:-/var/tmp/quidditch}
 node=$(echo "$project"/node_modules/node-linux-*/bin/node)
 masters=(master-1 master-2 master-3)
 only=${QUIDDITCH_MACHINES_PART:-}
-for part in checks isolated boot; do . "$project/test/packaging/$part.sh"; done
+for part in checks isolated boot manual; do . "$project/test/packaging/$part.sh"; done
 
 outside() {
   [ "$(id -u)" = 0 ] || left_out "needs root"
@@ -24,7 +25,9 @@ outside() {
   done
   ls "$project"/dist-packages/*_amd64.deb > /dev/null 2>&1 ||
     left_out "there is no package: npm run package -- --arch x64"
-  "$project/test/packaging/debian-root.sh" "$cache" || left_out "there are no Debian packages"
+  if [ "$only" = manual ]; then prepare_manual; else
+    "$project/test/packaging/debian-root.sh" "$cache" || left_out "there are no Debian packages"
+  fi
   run_isolated "$0" "$cache"
 }
 left_out() {
@@ -39,6 +42,7 @@ inside() {
   make_network
   case $only in
     lost-machines) lose_machines_with_defaults ;;
+    manual) follow_manual ;;
     *) try_everything ;;
   esac
   if [ "$failed" = 0 ]; then echo "all passed"; else echo "some failed"; fi
@@ -187,10 +191,10 @@ make_programs() {
   mkdir "$work/programs"
   {
     echo '#!/bin/bash'
-    echo 'name=$1; shift; [ "$1" != sudo ] || shift; case $name in'
+    echo 'name=${1#root@}; shift; [ "$1" != sudo ] || shift; case $name in'
     for name in "${masters[@]}"; do
       terminal_of "$name"
-      echo "$name) exec ${terminal[*]} \"\$@\" ;;"
+      echo "$name) exec ${terminal[*]} sh -c \"\$*\" ;;"
     done
     echo 'esac'
   } > "$work/programs/ssh"
@@ -298,8 +302,9 @@ identity() { sha256sum < "$(root_of master-3)/var/lib/quidditch/master/identity"
 
 case ${1:-} in
   inside) inside "$2" ;;
-  --lost-machines)
-    export QUIDDITCH_MACHINES_PART=lost-machines
+  --lost-machines | --manual)
+    only=${1#--}
+    export QUIDDITCH_MACHINES_PART=$only
     outside
     ;;
   *) outside ;;

@@ -28,7 +28,11 @@ it("rsyslog stores each line in the stream", { timeout: 180_000 }, async (contex
   await runAdmin("stream", "create", "logs", "--endpoint", cluster.masters.grpcAddress(0));
   await runBlock("docs/ship-logs.md", "systemctl restart rsyslog", {
     before: "systemctl() { :; }",
-    replaced: { "/etc/rsyslog.d": directory, "localhost:9200": new URL(cluster.node().url).host },
+    replaced: {
+      "/etc/rsyslog.d": directory,
+      "/var/log": directory,
+      "localhost:9200": new URL(cluster.node().url).host,
+    },
   });
 
   // A file replaces the system log.
