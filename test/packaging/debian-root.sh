@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes a small Debian with systemd in CACHE/debian, unless it is there: what the machines of
-# machines.sh begin with, and the base image of compose.sh. A second argument names one more package, and the
-# folder is then CACHE/debian-PACKAGE.
+# machines.sh begin with, and the base image of compose.sh.
+# A second argument names one more package, and the folder is then CACHE/debian-PACKAGE.
 set -euo pipefail
 
 root=$1/debian${2:+-$2}
