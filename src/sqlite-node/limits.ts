@@ -144,6 +144,8 @@ export const droppedStatementsLengthMax = 200_000;
 /** Sizes above which the write-ahead log of a copy, or the largest one of the node, is reset. */
 export const copyWalBytesMax: number = 24 * 2 ** 20;
 export const nodeWalBytesMax: number = 128 * 2 ** 20;
+/** In a cgroup with less memory, the next four limits shrink in proportion. */
+export const plannedMemoryBytes: number = 2 ** 30;
 /** Per thread: growth of its memory after which it collects its garbage. */
 export const threadGarbageBytesMax: number = 32 * 2 ** 20;
 /** The main thread has more objects, so it does that only above this resident memory. */

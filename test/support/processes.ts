@@ -1,7 +1,7 @@
 /** Starts, signals and stops the built programs, finds free ports, and polls for conditions. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, readFileSync, type WriteStream } from "node:fs";
+import { createWriteStream, existsSync, readFileSync, type WriteStream } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -89,6 +89,15 @@ export class ManagedProcess {
   /** Waits until the process has ended. Resolves at once, with nulls, if it was never started. */
   exit(): Promise<Exit> {
     return this.#exit;
+  }
+
+  /** Says how the process has ended, or that it still runs after `waitMs`. */
+  async describe(waitMs: number): Promise<string> {
+    const exit = await Promise.race([this.#exit, sleep(waitMs)]);
+    if (exit === undefined) return `${this.name} is running`;
+    if (exit.signal === "SIGKILL") return `${this.name} got SIGKILL, from the test or for memory`;
+    const logEnd = existsSync(this.logFile) ? this.log().slice(-1000) : "";
+    return `${this.name} ended with ${String(exit.signal ?? exit.code)}; its log ends: ${logEnd}`;
   }
 
   async kill(): Promise<Exit> {

@@ -6,6 +6,7 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 import {
+  plannedMemoryBytes,
   relaxedResidentBytesMax,
   threadFreePagesBytesMax,
   threadGarbageBytesMax,
@@ -20,6 +21,13 @@ interface Collection {
 /** V8 starts an incremental collection if the buffers of a thread grow by more than 64 MiB. */
 const triggerBytes = 65 * 2 ** 20;
 
+/** Returns the factor for the limits of garbage. `cgroupBytes` is 0 without a memory limit. */
+export function garbageShareOf(cgroupBytes: number): number {
+  return Math.min(1, (cgroupBytes || Infinity) / plannedMemoryBytes);
+}
+
+const share = garbageShareOf(process.constrainedMemory());
+
 let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
 let liveBytes = 0;
@@ -28,15 +36,15 @@ let peakHeapBytes = 0;
 
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(residentBytes: number = process.memoryUsage.rss()): void {
-  if (residentBytes > urgentResidentBytesMin) limitGarbage();
-  else if (residentBytes > relaxedResidentBytesMax) limitGarbageIncrementally();
+  if (residentBytes > share * urgentResidentBytesMin) limitGarbage();
+  else if (residentBytes > share * relaxedResidentBytesMax) limitGarbageIncrementally();
   else measure();
 }
 
 function limitGarbageIncrementally(): void {
   const { usedBytes, heapBytes } = measure();
-  const hasFreePages = peakHeapBytes - heapBytes > threadFreePagesBytesMax;
-  if (!hasFreePages && usedBytes - liveBytes <= threadGarbageBytesMax) return;
+  const hasFreePages = peakHeapBytes - heapBytes > share * threadFreePagesBytesMax;
+  if (!hasFreePages && usedBytes - liveBytes <= share * threadGarbageBytesMax) return;
   // A collection that starts in this mode returns the free pages to the system.
   setFlagsFromString("--memory-saver-mode");
   // No function starts an incremental collection. This buffer is never written, so it gets no pages.
@@ -49,14 +57,14 @@ function limitGarbageIncrementally(): void {
 
 export function limitGarbage(): void {
   let now = measure();
-  if (now.usedBytes - liveBytes > threadGarbageBytesMax) {
+  if (now.usedBytes - liveBytes > share * threadGarbageBytesMax) {
     collect({ type: "major" });
     // V8 frees the buffers of one collection at the latest when the next one starts.
     collect({ type: "minor" });
     now = measure();
     liveBytes = now.usedBytes;
   }
-  if (peakHeapBytes - now.heapBytes > threadFreePagesBytesMax) {
+  if (peakHeapBytes - now.heapBytes > share * threadFreePagesBytesMax) {
     // After other kinds of collections, V8 keeps the free pages, and buffers cannot use them.
     collect({ type: "major", flavor: "last-resort" });
     peakHeapBytes = 0;
