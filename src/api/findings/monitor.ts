@@ -18,6 +18,7 @@ import type { ServerDeps } from "../deps.js";
 import { memberSilentMs } from "../limits.js";
 import { Slicer } from "../slicer.js";
 import { canFinish } from "../upgrade.js";
+import { leaderReplaced, unlessReplaced } from "../leader-change.js";
 import { clusterFindings } from "./cluster-findings.js";
 import {
   type FindingsReport,
@@ -133,7 +134,9 @@ export class FindingsMonitor {
   async #fetchOrCompute(): Promise<FindingsReport> {
     const { isSelf, movedTo, grpcAddress } = this.#deps.controlPlane.leader();
     if (isSelf || movedTo !== undefined || grpcAddress === "") return this.#compute();
-    const response = await this.#link.clusterFindings(grpcAddress, 2 * memberTimeoutMs);
+    const asked = this.#link.clusterFindings(grpcAddress, 2 * memberTimeoutMs);
+    const response = await unlessReplaced(this.#deps.controlPlane, grpcAddress, asked);
+    if (response === leaderReplaced) return this.#fetchOrCompute();
     if (response === undefined) return this.#compute();
     const { findings, pending, seen_by: seenBy, now_ms: nowMs } = response;
     return {

@@ -6,13 +6,14 @@ import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../placement/explain/explain.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
 import { type ErrorCode, hasErrorCode, MasterError, rejectionError } from "../../base/errors.js";
-import { pause } from "../../host/pause.js";
+import { Cancellation } from "../../base/cancel-signal.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import { type HandlerRequest, methodFacts, type MethodWith } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { leaderCallsMax, leaderRetryMs } from "../limits.js";
 import type { Reader } from "../read-policy.js";
-import type { CallContext } from "../call-context.js";
+import { type CallContext, withLimits } from "../call-context.js";
+import { leaderReplaced, unlessReplaced } from "../leader-change.js";
 import { cancelledError, notLeaderError, stoppingError } from "../call-errors.js";
 
 /**
@@ -93,6 +94,7 @@ export class LeaderCalls {
         throw notLeaderError();
       } else if (leader.grpcAddress !== "") {
         const response = await this.#forward(leader.grpcAddress, call, isRetry);
+        if (response === leaderReplaced) continue;
         if (response !== undefined) return response;
       }
       await this.#waitBeforeRetry(context);
@@ -151,7 +153,7 @@ export class LeaderCalls {
     address: string,
     call: LeaderCall<Request, Response>,
     isRetry: boolean,
-  ): Promise<Response | undefined> {
+  ): Promise<Response | typeof leaderReplaced | undefined> {
     if (this.#pendingCount >= leaderCallsMax) {
       const text = `${String(leaderCallsMax)} calls on this member are already waiting for the leader: use another member`;
       throw new MasterError("overloaded", text);
@@ -159,7 +161,8 @@ export class LeaderCalls {
     const { changeFacts = {} } = call.context;
     this.#pendingCount += 1;
     try {
-      const response = await this.#link.ask(address, call);
+      const response = await this.#ask(address, call);
+      if (response === leaderReplaced) return response;
       // The leader has audited the call, and `isElsewhere` keeps this member from auditing it too.
       changeFacts.isElsewhere = true;
       return response;
@@ -178,12 +181,41 @@ export class LeaderCalls {
     }
   }
 
+  /** Cancels a call that is safe to repeat as soon as another master leads. */
+  async #ask<Request, Response>(
+    address: string,
+    call: LeaderCall<Request, Response>,
+  ): Promise<Response | typeof leaderReplaced> {
+    const { context } = call;
+    if (!isRepeatable(call.method) || context.signal.aborted) return this.#link.ask(address, call);
+    const signal = new Cancellation();
+    const cancel = (): void => {
+      signal.abort();
+    };
+    context.signal.addEventListener("abort", cancel, { once: true });
+    try {
+      const asked = this.#link.ask(address, { ...call, context: withLimits(context, { signal }) });
+      return await unlessReplaced(this.#deps.controlPlane, address, asked);
+    } finally {
+      context.signal.removeEventListener("abort", cancel);
+      cancel();
+    }
+  }
+
   async #waitBeforeRetry(context: CallContext): Promise<void> {
     if (context.signal.aborted) throw cancelledError();
     if (context.deadlineMs - this.#deps.clock.monotonicMs() <= leaderRetryMs) {
       throw new MasterError("no_leader", "no leader responded before the deadline: try again");
     }
-    await pause(this.#deps.clock, leaderRetryMs);
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        timer.cancel();
+        subscription.close();
+        resolve();
+      };
+      const timer = this.#deps.clock.after(leaderRetryMs, done);
+      const subscription = this.#deps.controlPlane.onLeaderChange(done);
+    });
   }
 }
 

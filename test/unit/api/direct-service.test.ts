@@ -1,11 +1,13 @@
 /** Direct calls of the service return the same results as calls over gRPC. */
 import { status } from "@grpc/grpc-js";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import { createDirectService, type DirectCall } from "../../support/api/direct-service.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
+
+const silentAddress = "10.0.0.9:9301";
 
 let clock: VirtualClock;
 let plane: FakeControlPlane;
@@ -23,8 +25,9 @@ beforeEach(() => {
   call = createDirectService({
     ...deps,
     advertiseHost: "10.0.0.1",
-    forwardToLeader: ({ method, request }, address) => {
-      forwarded.push({ request, address });
+    forwardToLeader: ({ method, request, signal }, address) => {
+      forwarded.push({ request, address, signal });
+      if (address === silentAddress) return new Promise(() => undefined);
       return leader(method, request, { ...caller, forwarded: true });
     },
   });
@@ -111,5 +114,43 @@ describe("a master's in-process API", () => {
     expect(deps.nodeReports.heartbeats).toMatchObject([
       { nodeId: "n1", stats: { totalShards: 3 } },
     ]);
+  });
+});
+
+describe("a call that was forwarded to a silent leader", () => {
+  function follow(grpcAddress: string): void {
+    plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress });
+  }
+
+  async function untilForwarded(): Promise<void> {
+    await vi.waitUntil(() => forwarded.length === 1);
+  }
+
+  beforeEach(() => {
+    plane.fallsBehind = true;
+    follow(silentAddress);
+  });
+
+  it("goes to the next leader without a delay, if it is safe to repeat", async () => {
+    const response = call("RegisterNode", node, caller);
+    await untilForwarded();
+    follow("");
+    follow("10.0.0.2:9301");
+    expect(await response).toMatchObject({ acknowledged: true });
+    expect(forwarded).toMatchObject([{ signal: { aborted: true } }, { address: "10.0.0.2:9301" }]);
+  });
+
+  it.each([
+    ["it is not safe to repeat", "DeleteIndex", { index_name: "x" }, "10.0.0.2:9301"],
+    ["the same leader returns", "RegisterNode", node, silentAddress],
+  ])("is not sent again if %s", async (_, method, request, next) => {
+    const response = call(method, request, { ...caller, deadlineMs: 3000 });
+    const outcome = expect(response).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
+    await untilForwarded();
+    follow("");
+    follow(next);
+    await clock.advance(3000);
+    await outcome;
+    expect(forwarded).toHaveLength(1);
   });
 });
