@@ -11,6 +11,7 @@ import { benchMemory } from "./memory.js";
 import { benchNodeCalls } from "./node-calls.js";
 import { benchNodeMemory } from "./node-memory.js";
 import { benchOrders } from "./orders.js";
+import { benchOverload } from "./overload.js";
 import { benchPlan } from "./plan.js";
 import { benchPromotion } from "./promotion/promotion.js";
 import { benchReady } from "./ready/ready.js";
@@ -45,6 +46,7 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
   ["failover", { run: benchFailover, defaultRounds: 10, turnsFactor: 3 }],
   ["silent-leader", { run: benchSilentLeader, defaultRounds: 15 }],
+  ["overload", { run: benchOverload, defaultRounds: 20 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
   ["lifecycle", { run: benchLifecycle, defaultRounds: 24 }],

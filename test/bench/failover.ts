@@ -11,7 +11,7 @@ import { formatMs, formatTable, type Part } from "./report.js";
 import { median, percentile } from "./statistics.js";
 import { pauseTogether } from "./turns.js";
 
-const barMs = 300;
+const barMs = 150;
 const budgetMs = 20_000;
 const retryMs = 2;
 const caughtUpWithinMs = 60_000;
