@@ -68,6 +68,21 @@ export const failoverRetryMs = 150;
  */
 export const failoverAttemptsMax = 4;
 export const foundersCheckIntervalMs = 50;
+
+/** Shortest silence after which a follower suspects its leader. */
+export const silenceMsMin = 350;
+/** The same in heartbeat intervals. It tolerates two lost heartbeats in a row. */
+export const silenceHeartbeatsMin = 3.5;
+/** A heartbeat may be this late, relative to the worst recent one. */
+export const toleratedLatenessPercent = 400;
+/** Time after which a delay counts half. */
+export const latenessHalfLifeMsMax = 60_000;
+/** The same as a share of the member's run time, so that the delays of its start fade quickly. */
+export const latenessHalfLifePercent = 25;
+/** A follower observes a new leader for this time before it shortens its timeout. */
+export const newLeaderGraceMs = 1500;
+/** A follower keeps the full election timeout for this time after it suspected a slow leader. */
+export const wrongSuspicionHoldMs = 600_000;
 export const bootstrapProbeIntervalMs = 250;
 export const bootstrapReminderMs = 30_000;
 export const bootstrapProbeTimeoutMs = 1000;

@@ -134,6 +134,7 @@ function pickConfig(picker: Picker, hostname: string): MasterConfig {
     tls,
     plainTextRoles: pickPlainTextRoles(picker, tls),
     audit: pickAudit(picker),
+    electionTimeoutExplicit: picker.originOf(raftSettings.electionTimeoutMs) !== "default",
     raft: {
       heartbeatIntervalMs: picker.pick(raftSettings.heartbeatIntervalMs),
       electionTimeoutMs: picker.pick(raftSettings.electionTimeoutMs),

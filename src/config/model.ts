@@ -112,6 +112,8 @@ export interface MasterConfig {
   readonly plainTextRoles: readonly AccessRole[];
   readonly audit: AuditSettings;
   readonly raft: RaftSettings;
+  /** True if `raft.election_timeout` is set. Only the default adapts to the heartbeats. */
+  readonly electionTimeoutExplicit: boolean;
 }
 
 export interface ConfigWarning {

@@ -137,6 +137,7 @@ function memberOptions(
     release: programVersion(),
     tickMs: raft.heartbeatIntervalMs,
     electionTimeoutTicks: Math.ceil(raft.electionTimeoutMs / raft.heartbeatIntervalMs),
+    adaptsElectionTimeout: !config.electionTimeoutExplicit,
     appendEntriesCountMax: raft.appendEntriesCountMax,
     walSegmentBytes: raft.walSegmentSizeBytes,
     // These are getters, because a reload of the configuration can change the values.

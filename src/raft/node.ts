@@ -83,6 +83,9 @@ export class RaftNode implements RaftNodeApi {
     if (input.kind === "hup") startCampaign(core, "timeout");
     else if (core.role === "leader") onLeaderLocal(core, input);
     else if (input.kind === "forgetLeader" && core.role === "follower") this.#forgetLeader();
+    else if (input.kind === "withdraw" && core.role === "preCandidate") {
+      becomeFollower(core, core.term, noMember);
+    }
   }
 
   propose(payloads: readonly Uint8Array[]): ProposeResult {

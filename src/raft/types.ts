@@ -180,7 +180,9 @@ export type LocalInput =
   | { readonly kind: "unreachable"; readonly member: MemberId }
   /** Result of the snapshot transfer to `member` (MsgSnapStatus). */
   | { readonly kind: "snapshotStatus"; readonly member: MemberId; readonly failed: boolean }
-  /** The connection to the leader is lost, so this member may vote at once (MsgForgetLeader). */
+  /** Stop asking for pre-votes, in favour of another member. */
+  | { readonly kind: "withdraw" }
+  /** Contact with the leader is lost, so this member may vote at once (MsgForgetLeader). */
   | { readonly kind: "forgetLeader" };
 
 /**

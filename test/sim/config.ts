@@ -30,6 +30,8 @@ export interface SwarmConfig {
   readonly usesDevnode?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
+  /** True if all masters adapt their election timeout, and false if none does. Absent: most. */
+  readonly adaptsElectionTimeout?: boolean;
   readonly appendEntriesCountMax: number;
   readonly walSegmentBytes: number;
   readonly snapshot: SnapshotPolicy;

@@ -80,6 +80,8 @@ export const requiredOfRaft: readonly string[] = [
   ...requiredOfNewIndices,
   ...requiredOfJournals,
   "leader elected",
+  "log: leader-silent",
+  "log: election-timeout-raised",
   "epoch begun",
   "leadership transfer asked",
   "snapshot fetch begun",

@@ -6,7 +6,12 @@ export const dataDir = "/var/lib/quidditch/master";
 
 type Tuning = Pick<
   SwarmConfig,
-  "tickMs" | "electionTimeoutTicks" | "appendEntriesCountMax" | "walSegmentBytes" | "snapshot"
+  | "tickMs"
+  | "adaptsElectionTimeout"
+  | "electionTimeoutTicks"
+  | "appendEntriesCountMax"
+  | "walSegmentBytes"
+  | "snapshot"
 >;
 
 /** Addresses on the host with this number. A master starts on the host of its place. */
@@ -29,6 +34,8 @@ export function memberOptionsAt(place: number, config: Tuning): MemberOptions {
     clusterUuid: undefined,
     tickMs,
     electionTimeoutTicks,
+    // The others behave like members of 0.6.
+    adaptsElectionTimeout: config.adaptsElectionTimeout ?? (place + electionTimeoutTicks) % 7 !== 0,
     appendEntriesCountMax,
     walSegmentBytes,
     snapshot,

@@ -48,6 +48,8 @@ export interface MemberOptions {
   readonly joinsAsSpare?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
+  /** If true, regular heartbeats shorten the timeout (replica/silence-watch.ts). */
+  readonly adaptsElectionTimeout?: boolean;
   readonly appendEntriesCountMax: number;
   readonly walSegmentBytes: number;
   readonly snapshot: SnapshotPolicy;

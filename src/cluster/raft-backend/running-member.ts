@@ -284,7 +284,13 @@ function createReplica(
 ): Replica {
   const { identity, options, deps, transport, hub, wal, machine, node } = parts;
   const { controlPlane, logEnd, onSuspicion } = parts;
-  const { nodeId, grpcAddress, tickMs } = options;
+  const {
+    nodeId,
+    grpcAddress,
+    tickMs,
+    electionTimeoutTicks,
+    adaptsElectionTimeout = false,
+  } = options;
   return new Replica(
     { memberId: identity.memberId, nodeId, grpcAddress, boot: deps.newId() },
     {
@@ -295,6 +301,7 @@ function createReplica(
       transport,
       hub,
       tickMs,
+      adaptsBelowMs: adaptsElectionTimeout ? tickMs * electionTimeoutTicks : undefined,
       proposals: controlPlane.proposals,
       reads: controlPlane.reads,
       disk: diskWatch,

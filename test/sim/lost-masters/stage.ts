@@ -160,6 +160,10 @@ export class Stage {
     );
   }
 
+  loseFrames(rate: number): void {
+    this.#deps.network.conditions.lossRate = rate;
+  }
+
   connect(): void {
     for (const heal of this.#heals.splice(0)) heal();
     this.#cutOff.clear();

@@ -73,6 +73,7 @@ describe("the default configuration", () => {
       clusterUuid: undefined,
       bindAddr: "127.0.0.1",
       bindAddrExplicit: false,
+      electionTimeoutExplicit: false,
       advertiseAddr: "127.0.0.1",
       raftPort: 9300,
       grpcPort: 9301,
@@ -537,6 +538,11 @@ describe("validation across settings", () => {
     ]);
     expect(serve({ yaml: `${yaml}disk_low_bytes: 512MiB` }).diskLowBytes).toBe(512 * 1024 ** 2);
     expect(refusal({ yaml: "disk_low_bytes: 1" })).toHaveLength(1);
+  });
+
+  it("keeps an election timeout fixed if it is set, even to the default", () => {
+    expect(serve({ yaml: "raft.election_timeout: 1s" }).electionTimeoutExplicit).toBe(true);
+    expect(serve({ yaml: "raft.heartbeat_interval: 50ms" }).electionTimeoutExplicit).toBe(false);
   });
 
   it("refuses an election timeout shorter than three heartbeat intervals", () => {

@@ -64,7 +64,7 @@ export interface DriverEvents {
   onMembershipDurable(logIndex: number): void;
   onReadState(response: ReadState): void;
   /** This member is about to send a vote or pre-vote for another member. */
-  onVoteGranted(): void;
+  onVoteGranted(candidate: MemberId): void;
 }
 
 /** The callbacks must not throw, like the {@link DriverEvents}. */
@@ -93,6 +93,8 @@ export interface DriverDeps {
   readonly onFatal: (error: unknown) => void;
   readonly writeTimer: WriteTimer;
   readonly tickMs: number;
+  /** Called once for each run of the tick timer, however late it is. */
+  readonly onTick?: () => void;
 }
 
 /** A `Ready` that is not durable yet. */
@@ -331,6 +333,7 @@ export class Driver {
       this.#stopOnError(() => {
         for (let i = 0; i < ticks; i += 1) node.tick();
         this.#checkInvariants();
+        this.#deps.onTick?.();
         // Most ticks have no effects.
         if (node.hasReady()) this.wake();
       });
@@ -562,7 +565,7 @@ export class Driver {
         if (last !== undefined && isSameResponse(last, message)) continue;
       }
       const isVote = message.kind === "voteResponse" || message.kind === "preVoteResponse";
-      if (isVote && !message.reject) this.#deps.events.onVoteGranted();
+      if (isVote && !message.reject) this.#deps.events.onVoteGranted(message.to);
       outgoing.push(message);
     }
     if (outgoing.length > 0) this.#deps.send(outgoing);

@@ -2,7 +2,7 @@
  * Connects the Raft driver (driver.ts) to the proposals, reads and watchers of this member. It also
  * tracks the peers ({@link Roster}) and starts fast elections ({@link Failover}).
  */
-import type { Clock, TimerHandle } from "../../../base/clock.js";
+import type { Clock } from "../../../base/clock.js";
 import type { Random } from "../../../base/random.js";
 import {
   type Entry,
@@ -33,15 +33,9 @@ import { Driver, type DriverDeps, type DriverEvents, type LogEnd } from "./drive
 import { type OnWriteStage, WriteTimer } from "./write-timer.js";
 import { LeaderRoute, type MemberIdentity, type Proposals, type RouteDeps } from "./proposals.js";
 import type { Reads } from "./reads.js";
-import {
-  failoverAttemptsMax,
-  failoverJitterMs,
-  failoverRetryMs,
-  failoverSpreadMs,
-  failoverTurnMs,
-  failoverTurnsMax,
-  foundersCheckIntervalMs,
-} from "../../limits.js";
+import { Failover } from "./failover.js";
+import { SilenceWatch } from "./silence-watch.js";
+import { foundersCheckIntervalMs } from "../../limits.js";
 
 /** Callbacks through which {@link Replica} synchronously notifies other parts of the member. */
 export interface ReplicaEvents extends Omit<
@@ -64,10 +58,12 @@ export interface SettledDirectory {
 
 export interface ReplicaDeps extends Omit<
   DriverDeps,
-  "send" | "beforeReady" | "events" | "writeTimer"
+  "send" | "onTick" | "beforeReady" | "events" | "writeTimer"
 > {
   /** Last entry of the log at the start. The default is an empty log. */
   readonly logEnd?: LogEnd;
+  /** The core's election timeout, if this member may suspect a silent leader before it ends. */
+  readonly adaptsBelowMs: number | undefined;
   readonly transport: Transport;
   readonly hub: WatchHub;
   readonly proposals: Proposals;
@@ -92,12 +88,14 @@ export class Replica implements DriverEvents {
   readonly time: ClusterTime;
   readonly #deps: ReplicaDeps;
   readonly #failover: Failover;
+  readonly #silenceWatch: SilenceWatch | undefined;
   #lastGrantMs = Number.NEGATIVE_INFINITY;
   readonly #progressListeners = new Set<() => void>();
   readonly #entryListeners = new Set<(entry: Entry) => void>();
   #settled: SettledDirectory;
   #unsettled: SettledDirectory[] = [];
   #ledSinceMs = 0;
+  #term: number;
   #lastView:
     | { readonly view: ReadView; readonly softState: SoftState; readonly named: EpochLeader }
     | undefined;
@@ -121,16 +119,21 @@ export class Replica implements DriverEvents {
     const beforeReady = (): void => {
       reads.startRound();
     };
+    const onTick = (): void => {
+      this.#silenceWatch?.onTick();
+    };
     const { term, vote, commit } = node.inspect();
+    this.#term = term;
     const writeTimer = new WriteTimer(clock, deps.onWriteStage);
     this.driver = new Driver(
-      { ...deps, send, beforeReady, writeTimer, events: this },
+      { ...deps, send, beforeReady, onTick, writeTimer, events: this },
       { term, vote, commit },
       deps.logEnd,
     );
     this.time = new ClusterTime(clock, machine);
     this.route = new LeaderRoute(identity, { ...deps, driver: this.driver, time: this.time });
     this.#failover = this.#createFailover();
+    this.#silenceWatch = this.#createSilenceWatch();
   }
 
   start(): void {
@@ -144,6 +147,7 @@ export class Replica implements DriverEvents {
   close(): void {
     this.#stopped = true;
     this.#failover.close();
+    this.#silenceWatch?.close();
     this.driver.stop();
   }
 
@@ -247,6 +251,7 @@ export class Replica implements DriverEvents {
   onMessages(messages: readonly Message[]): void {
     const from = messages[0]?.from;
     if (from !== undefined) this.roster.onMessage(from);
+    for (const message of messages) this.#silenceWatch?.onMessage(message);
     this.driver.onMessages(messages.filter((message) => !this.#deps.disk.drops(message)));
   }
 
@@ -268,6 +273,8 @@ export class Replica implements DriverEvents {
       "role or leader changed",
     );
     if (soft.role === "leader") this.#ledSinceMs = clock.monotonicMs();
+    if (soft.term > this.#term && soft.leader === noMember) this.#failover.onElection();
+    this.#term = soft.term;
     this.route.onSoftState(soft);
     reads.retry("all");
     this.#onLeaderChange();
@@ -295,8 +302,9 @@ export class Replica implements DriverEvents {
     this.#deps.reads.onReadState(response);
   }
 
-  onVoteGranted(): void {
+  onVoteGranted(candidate: MemberId): void {
     this.#lastGrantMs = this.#deps.clock.monotonicMs();
+    if (candidate < this.identity.memberId) this.#failover.onGrantedToEarlier();
   }
 
   onApplied(entry: Entry, applied: AppliedEntry): void {
@@ -384,6 +392,9 @@ export class Replica implements DriverEvents {
         campaign: () => {
           this.#stepLocal({ kind: "hup" });
         },
+        withdraw: () => {
+          this.#stepLocal({ kind: "withdraw" });
+        },
         lastGrantMs: () => this.#lastGrantMs,
       },
       clock,
@@ -391,64 +402,24 @@ export class Replica implements DriverEvents {
     );
   }
 
+  #createSilenceWatch(): SilenceWatch | undefined {
+    const { clock, logger, tickMs, adaptsBelowMs } = this.#deps;
+    if (adaptsBelowMs === undefined) return undefined;
+    return new SilenceWatch({
+      clock,
+      logger,
+      tickMs,
+      fixedTimeoutMs: adaptsBelowMs,
+      leader: () => this.driver.leader,
+      onSilent: (leader) => {
+        this.#failover.onLeaderLost(this.roster.candidacyRank(leader));
+      },
+    });
+  }
+
   #stepLocal(input: LocalInput): void {
     this.driver.withNode((node) => {
       node.stepLocal(input);
-    });
-  }
-}
-
-interface FailoverHost {
-  isLeaderless(): boolean;
-  forgetLeader(): void;
-  campaign(): void;
-  /** Monotonic time of this member's last vote or pre-vote for another one. */
-  lastGrantMs(): number;
-}
-
-/**
- * Starts an election soon after the connection to the leader was lost, instead of after a whole
- * election timeout. The delay differs between members. If the leader is still alive, the other
- * members reject the pre-vote, and its next heartbeat ends the attempt. After a split vote, this
- * member retries a few times.
- */
-export class Failover {
-  readonly #host: FailoverHost;
-  readonly #clock: Clock;
-  readonly #random: Random;
-  #timer: TimerHandle | undefined;
-
-  constructor(host: FailoverHost, clock: Clock, random: Random) {
-    this.#host = host;
-    this.#clock = clock;
-    this.#random = random;
-  }
-
-  /**
-   * Schedules a campaign of this member, after the loss of the leader or at the start of a new
-   * cluster. `rank` is the number of members that campaign before this one. A random delay alone
-   * would too often let two members split the vote, and the retry is slow.
-   */
-  onLeaderLost(rank: number): void {
-    this.#host.forgetLeader();
-    const turnMs = Math.min(rank, failoverTurnsMax) * failoverTurnMs;
-    this.#scheduleCampaign(turnMs + this.#random.below(failoverJitterMs + 1), 1);
-  }
-
-  close(): void {
-    this.#timer?.cancel();
-  }
-
-  #scheduleCampaign(delayMs: number, attempt: number): void {
-    this.#timer?.cancel();
-    this.#timer = this.#clock.after(delayMs, () => {
-      if (!this.#host.isLeaderless()) return;
-      const sinceGrantMs = this.#clock.monotonicMs() - this.#host.lastGrantMs();
-      // After a recent vote for another member, a campaign would compete with that member.
-      if (sinceGrantMs >= failoverRetryMs) this.#host.campaign();
-      if (attempt >= failoverAttemptsMax) return;
-      const retryMs = failoverRetryMs + this.#random.below(failoverSpreadMs + 1);
-      this.#scheduleCampaign(retryMs, attempt + 1);
     });
   }
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
-import { Failover } from "../../../../src/cluster/raft-backend/replica/replica.js";
+import { Failover } from "../../../../src/cluster/raft-backend/replica/failover.js";
 import {
   failoverAttemptsMax,
   failoverJitterMs,
@@ -17,11 +17,11 @@ function harness(seed: number): {
   readonly failover: Failover;
   /** When it campaigned, in ms since the loss. */
   readonly campaigns: number[];
-  readonly state: { leaderless: boolean; lastGrantMs: number; forgot: number };
+  readonly state: { leaderless: boolean; lastGrantMs: number; forgot: number; withdrew: number };
 } {
   const clock = new VirtualClock();
   const campaigns: number[] = [];
-  const state = { leaderless: true, lastGrantMs: Number.NEGATIVE_INFINITY, forgot: 0 };
+  const state = { leaderless: true, lastGrantMs: Number.NEGATIVE_INFINITY, forgot: 0, withdrew: 0 };
   const host = {
     isLeaderless: () => state.leaderless,
     forgetLeader: () => {
@@ -29,6 +29,9 @@ function harness(seed: number): {
     },
     campaign: () => {
       campaigns.push(clock.monotonicMs());
+    },
+    withdraw: () => {
+      state.withdrew += 1;
     },
     lastGrantMs: () => state.lastGrantMs,
   };
@@ -86,6 +89,28 @@ describe("a follower that loses its connection to the leader", () => {
       expect(campaigns).toHaveLength(before);
     },
   );
+
+  it("yields to an earlier member only during its early campaigns", () => {
+    const { clock, failover, state } = harness(7);
+    failover.onLeaderLost(1);
+    failover.onGrantedToEarlier();
+    expect(state.withdrew).toBe(1);
+    clock.advanceSync(longMs);
+    failover.onGrantedToEarlier();
+    expect(state.withdrew).toBe(1);
+  });
+
+  it.each([20, 140, 300])("lets an election finish with round trips of %i ms", (roundTripMs) => {
+    const { clock, failover, campaigns } = harness(8);
+    failover.onLeaderLost(0);
+    clock.advanceSync(roundTripMs);
+    failover.onElection();
+    const before = campaigns.length;
+    clock.advanceSync(1.5 * roundTripMs);
+    expect(campaigns).toHaveLength(before);
+    clock.advanceSync(longMs);
+    expect(campaigns).toHaveLength(failoverAttemptsMax);
+  });
 
   it("starts only one election if the loss is reported twice", () => {
     const { clock, failover, campaigns } = harness(6);
