@@ -114,7 +114,8 @@ export async function assembleNode(
   const stopping = aborter.signal;
   // Each waiting request listens to this signal.
   setMaxListeners(0, stopping);
-  const watching = watch.follow(ofOwnCluster(watchOf(masters), behaviour.fence), logger, stopping);
+  const events: Watch = (request, signal) => masters.current.watch(request, signal);
+  const watching = watch.follow(ofOwnCluster(events, behaviour.fence), logger, stopping, masters);
   const end = (): Promise<void> => {
     aborter.abort();
     stores?.stop();
@@ -185,12 +186,4 @@ function tuningOf(given: Partial<Tuning> = {}): Tuning {
     throw new FatalError(exitCode.config, text);
   }
   return tuning;
-}
-
-/** Heartbeats notice a master that hangs, so a watch uses the master that they have selected. */
-function watchOf(masters: Masters<GrpcMasterLink>): Watch {
-  return (request, signal) => {
-    const link = masters.current;
-    return link.watch(request, signal, () => masters.current === link);
-  };
 }

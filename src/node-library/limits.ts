@@ -5,6 +5,8 @@ export const stopGraceMs = 700;
 
 export const heartbeatIntervalMs = 2000;
 export const heartbeatDeadlineMs = 2000;
+/** A snapshot from a master that the node has left continues, unless it pauses for this time. */
+export const snapshotPauseMsMax = 2000;
 
 /** Timeout of a registration, during which a master keeps the call open if there is no leader. */
 export const registerDeadlineMs = 10_000;

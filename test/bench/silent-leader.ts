@@ -1,11 +1,16 @@
 /**
  * Measures the write outage after the leader turns silent, as on a machine without power, in turns
  * with etcd. The leader is frozen, so its sockets stay open. Both systems have their defaults.
+ * Then it measures data nodes and quidditch-admin whose own master is frozen.
  */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 
 import { assertDefined } from "../../src/base/assert.js";
-import type { ManagedProcess } from "../support/processes.js";
+import { send } from "../support/node/node-cluster.js";
+import { adminProgram, eventually, type ManagedProcess } from "../support/processes.js";
 import { ratio, type Verdict } from "./bars.js";
 import { BenchMasters } from "./bench-masters.js";
 import type { Run } from "./compare.js";
@@ -24,6 +29,7 @@ const phaseMsMax = 100;
  */
 const attemptGapMs = 20;
 const budgetMs = 20_000;
+const clientRoundsMax = 5;
 
 interface Side {
   readonly name: string;
@@ -53,9 +59,73 @@ export async function benchSilentLeader(run: Run): Promise<Part> {
       "from the freeze of the leader to the first acknowledged write on a follower",
       "",
       ...formatTable(["", "min ms", "median ms", "max ms"], rows),
+      "",
+      "median ms of one request that starts at the freeze of the client's master",
+      "",
+      ...formatTable(["", "no freeze", "follower", "leader"], await clientRows(run)),
     ],
     verdicts: [judge(own, peer)],
   };
+}
+
+/** The times of quidditch-admin include its start. A failed request fails the benchmark. */
+async function clientRows(run: Run): Promise<string[][]> {
+  const masters = await BenchMasters.start(run);
+  const { cluster } = masters;
+  const program = run.build === undefined ? adminProgram : join(run.build, "dist/quidditch-admin");
+  const endpoints = cluster.configs.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
+  const admin = (...args: string[]): Promise<unknown> =>
+    promisify(execFile)(program, [...args, ...endpoints]);
+  const nodes = await masters.startNodes(2);
+  const create = async (name: string): Promise<void> => {
+    const { status, body } = await send(assertDefined(nodes[0], "there is a node"), `PUT /${name}`);
+    if (status !== 200) throw new Error(JSON.stringify(body));
+  };
+  // A new node uses the first master, like quidditch-admin.
+  const restartNodes = async (): Promise<void> => {
+    await Promise.all(nodes.map(({ process }) => process.stop()));
+    for (const { process } of nodes) process.start();
+    await cluster.untilNodesReported(nodes.length);
+  };
+  const requests: Record<string, (name: string) => Promise<unknown>> = {
+    "new index through one of two data nodes": create,
+    "quidditch-admin index create": (name) => admin("index", "create", name),
+  };
+  let count = 0;
+  const measureMs = async (
+    request: (name: string) => Promise<unknown>,
+    role: string,
+  ): Promise<number> => {
+    const leader = role === "leader" ? 0 : 1;
+    await eventually("the leadership moves", async () => {
+      if ((await masters.leader()) === leader) return true;
+      await admin("member", "transfer", cluster.config(leader).nodeId);
+      return undefined;
+    });
+    if (request === create) await restartNodes();
+    await sleep(steadyMs * (1 + Math.random()));
+    const startMs = performance.now();
+    if (role !== "none") cluster.master(0).signal("SIGSTOP");
+    try {
+      await request(`client-${String(++count)}`);
+      return performance.now() - startMs;
+    } finally {
+      cluster.master(0).signal("SIGCONT");
+    }
+  };
+  const rows: string[][] = [];
+  for (const [name, request] of Object.entries(requests)) {
+    run.say(name);
+    const row = [name];
+    for (const role of ["none", "follower", "leader"]) {
+      const allMs: number[] = [];
+      while (allMs.length < Math.min(run.rounds, clientRoundsMax))
+        allMs.push(await measureMs(request, role));
+      row.push(formatMs(median(allMs)));
+    }
+    rows.push(row);
+  }
+  return rows;
 }
 
 async function startEtcd({ lifetime }: Run): Promise<Side | undefined> {

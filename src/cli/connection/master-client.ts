@@ -1,7 +1,7 @@
 /**
  * The gRPC client of the commands. It sends a read to one master after the other, until one
  * responds. It sends a change to another master only if the previous master certainly did not apply
- * the change.
+ * the change. A read or a watch does not wait for a silent master.
  */
 import {
   Client,
@@ -13,10 +13,12 @@ import {
 } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../base/assert.js";
+import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { commandFor } from "../../base/text.js";
-import { unaryCall } from "../../net/protocol/grpc-client.js";
+import { probeMaster, unaryCall } from "../../net/protocol/grpc-client.js";
+import { probeDeadlineMs } from "../../net/protocol/limits.js";
 import {
   methodDefinitions,
   type MethodName,
@@ -25,12 +27,14 @@ import {
   type ResponseOf,
 } from "../../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
+import { type AfterFailure, SilenceDetector } from "../../net/protocol/silence-detector.js";
 import {
   changeFailure,
   channelOptions,
   hasNoLeader,
   isFinal,
   isFromMember,
+  isRefusal,
   canUseOther,
   reasonOf,
   rejection,
@@ -43,11 +47,23 @@ import type { Members__Output } from "../../generated/quidditch/master/Members.j
 type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
 export type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
 
-export interface LocalView {
+interface Call<M extends MethodName> {
+  readonly method: M;
+  readonly request: RequestOf<M>;
+  readonly budgetMs: number;
+  readonly signal?: CancelSignal;
+}
+
+/** With `responsive`, the call to a silent master is cancelled once another call has succeeded. */
+type AwaitedMasters = "all" | "responsive";
+
+interface Outcome<M extends MethodName> {
   readonly endpoint: string;
-  readonly response?: ResponseOf<"ListMembers">;
+  readonly response?: ResponseOf<M>;
   readonly error?: ServiceError;
 }
+
+export type LocalView = Outcome<"ListMembers">;
 
 export class MasterClient {
   readonly #clock: Clock;
@@ -55,12 +71,26 @@ export class MasterClient {
   #endpoints: readonly string[];
   readonly #channels = new Map<string, Client>();
   readonly #security: OutgoingSecurity | undefined;
+  readonly #silence: SilenceDetector<string>;
+  /** Ends the probes, which would delay the exit of the program. */
+  readonly #closing = new Cancellation();
+  #hasFoundMaster = false;
 
   /** @param security Omitted for plain text. */
   constructor(endpoints: readonly string[], clock: Clock, security?: OutgoingSecurity) {
     this.#endpoints = endpoints;
     this.#clock = clock;
     this.#security = security;
+    this.#silence = new SilenceDetector({
+      clock,
+      masters: () => this.#endpoints,
+      probe: (endpoint) => this.#probe(endpoint, probeDeadlineMs),
+      onSilent: (silent, responding) => {
+        if (this.#endpoints[0] !== silent) return;
+        this.rotate();
+        this.#moveToFront(responding);
+      },
+    });
   }
 
   /**
@@ -79,12 +109,12 @@ export class MasterClient {
     const reasons: string[] = [];
     let said: string | undefined;
     let isLeaderless = false;
-    for (const [position, endpoint] of endpoints.entries()) {
-      const leftMs = endMs - this.#clock.monotonicMs();
-      if (leftMs <= 0) break;
-      const shareMs = leftMs / (endpoints.length - position);
+    const attempt = async (endpoint: string, signal: CancelSignal): Promise<ResponseOf<M>> => {
+      const position = reasons.push("") - 1;
+      const shareMs =
+        Math.max(1, endMs - this.#clock.monotonicMs()) / (endpoints.length - position);
       try {
-        const response = await this.#call(endpoint, { method, request, budgetMs: shareMs });
+        const response = await this.#call(endpoint, { method, request, budgetMs: shareMs, signal });
         this.#moveToFront(endpoint);
         return response;
       } catch (thrown) {
@@ -92,8 +122,19 @@ export class MasterClient {
         if (isFinal(error)) throw rejection(reasonOf(error, shareMs));
         if (isFromMember(error)) said ??= error.details;
         isLeaderless ||= hasNoLeader(error);
-        reasons.push(`  ${endpoint}: ${reasonOf(error, shareMs)}`);
+        reasons[position] = `  ${endpoint}: ${reasonOf(error, shareMs)}`;
+        throw error;
       }
+    };
+    const afterFailure = (thrown: unknown): AfterFailure => {
+      if (isRefusal(thrown)) return "fail";
+      return this.#clock.monotonicMs() < endMs ? "next" : "wait";
+    };
+    try {
+      return await this.#silence.firstResponse(endpoints, attempt, afterFailure);
+    } catch (thrown) {
+      // An attempt without a reason has ended with a rejection or a bug.
+      if (reasons.includes("")) throw thrown;
     }
     const text = `no leader was reached:\n${reasons.join("\n")}`;
     throw new FatalError(
@@ -114,24 +155,15 @@ export class MasterClient {
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
+    awaited: AwaitedMasters = "all",
   ): Promise<ResponseOf<M>[]> {
-    const calls = this.#endpoints.map((endpoint) =>
-      this.#call(endpoint, { method, request, budgetMs }).catch(() => undefined),
-    );
-    return (await Promise.all(calls)).filter((response) => response !== undefined);
+    const outcomes = await this.#callEach({ method, request, budgetMs }, awaited);
+    return outcomes.map(({ response }) => response).filter((response) => response !== undefined);
   }
 
   /** Returns, for each master, the list of members as that master knows it, or an error. */
-  listLocalViews(budgetMs: number): Promise<LocalView[]> {
-    const request = { local: true };
-    return Promise.all(
-      this.#endpoints.map((endpoint) =>
-        this.#call(endpoint, { method: "ListMembers", request, budgetMs }).then(
-          (response) => ({ endpoint, response }),
-          (error: unknown) => ({ endpoint, error: error as ServiceError }),
-        ),
-      ),
-    );
+  listLocalViews(budgetMs: number, awaited: AwaitedMasters = "all"): Promise<LocalView[]> {
+    return this.#callEach({ method: "ListMembers", request: { local: true }, budgetMs }, awaited);
   }
 
   /** Returns the list of members of each master that responds, and learns their addresses. */
@@ -157,13 +189,14 @@ export class MasterClient {
     return this.changeNow(method, request, { budgetMs: leftMs, checkCommand });
   }
 
-  /** Like {@link change}, but does not search for a responding master first. */
+  /** Like {@link change}, but does not search for a master with a leader first. */
   async changeNow<M extends ChangeMethod>(
     method: M,
     request: RequestOf<M>,
     { budgetMs, checkCommand }: ChangeCall,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
+    await this.#skipSilentMaster(budgetMs / 4);
     let failure: FatalError | undefined;
     for (const endpoint of this.#endpoints) {
       const leftMs = endMs - this.#clock.monotonicMs();
@@ -191,6 +224,7 @@ export class MasterClient {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
     const stream = this.#stream(endpoint, "WatchDrain", { node_id: nodeId }, budgetMs);
     await new Promise<void>((resolve, reject) => {
+      this.#monitor(endpoint, stream, resolve);
       stream.on("data", onEvent);
       stream.on("end", resolve);
       stream.on("error", (error: ServiceError) => {
@@ -217,8 +251,17 @@ export class MasterClient {
   ): Promise<{ readonly isFinal: boolean; readonly error: FatalError } | undefined> {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
     const stream = this.#stream(endpoint, "WatchClusterState", request, budgetMs);
+    const endMs = this.#clock.monotonicMs() + budgetMs;
+    let hasEvents = false;
     return new Promise((resolve) => {
+      this.#monitor(endpoint, stream, () => {
+        stream.removeAllListeners("data");
+        // After an event, only the caller knows the version from which to resume.
+        const leftMs = endMs - this.#clock.monotonicMs();
+        resolve(hasEvents ? undefined : this.watchState(request, leftMs, onEvent));
+      });
       stream.on("data", (event: ResponseOf<"WatchClusterState">) => {
+        hasEvents = true;
         if (onEvent(event)) return;
         resolve(undefined);
         stream.cancel();
@@ -265,6 +308,7 @@ export class MasterClient {
   /** From now on, calls the next master first. */
   rotate(): void {
     const [first, ...rest] = this.#endpoints;
+    this.#hasFoundMaster = false;
     if (first !== undefined) this.#endpoints = [...rest, first];
   }
 
@@ -276,19 +320,69 @@ export class MasterClient {
   }
 
   close(): void {
+    this.#closing.abort();
     for (const channel of this.#channels.values()) channel.close();
     this.#channels.clear();
   }
 
-  #call<M extends MethodName>(
-    endpoint: string,
-    call: { readonly method: M; readonly request: RequestOf<M>; readonly budgetMs: number },
-  ): Promise<ResponseOf<M>> {
+  #call<M extends MethodName>(endpoint: string, call: Call<M>): Promise<ResponseOf<M>> {
     const definition = definitionOf(call.method);
     const deadline = this.#clock.wallMs() + call.budgetMs;
     const metadata = this.#metadata(endpoint);
-    const { request } = call;
-    return unaryCall(this.#channel(endpoint), definition, { request, deadline, metadata });
+    return unaryCall(this.#channel(endpoint), definition, { ...call, deadline, metadata });
+  }
+
+  #callEach<M extends MethodName>(call: Call<M>, awaited: AwaitedMasters): Promise<Outcome<M>[]> {
+    const silentCalls: Cancellation[] = [];
+    let hasResponse = false;
+    const cancelSilentCalls = (): void => {
+      if (hasResponse && awaited === "responsive") for (const one of silentCalls) one.abort();
+    };
+    const outcomeOf = async (endpoint: string): Promise<Outcome<M>> => {
+      const signal = new Cancellation();
+      const monitor = this.#silence.monitor(endpoint, () => {
+        silentCalls.push(signal);
+        cancelSilentCalls();
+      });
+      try {
+        const response = await this.#call(endpoint, { ...call, signal });
+        hasResponse = true;
+        cancelSilentCalls();
+        return { endpoint, response };
+      } catch (error) {
+        return { endpoint, error: error as ServiceError };
+      } finally {
+        monitor.cancel();
+      }
+    };
+    return Promise.all(this.#endpoints.map(outcomeOf));
+  }
+
+  async #probe(endpoint: string, budgetMs: number): Promise<void> {
+    if (this.#closing.aborted) throw new Error("the client is closed");
+    const limits = { deadline: this.#clock.wallMs() + budgetMs, signal: this.#closing };
+    await probeMaster(this.#channel(endpoint), limits);
+  }
+
+  /** A change cannot be repeated, so it must not be the call that finds a master silent. */
+  async #skipSilentMaster(budgetMs: number): Promise<void> {
+    if (this.#hasFoundMaster || this.#endpoints.length === 1) return;
+    const probe = (endpoint: string): Promise<string> =>
+      this.#probe(endpoint, budgetMs).then(() => endpoint);
+    const found = this.#silence.firstResponse(this.#endpoints, probe, () => "wait");
+    const endpoint = await found.catch(() => undefined);
+    if (endpoint !== undefined) this.#moveToFront(endpoint);
+  }
+
+  /** Calls `onSilent`, and then cancels the stream, if its master is silent. */
+  #monitor(endpoint: string, stream: ClientReadableStream<unknown>, onSilent: () => void): void {
+    const monitor = this.#silence.monitor(endpoint, () => {
+      onSilent();
+      stream.cancel();
+    });
+    stream.on("status", () => {
+      monitor.cancel();
+    });
   }
 
   #stream<M extends MethodName>(
@@ -327,6 +421,7 @@ export class MasterClient {
   }
 
   #moveToFront(endpoint: string): void {
+    this.#hasFoundMaster = true;
     this.#endpoints = [...new Set([endpoint, ...this.#endpoints])];
   }
 }

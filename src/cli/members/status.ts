@@ -257,7 +257,12 @@ async function readFindings(context: CommandContext): Promise<Report> {
   const endMs = clock.monotonicMs() + Math.min(callBudgetMs(context), leaderWaitMs);
   let last: Report | undefined;
   for (;;) {
-    const reports = await client.readFromEach("ListFindings", {}, callBudgetMs(context));
+    const reports = await client.readFromEach(
+      "ListFindings",
+      {},
+      callBudgetMs(context),
+      "responsive",
+    );
     const withLeader = reports.find((report) => !isLeaderless(report));
     // A master that waits to join has only a warning, which must not hide the others' problem.
     const report = withLeader ?? reports.find((one) => headingFor(one) === "act now") ?? reports[0];

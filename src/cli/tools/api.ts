@@ -3,7 +3,10 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 
+import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock } from "../../base/clock.js";
+import { probeDeadlineMs } from "../../net/protocol/limits.js";
+import { SilenceDetector } from "../../net/protocol/silence-detector.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { connectionReason } from "../connection/call-failures.js";
@@ -20,7 +23,7 @@ export async function getPath(
   const resolved = await withHttpPorts(connection, clock);
   const { timeoutMs = callTimeoutDefaultMs } = connection;
   const leftMs = Math.max(1, startMs + timeoutMs - clock.monotonicMs());
-  const { status, body } = await firstResponse(path, { ...resolved, timeoutMs: leftMs });
+  const { status, body } = await firstResponse(path, { ...resolved, timeoutMs: leftMs }, clock);
   if (body !== "") terminal.out(body.trimEnd());
   if (status >= 400)
     throw new FatalError(refusedExit, `the master responded with HTTP status ${String(status)}`);
@@ -37,9 +40,8 @@ async function withHttpPorts(connection: Connection, clock: Clock): Promise<Conn
   const client = new MasterClient(apis, clock, security);
   try {
     const ports = new Map<string, number>();
-    for (const { endpoint, response } of await client.listLocalViews(
-      Math.min(timeoutMs / 2, ownViewMs),
-    )) {
+    const views = await client.listLocalViews(Math.min(timeoutMs / 2, ownViewMs), "responsive");
+    for (const { endpoint, response } of views) {
       const address = response?.http_address;
       if (address !== undefined) ports.set(endpoint, splitAddress(address).port);
     }
@@ -47,31 +49,44 @@ async function withHttpPorts(connection: Connection, clock: Clock): Promise<Conn
       const port = ports.get(api);
       return port === undefined ? guess : hostPortText({ ...splitAddress(api), port });
     };
-    return {
-      ...connection,
-      endpoints: apis.map((api, position) => httpEndpointOf(api, endpoints[position] ?? "")),
-    };
+    const all = apis.map((api, position) => httpEndpointOf(api, endpoints[position] ?? ""));
+    const responding = all.filter((_, position) => views[position]?.response !== undefined);
+    return { ...connection, endpoints: [...new Set([...responding, ...all])] };
   } finally {
     client.close();
   }
 }
 
-async function firstResponse(path: string, connection: Connection): Promise<HttpResponse> {
+async function firstResponse(
+  path: string,
+  connection: Connection,
+  clock: Clock,
+): Promise<HttpResponse> {
   const { endpoints, timeoutMs = callTimeoutDefaultMs, apis } = connection;
   const endMs = performance.now() + timeoutMs;
   const reasons: string[] = [];
-  for (const [position, endpoint] of endpoints.entries()) {
+  const attempt = async (endpoint: string, superseded: AbortSignal): Promise<HttpResponse> => {
+    const position = reasons.push("") - 1;
     const leftMs = Math.max(1, endMs - performance.now());
     const shareMs = Math.ceil(leftMs / (endpoints.length - position));
     try {
-      return await httpGet(endpoint, path, { ...connection, timeoutMs: shareMs });
+      return await httpGet(endpoint, path, { ...connection, timeoutMs: shareMs }, superseded);
     } catch (thrown) {
       const { name, message } = thrown as Error;
       const why =
         name === "AbortError" ? `no response within ${span(shareMs)}` : connectionReason(message);
-      reasons.push(`  ${endpoint}: ${why}`);
+      reasons[position] = `  ${endpoint}: ${why}`;
+      throw thrown;
     }
-  }
+  };
+  const ended = new Cancellation();
+  const probe = (endpoint: string): Promise<unknown> =>
+    httpGet(endpoint, "/livez", { ...connection, timeoutMs: probeDeadlineMs }, ended);
+  const response = await new SilenceDetector({ clock, masters: () => endpoints, probe })
+    .firstResponse(endpoints, attempt, () => "next")
+    .catch(() => undefined);
+  ended.abort();
+  if (response !== undefined) return response;
   if (apis !== undefined) {
     reasons.push(
       "QUIDDITCH_ADMIN_ENDPOINT has gRPC ports. For an HTTP port, use --endpoint HOST:PORT",
@@ -89,6 +104,7 @@ export async function httpGet(
   endpoint: string,
   path: string,
   { security, timeoutMs = callTimeoutDefaultMs }: Pick<Connection, "security" | "timeoutMs">,
+  cancelled?: CancelSignal,
 ): Promise<HttpResponse> {
   const { host, port } = splitAddress(endpoint);
   const sent = request({
@@ -101,6 +117,7 @@ export async function httpGet(
     // text, even the one that `agent: false` creates.
     ...(security ? { createConnection: () => security.connect({ host, port }) } : { agent: false }),
   });
+  cancelled?.addEventListener("abort", () => sent.destroy());
   sent.end();
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   return { status: response.statusCode ?? 0, body: await text(response) };

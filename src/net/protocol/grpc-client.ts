@@ -55,6 +55,24 @@ export function unaryCall<Request, Response>(
   });
 }
 
+/** The response with the status SERVING. */
+const servingBytes = Buffer.from([8, 1]);
+
+const healthCheck: ClientMethod<undefined, boolean> = {
+  path: "/grpc.health.v1.Health/Check",
+  requestSerialize: () => Buffer.alloc(0),
+  responseDeserialize: (bytes) => bytes.equals(servingBytes),
+};
+
+/** Rejects unless the master serves calls. Needs no leader and no permission. */
+export async function probeMaster(
+  client: Pick<Client, "makeUnaryRequest">,
+  limits: { readonly deadline: number; readonly signal: CancelSignal },
+): Promise<void> {
+  const isServing = await unaryCall(client, healthCheck, { ...limits, request: undefined });
+  if (!isServing) throw new Error("the master does not serve calls");
+}
+
 /** The call was not sent, because the server accepts no connection. */
 export class SilentPeerError extends Error implements ServiceError {
   override readonly name = "SilentPeerError";

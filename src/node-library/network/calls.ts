@@ -29,6 +29,8 @@ export interface MasterLink {
     request: MasterCalls[M]["request"],
     limits: CallLimits,
   ): Promise<MasterCalls[M]["response"]>;
+  /** Rejects unless the master serves calls. Needs no leader. */
+  probe(limits: CallLimits): Promise<unknown>;
   close(): void;
 }
 

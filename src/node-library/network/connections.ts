@@ -11,7 +11,12 @@ import type { Logger } from "../../base/log.js";
 import type { ClusterStateEvent__Output } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import type { MasterServiceClient } from "../../generated/quidditch/master/MasterService.js";
 import type { WatchClusterStateRequest } from "../../generated/quidditch/master/WatchClusterStateRequest.js";
-import { freshAddressOptions, FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
+import {
+  freshAddressOptions,
+  FreshConnection,
+  probeMaster,
+  unaryCall,
+} from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
@@ -104,14 +109,19 @@ export class GrpcMasterLink implements MasterLink {
     );
   }
 
+  probe({ deadlineMs, signal }: CallLimits): Promise<void> {
+    return this.#connection.call(deadlineMs, (client) =>
+      probeMaster(client, { deadline: Date.now() + deadlineMs, signal }),
+    );
+  }
+
   /**
-   * Ends with an error when the signal is aborted, soon after `isWanted` returns false, or soon
-   * after other calls have replaced a silent connection.
+   * Ends with an error when the signal is aborted, or soon after other calls have replaced a silent
+   * connection.
    */
   async *watch(
     request: WatchClusterStateRequest,
     signal: AbortSignal,
-    isWanted: () => boolean,
   ): AsyncIterable<ClusterStateEvent__Output> {
     const client = await this.#connection.ready(heartbeatDeadlineMs);
     signal.throwIfAborted();
@@ -122,7 +132,7 @@ export class GrpcMasterLink implements MasterLink {
       stream.cancel();
     };
     const timer = setInterval(() => {
-      if (!isWanted() || !this.#connection.isCurrent(client)) cancel();
+      if (!this.#connection.isCurrent(client)) cancel();
     }, reconnectBackoffMinMs).unref();
     signal.addEventListener("abort", cancel);
     try {

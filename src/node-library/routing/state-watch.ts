@@ -1,24 +1,29 @@
 /** Follows the cluster state with WatchClusterState, and knows if that state is old. */
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
 import type { ClusterStateChange__Output as Change } from "../../generated/quidditch/master/ClusterStateChange.js";
 import type { ClusterStateEvent__Output as StateEvent } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
 import { textOf } from "../call-error.js";
+import { snapshotPauseMsMax } from "../limits.js";
+import type { Masters } from "../network/masters.js";
 import { catchUpMsMax, leaderLagMsMax, watchRetryMs } from "../replication/limits.js";
 import { ClusterView } from "./cluster-view.js";
 
-/** Each call uses the master that the node has selected. The stream ends if that changes. */
+/** Each call uses the master that the node has selected. */
 export type Watch = (
   request: { readonly from_version: number; readonly cluster_uuid: string },
   signal: AbortSignal,
 ) => AsyncIterable<StateEvent>;
 
+type Selection = Pick<Masters, "monitor" | "onSelected">;
+
 export class StateWatch {
   readonly view: ClusterView = new ClusterView();
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
+  #masters: Selection | undefined;
   #version = 0;
   /** The newest version that is known to exist. */
   #newestVersion = 0;
@@ -43,16 +48,30 @@ export class StateWatch {
     return this.#version < this.#newestVersion && lastsMs >= catchUpMsMax;
   }
 
-  /** Runs until the signal is aborted. Without a master, the last state stays in use. */
-  async follow(watch: Watch, logger: Logger, signal: AbortSignal): Promise<void> {
+  /**
+   * Runs until the signal is aborted. Without a master, the last state stays in use.
+   *
+   * @param masters The watch resumes when they select another master.
+   */
+  async follow(
+    watch: Watch,
+    logger: Logger,
+    signal: AbortSignal,
+    masters?: Selection,
+  ): Promise<void> {
+    this.#masters = masters;
     while (!signal.aborted) {
+      const startMs = this.#clock.monotonicMs();
+      const stream = new StreamEnd(this.#clock, signal, masters);
       try {
         const request = { from_version: this.#version, cluster_uuid: this.view.clusterUuid };
-        await this.#read(watch(request, signal));
+        await this.#read(watch(request, stream.signal), stream);
       } catch (error) {
         logger.debug({ event: "watch-ended", why: textOf(error) }, "The watch will be resumed");
       }
-      await pause(this.#clock, watchRetryMs, signal);
+      stream.close();
+      const passedMs = stream.signal.aborted ? this.#clock.monotonicMs() - startMs : 0;
+      await pause(this.#clock, Math.max(0, watchRetryMs - passedMs), signal);
     }
   }
 
@@ -66,6 +85,7 @@ export class StateWatch {
     if (lacked === undefined || this.#version >= lacked.version || version < lacked.version) {
       this.#lacked = { version, atMs: nowMs };
     } else if (nowMs - lacked.atMs >= leaderLagMsMax) this.#noteVersion(lacked.version);
+    if (this.#version < version && this.#listeners.size === 0) this.#expect(version);
   }
 
   /** Forgets a version that a leader has shown not to exist. */
@@ -83,17 +103,24 @@ export class StateWatch {
     if (this.#version >= version) return Promise.resolve(true);
     this.#noteVersion(version);
     return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel();
-        this.#listeners.delete(check);
-        resolve(this.#version >= version);
-      };
-      const check = (): void => {
-        if (this.#version >= version) end();
-      };
-      const timer = this.#clock.after(catchUpMsMax, end);
-      this.#listeners.add(check);
+      this.#expect(version, resolve);
     });
+  }
+
+  /** A quiet stream is normal, so its master is probed only while a version is missing. */
+  #expect(version: number, onEnd?: (hasVersion: boolean) => void): void {
+    const end = (): void => {
+      timer.cancel();
+      monitor?.cancel();
+      this.#listeners.delete(check);
+      onEnd?.(this.#version >= version);
+    };
+    const check = (): void => {
+      if (this.#version >= version) end();
+    };
+    const timer = this.#clock.after(catchUpMsMax, end);
+    const monitor = this.#masters?.monitor();
+    this.#listeners.add(check);
   }
 
   #noteVersion(version: number): void {
@@ -101,9 +128,10 @@ export class StateWatch {
     this.#newestVersion = Math.max(this.#newestVersion, version);
   }
 
-  async #read(events: AsyncIterable<StateEvent>): Promise<void> {
+  async #read(events: AsyncIterable<StateEvent>, stream: StreamEnd): Promise<void> {
     let changes: Change[] = [];
     for await (const event of events) {
+      stream.noteEvent(event);
       changes.push(withoutMappings(messages.ClusterStateChange.deserialize(event.payload)));
       if (event.last_of_version !== true) continue;
       this.view.apply(changes, event.type === "EVENT_TYPE_SNAPSHOT");
@@ -115,6 +143,50 @@ export class StateWatch {
       for (const listener of this.#listeners) listener();
     }
   }
+}
+
+/**
+ * Ends a stream when the node stops or selects another master. A snapshot that is arriving is
+ * completed first, because the next master would send it from its start.
+ */
+class StreamEnd {
+  readonly #aborter = new AbortController();
+  readonly signal: AbortSignal = this.#aborter.signal;
+  readonly #clock: Clock;
+  readonly #stopping: AbortSignal;
+  readonly #unsubscribe: (() => void) | undefined;
+  #isInSnapshot = false;
+  /** Set once the node has selected another master. */
+  #timer: TimerHandle | undefined;
+
+  constructor(clock: Clock, stopping: AbortSignal, masters: Selection | undefined) {
+    this.#clock = clock;
+    this.#stopping = stopping;
+    stopping.addEventListener("abort", this.#abort);
+    this.#unsubscribe = masters?.onSelected(() => {
+      if (this.#timer === undefined) this.#schedule();
+    });
+  }
+
+  noteEvent(event: StateEvent): void {
+    this.#isInSnapshot = event.type === "EVENT_TYPE_SNAPSHOT" && event.last_of_version !== true;
+    if (this.#timer !== undefined) this.#schedule();
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#unsubscribe?.();
+    this.#stopping.removeEventListener("abort", this.#abort);
+  }
+
+  #schedule(): void {
+    this.#timer?.cancel();
+    this.#timer = this.#clock.after(this.#isInSnapshot ? snapshotPauseMsMax : 0, this.#abort);
+  }
+
+  readonly #abort = (): void => {
+    this.#aborter.abort();
+  };
 }
 
 /** The mappings of a snapshot can be far larger than the rest of it. */

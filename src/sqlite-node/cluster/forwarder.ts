@@ -41,6 +41,8 @@ export interface Forwarded {
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal;
+  /** True if a second master may get the request, too. By default, that holds for GET and HEAD. */
+  readonly isRepeatable?: boolean;
 }
 
 interface HttpPort {
@@ -71,13 +73,24 @@ export class Forwarder {
   }
 
   /**
-   * A request is sent only once, because it can be a change.
+   * A request is sent only once, unless it is repeatable and its master turns silent.
    *
    * @throws MasterError if there is no response, or RestError if too many requests are running.
    */
   async send(forwarded: Forwarded): Promise<IncomingMessage> {
+    const { method, signal, isRepeatable = method === "GET" || method === "HEAD" } = forwarded;
+    const { masters } = this.#node;
+    const first = await masters.tryEach((link) => this.#portOf(link)).catch(throwNoMaster);
+    if (!isRepeatable) return this.#sendTo(first, forwarded);
+    return masters.repeatIfSilent(first.link, async (link, superseded) => {
+      const master = link === first.link ? first : await this.#portOf(link).catch(throwNoMaster);
+      const ended = signal === undefined ? superseded : AbortSignal.any([signal, superseded]);
+      return this.#sendTo(master, { ...forwarded, signal: ended });
+    });
+  }
+
+  async #sendTo(master: HttpPort, forwarded: Forwarded): Promise<IncomingMessage> {
     const { client, method, path, body, signal } = forwarded;
-    const master = await this.#findMaster();
     if (this.#runningCount >= Math.min(forwardedCountMax, openFilesMax("forwarding"))) {
       const text = `this node is forwarding ${this.#runningCount} requests to the masters; wait, and repeat this one`;
       throw new RestError(429, "rejected_execution_exception", text);
@@ -132,18 +145,15 @@ export class Forwarder {
   }
 
   /** The call also shows that the master runs. */
-  async #findMaster(): Promise<HttpPort> {
-    const { masters, stopping } = this.#node;
-    const limits = { deadlineMs: masterCallMs, signal: stopping };
-    try {
-      return await masters.tryEach(async (link) => {
-        const { http_port: port, http_has_tls: hasTls } = await link.call("GetAccess", {}, limits);
-        return { host: splitAddress(link.address).host, port, hasTls, link };
-      });
-    } catch (error) {
-      throw new MasterError("no_leader", `no master responds to this data node: ${textOf(error)}`);
-    }
+  async #portOf(link: GrpcMasterLink): Promise<HttpPort> {
+    const limits = { deadlineMs: masterCallMs, signal: this.#node.stopping };
+    const { http_port: port, http_has_tls: hasTls } = await link.call("GetAccess", {}, limits);
+    return { host: splitAddress(link.address).host, port, hasTls, link };
   }
+}
+
+function throwNoMaster(error: unknown): never {
+  throw new MasterError("no_leader", `no master responds to this data node: ${textOf(error)}`);
 }
 
 /** Returns 0 (no limit) for a request that waits for the end of a snapshot or a restore. */

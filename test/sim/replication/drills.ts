@@ -29,7 +29,7 @@ import { settledProbe } from "../../support/virtual-clock.js";
 import { chance, pick } from "../seeded.js";
 import { indexName, type Scene } from "./scene.js";
 
-type Drill = (scene: Scene, random: Random) => Promise<void>;
+export type Drill = (scene: Scene, random: Random) => Promise<void>;
 
 const id = "drill";
 const write: readonly Operation[] = [{ action: "index", id, source: Buffer.from("x") }];

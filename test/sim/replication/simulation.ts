@@ -29,6 +29,7 @@ import {
 import { drills, ownReplicaDrills, snapshotDrills } from "./drills.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
+import { masterDrills } from "./master-drills.js";
 import { indexName, Scene } from "./scene.js";
 import { drawFormatStory, Formats, type FormatStory, requiredOfFormats } from "./formats.js";
 import { countedIndex } from "./queries/fresh-counts.js";
@@ -46,7 +47,7 @@ export const documentsMode: SimMode = {
   simulate,
   required: [
     ...[...faultKinds.all, "second restart"].map((kind) => `fault: ${kind}`),
-    ...Object.keys(drills).map((name) => `drill: ${name}`),
+    ...Object.keys({ ...drills, ...masterDrills }).map((name) => `drill: ${name}`),
     "shard without a primary",
     "append: STATE_BUSY",
     "append: repaired",
@@ -111,6 +112,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.run("the disaster", () => disaster.finally(() => (hasEnded = true)));
   await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
   await formats?.checkHealing();
+  if (!findings.isFailed()) await runDrill(scene, "silentMaster", streamOf(seed, "masters"));
   const outcome = scene.outcome(history.length);
   if (findings.isFailed() || config.lastPhase === undefined) return outcome;
   return joined(outcome, await simulateQueries(seed, config, steps));
@@ -187,7 +189,7 @@ async function runStorm(
 
 async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {
   const drill = assertDefined(
-    drills[name] ?? snapshotDrills[name] ?? ownReplicaDrills[name],
+    drills[name] ?? snapshotDrills[name] ?? ownReplicaDrills[name] ?? masterDrills[name],
     "the drill exists",
   );
   scene.note(`drill: ${name}`);

@@ -66,6 +66,11 @@ export function masterLinkOver(network: NodeNetwork, clock: Clock, to: string): 
         const call = { to, method, request, deadlineMs: limits.deadlineMs, signal };
         return (await network.callMaster(call)) as never; // Fits any response type.
       }),
+    // The simulated masters have no health service. GetAccess needs no leader either.
+    probe: (limits) =>
+      limitedCall(clock, limits, (signal) =>
+        network.callMaster({ to, method: "GetAccess", request: {}, ...limits, signal }),
+      ),
     // Always true: a simulated partition loses calls, but never closes the connection.
     reachable: () => Promise.resolve(true),
     close: () => undefined,

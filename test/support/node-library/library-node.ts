@@ -56,6 +56,8 @@ export interface Hardware {
 export interface LibraryNodeOptions {
   readonly nodeId?: string;
   readonly labels?: Readonly<Record<string, string>>;
+  /** Addresses of the masters, if the simulation has several. */
+  readonly masters?: readonly string[];
   readonly hardware?: Hardware;
   /** Limits of the replication, such as the size of a batch. */
   readonly tuning: Tuning;
@@ -205,7 +207,10 @@ export class LibraryNode {
         return lifetime.whileAlive(clusterNetwork.callNode(call));
       },
     };
-    const masters = new Masters([masterLinkOver(network, clock, masterAddress)], clock);
+    const links = (this.#options.masters ?? [masterAddress]).map((to) =>
+      masterLinkOver(network, clock, to),
+    );
+    const masters = new Masters(links, clock);
     const processFiles = this.files.mount();
     const openUnlessFull: NodeFiles["open"] = (path) =>
       this.isDiskFull ? Promise.reject(fullDiskError()) : processFiles.open(path);

@@ -31,7 +31,7 @@ it("a data node cancels its watch when it replaces a silent connection to a mast
   const call = (deadlineMs: number): Promise<unknown> =>
     link.call("GetClusterState", {}, { deadlineMs, signal });
   await call(10_000);
-  const events = link.watch({}, signal, () => true)[Symbol.asyncIterator]();
+  const events = link.watch({}, signal)[Symbol.asyncIterator]();
   expect((await events.next()).value).toMatchObject({ last_of_version: true });
 
   for (const socket of sockets) socket.unpipe();

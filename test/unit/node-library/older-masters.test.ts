@@ -24,6 +24,7 @@ function olderMaster(): MasterLink {
       const code = problem === undefined ? status.ALREADY_EXISTS : status.INVALID_ARGUMENT;
       return Promise.reject(new CallError(code, problem?.message ?? "the node is registered"));
     },
+    probe: () => Promise.resolve(),
     close: () => undefined,
   };
 }
