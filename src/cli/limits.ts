@@ -165,3 +165,6 @@ assert(restartMsDefault >= intentMsMin, "the default restart time is a valid --e
 export const adoptionTimeoutMs = 1_800_000;
 /** Number of shards in one request of `shard promote-remaining`. */
 export const promotedPerCallCount = 50;
+
+/** After a command has ended: interval at which the program checks if it can exit. */
+export const exitCheckMs: number = 20;

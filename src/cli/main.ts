@@ -1,5 +1,6 @@
 /** Entry point of quidditch-admin: connects run.ts to the terminal, signals and the exit status. */
 import { exitCode, FatalError } from "../base/errors.js";
+import { exitCheckMs } from "./limits.js";
 import { runCommandLine } from "./run.js";
 import { askYesNo, Screen } from "./output/terminal.js";
 
@@ -30,6 +31,20 @@ process.once("SIGINT", () => {
   process.exit(interruptedExit);
 });
 
-runCommandLine(process.argv.slice(2), screen).then((code) => {
-  process.exitCode = code;
-}, fail);
+/**
+ * grpc-js cannot cancel an attempt to connect. With a silent master, its socket would keep the
+ * process alive for minutes. Output, child processes and file operations still end first.
+ */
+function exitDespiteSockets(): void {
+  setInterval(() => {
+    const isBusy = process.getActiveResourcesInfo().some((name) => /^(FSReq|Process)/.test(name));
+    const unwrittenLength = process.stdout.writableLength + process.stderr.writableLength;
+    if (!isBusy && unwrittenLength === 0) process.exit();
+  }, exitCheckMs).unref();
+}
+
+runCommandLine(process.argv.slice(2), screen)
+  .finally(exitDespiteSockets)
+  .then((code) => {
+    process.exitCode = code;
+  }, fail);

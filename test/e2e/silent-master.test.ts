@@ -1,0 +1,37 @@
+/** Clients whose first master is frozen. `npm run bench -- silent-leader` measures their times. */
+import { execFile, type PromiseWithChild } from "node:child_process";
+import { promisify } from "node:util";
+
+import { expect, it, onTestFinished } from "vitest";
+
+import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { adminProgram, eventually } from "../support/processes.js";
+
+it("a data node and the CLI continue with another master", { timeout: 180_000 }, async () => {
+  const cluster = await NodeCluster.start(3, 1);
+  onTestFinished(() => cluster.close());
+  const { masters } = cluster;
+  const endpoints = masters.configs.flatMap((_, at) => ["--endpoint", masters.grpcAddress(at)]);
+  // A command that waits for its share of this timeout fails the test.
+  const run = (...args: string[]): PromiseWithChild<{ stdout: string }> =>
+    promisify(execFile)(adminProgram, [...args, ...endpoints, "--timeout", "1h"]);
+  const following = run("events", "--follow");
+  following.catch(() => undefined);
+  onTestFinished(() => void following.child.kill());
+  let events = "";
+  following.child.stdout?.on("data", (text: string) => (events += text));
+  const path = "/_cluster/health/books?wait_for_status=yellow&timeout=50s";
+  const waiting = send(cluster.node(), `GET ${path}`);
+  let count = 0;
+  await eventually("the CLI follows the events", async () => {
+    await send(cluster.node(), `PUT /early${++count}`);
+    return events.includes("early") || undefined;
+  });
+
+  masters.master(0).signal("SIGSTOP");
+  await run("index", "create", "books", "--replicas", "0");
+  expect((await waiting).status).toBe(200);
+  expect((await send(cluster.node(), "PUT /films/_doc/1", { title: "x" })).status).toBe(201);
+  expect((await run("status")).stdout).toContain("health");
+  await eventually("the CLI prints new events", () => events.includes("films") || undefined);
+});
