@@ -17,6 +17,7 @@ import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { commandFor } from "../../base/text.js";
+import { systemClock } from "../../host/system-clock.js";
 import { probeMaster, unaryCall } from "../../net/protocol/grpc-client.js";
 import { probeDeadlineMs } from "../../net/protocol/limits.js";
 import {
@@ -82,7 +83,8 @@ export class MasterClient {
     this.#clock = clock;
     this.#security = security;
     this.#silence = new SilenceDetector({
-      clock,
+      // Probes take real time, even if the given clock skips the pauses of a command.
+      clock: systemClock,
       masters: () => this.#endpoints,
       probe: (endpoint) => this.#probe(endpoint, probeDeadlineMs),
       onSilent: (silent, responding) => {
