@@ -14,6 +14,8 @@ export const clientChainField = "quidditch-client-certificates";
 export const nodeClusterField = "quidditch-cluster";
 /** Header with the version of the cluster state that the forwarding data node has. */
 export const nodeVersionField = "quidditch-state-version";
+/** Header of a response to that node, with a version of the cluster state that has the change. */
+export const changeVersionField = "quidditch-change-version";
 
 /**
  * Describes the client for logs and histories by its name and address, or only by its address if it

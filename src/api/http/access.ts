@@ -14,6 +14,7 @@ import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
 import {
+  changeVersionField,
   clientAddressField,
   nodeClusterField,
   nodeVersionField,
@@ -114,6 +115,22 @@ export function rejectOtherClusters(
         "`quidditch-admin index adopt --all`. To create it anyway, send this request to a master";
       done(new MasterError("no_leader", text));
     } else done();
+  });
+}
+
+/**
+ * Saves a data node the linearizable read after it has forwarded the creation of an index. Other
+ * changes can run on the leader, so the local state need not have them.
+ */
+export function sendChangeVersions(
+  app: FastifyInstance,
+  controlPlane: Pick<ControlPlane, "local">,
+): void {
+  app.addHook("onSend", (request, reply, _payload, done) => {
+    const isFromNode = request.headers[nodeClusterField] !== undefined;
+    if (isFromNode && reply.statusCode === 200 && createsIndex(request))
+      reply.header(changeVersionField, controlPlane.local().state.version);
+    done();
   });
 }
 

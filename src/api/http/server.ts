@@ -27,6 +27,7 @@ import {
   defaultHttpAccess,
   type HttpAccessOptions,
   rejectOtherClusters,
+  sendChangeVersions,
 } from "./access.js";
 import { checkOrigins } from "../../rest/origins.js";
 import { acceptBodies } from "../rest/body.js";
@@ -107,6 +108,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   respondToUnserved(app, coordinationUrl);
   checkPermissions(app, { admission: deps.admission, openness });
   rejectOtherClusters(app, deps.controlPlane);
+  sendChangeVersions(app, deps.controlPlane);
   auditChanges(app, deps.audit);
   resolveDateMath(app, deps);
   formatSerializedResponses(app);

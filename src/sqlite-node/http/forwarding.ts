@@ -8,6 +8,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 
 import { RestError } from "../../rest/errors.js";
 import { httpBodyBytesMax } from "../../rest/limits.js";
+import { changeVersionField } from "../../rest/request-origin.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { callGraceMs, requestMsMax } from "../../node-library/replication/limits.js";
 import { denialOf } from "../../security/access/callers.js";
@@ -28,7 +29,13 @@ const requestHeaders = [
   "x-request-id",
 ];
 /** These describe the connection to the master. */
-const connectionHeaders = ["connection", "keep-alive", "transfer-encoding", "date"];
+const connectionHeaders = [
+  "connection",
+  "keep-alive",
+  "transfer-encoding",
+  "date",
+  changeVersionField,
+];
 /** Part of the error for an index whose template has `data_stream`. Nodes know no templates. */
 const streamTemplateText = "creates data streams only";
 
@@ -64,7 +71,9 @@ export async function forward(
   response.on("error", () => undefined);
   const { statusCode = 502 } = response;
   const isChange = !["GET", "HEAD", "OPTIONS"].includes(method) && statusCode < 300;
-  if (isChange) await deps.barrier.onAllNodes();
+  const version = Number(response.headers[changeVersionField]);
+  if (Number.isSafeInteger(version)) await deps.barrier.announce(version);
+  else if (isChange) await deps.barrier.onAllNodes();
   reply.headers(selected(response.headers, (name) => !connectionHeaders.includes(name)));
   return reply.code(statusCode).send(response);
 }

@@ -2,6 +2,7 @@
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 
 import {
+  changeVersionField,
   clientAddressField,
   nodeClusterField,
   nodeVersionField,
@@ -69,4 +70,15 @@ it.each<readonly [string, number, Record<string, string>, () => void]>([
     status,
     status === 200,
   ]);
+});
+
+it("only a data node gets the version that has its new index", async () => {
+  const create = async (name: string, headers: Record<string, string>): Promise<string | null> => {
+    const url = `http://127.0.0.1:${String(harness.port)}/${name}?wait_for_active_shards=0`;
+    return (await fetch(url, { method: "PUT", headers })).headers.get(changeVersionField);
+  };
+  expect(await create("books", own)).toBe(String(harness.controlPlane.state.version));
+  expect(await create("books", own)).toBeNull();
+  expect(await create("films", older)).toBeNull();
+  expect(await create("songs", {})).toBeNull();
 });
