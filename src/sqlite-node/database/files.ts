@@ -1,6 +1,6 @@
 /** Finds, creates and measures the files of a copy. */
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync } from "node:fs";
-import { renameSync, rmSync, statfsSync, statSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { DamagedStoreError } from "../../node-library/engine.js";
@@ -44,6 +44,9 @@ function filesOf(format: number): string[] {
   return ["", "-wal", "-shm"].map((end) => databaseNameOf(format) + end);
 }
 
+/** By schema: the bytes of a new database. Copying them saves three transactions. */
+const emptyDatabases = new Map<string, Buffer>();
+
 /** The database gets its name only when it is complete, so an incomplete one is always damaged. */
 export function createIfMissing(path: string, schema: string): void {
   if (existsSync(path)) return;
@@ -52,8 +55,12 @@ export function createIfMissing(path: string, schema: string): void {
   for (const name of readdirSync(folder))
     if (name.startsWith(draftName)) rmSync(join(folder, name));
   const draft = join(folder, draftName);
-  writeEmptyDatabase(draft, schema);
-  prepareMove(draft);
+  const known = emptyDatabases.get(schema);
+  if (known === undefined) {
+    writeEmptyDatabase(draft, schema);
+    prepareMove(draft);
+    emptyDatabases.set(schema, readFileSync(draft));
+  } else writeFileSync(draft, known, { mode: 0o644, flush: true });
   moveDurably(draft, path);
 }
 
