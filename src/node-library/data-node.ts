@@ -19,6 +19,7 @@ export type {
 } from "./documents.js";
 export type {
   Conversion,
+  EmptyStore,
   Engine,
   IndexIdentity,
   LogRecord,

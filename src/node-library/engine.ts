@@ -106,6 +106,15 @@ export interface ShardStore {
   close(): Promise<void>;
 }
 
+/** A store that responds like a new one, without using its folder. */
+export interface EmptyStore extends ShardStore {
+  /**
+   * Does the work of {@link Engine.open}, while other calls continue. The library calls it once,
+   * before the first `apply`. After a rejection, it only calls `close`.
+   */
+  createFiles(): Promise<void>;
+}
+
 export interface StoredPage {
   readonly documents: readonly StoredDocument[];
   /** Not empty. Undefined after the last page. */
@@ -175,6 +184,11 @@ export interface Engine {
    * library deletes a store by removing its folder.
    */
   open(folder: string, onDamage?: OnDamage, context?: StoreContext): Promise<ShardStore>;
+  /**
+   * Replaces {@link open} in disk format 2, for a copy that was never written. The folder need not
+   * exist yet. If omitted, each new copy gets its files at once.
+   */
+  openEmpty?(folder: string, onDamage: OnDamage, context: StoreContext): EmptyStore;
   /**
    * Called for each batch of writes, which fails if this takes more than 30 s. If omitted, a body
    * is the source, and updates replace it.

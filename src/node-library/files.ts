@@ -1,7 +1,8 @@
 /** File system of a data node. Tests replace {@link diskFiles} with files in memory. */
-import { closeSync, constants, fsync, openSync } from "node:fs";
+import { closeSync, constants, fsync, openSync, writeFile } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { crc32 } from "node:zlib";
 
 export interface OpenFile {
@@ -28,6 +29,8 @@ export interface NodeFiles {
   sizeBytes(path: string): Promise<number | undefined>;
   /** Opens a file without truncating it, or creates an empty one. */
   open(path: string): Promise<OpenFile>;
+  /** Opens, truncates, writes, syncs and closes a file, faster than the single calls. */
+  readonly writeSynced?: (path: string, bytes: Uint8Array) => Promise<void>;
   /** Replaces an existing file. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file, or a directory with its content. Does nothing if it is missing. */
@@ -38,17 +41,25 @@ export interface NodeFiles {
 
 /** After a crash, the file has either its old or its new content. */
 export async function writeJsonFile(files: NodeFiles, path: string, value: unknown): Promise<void> {
+  await replaceFile(files, path, jsonBytes(value));
+  await files.syncDirectory(dirname(path));
+}
+
+async function replaceFile(files: NodeFiles, path: string, bytes: Buffer): Promise<void> {
   const temporary = `${path}.tmp`;
-  const file = await files.open(temporary);
+  await (files.writeSynced?.(temporary, bytes) ?? writeInSteps(files, temporary, bytes));
+  await files.rename(temporary, path);
+}
+
+async function writeInSteps(files: NodeFiles, path: string, bytes: Buffer): Promise<void> {
+  const file = await files.open(path);
   try {
     await file.truncate(0);
-    await file.write(jsonBytes(value), 0);
+    await file.write(bytes, 0);
     await file.sync();
   } finally {
     await file.close();
   }
-  await files.rename(temporary, path);
-  await files.syncDirectory(dirname(path));
 }
 
 export function jsonBytes(value: unknown): Buffer {
@@ -66,7 +77,16 @@ export async function readJsonFile(files: NodeFiles, path: string): Promise<unkn
 }
 
 export function writeCheckedFile(files: NodeFiles, path: string, record: object): Promise<void> {
-  return writeJsonFile(files, path, { record, checksum: crc32(JSON.stringify(record)) });
+  return writeJsonFile(files, path, withChecksum(record));
+}
+
+/** Like {@link writeCheckedFile}, but the caller must sync the directory. */
+export function replaceCheckedFile(files: NodeFiles, path: string, record: object): Promise<void> {
+  return replaceFile(files, path, jsonBytes(withChecksum(record)));
+}
+
+function withChecksum(record: object): object {
+  return { record, checksum: crc32(JSON.stringify(record)) };
 }
 
 /** Returns the record of {@link writeCheckedFile}, or undefined if it is missing or damaged. */
@@ -77,6 +97,9 @@ export async function readCheckedFile(files: NodeFiles, path: string): Promise<u
   const { record = null, checksum } = (stored ?? {}) as Readonly<Record<string, unknown>>;
   return checksum === crc32(JSON.stringify(record)) ? record : undefined;
 }
+
+/** Needs less processor time than the function of `fs/promises`, which creates a file handle. */
+const writeWholeFile = promisify(writeFile);
 
 /** Only the owner can read new directories and files. */
 export const diskFiles: NodeFiles = {
@@ -97,6 +120,7 @@ export const diskFiles: NodeFiles = {
   read: (path) => unlessMissing(readFile(path)),
   sizeBytes: async (path) => (await unlessMissing(stat(path)))?.size,
   open: openFile,
+  writeSynced: (path, bytes) => writeWholeFile(path, bytes, { mode: 0o600, flush: true }),
   rename,
   remove: (path) => rm(path, { recursive: true, force: true }),
   syncDirectory,

@@ -136,7 +136,9 @@ export class HttpDocuments {
     const dataDirs = await this.#deps.nodes.killAndCopy();
     const stored = await storedContents([...dataDirs.values()], (index) => index in indices);
     const problems: string[] = [];
-    this.#sealedCopiesCount = stored.filter(({ folder }) => hasSealed(folder)).length;
+    this.#sealedCopiesCount = stored.filter(
+      ({ folder, hasStore }) => hasStore && hasSealed(folder),
+    ).length;
     if (this.#sealedCopiesCount === 0) problems.push("no copy has sealed a segment");
     let storedCount = 0;
     for (const shard of shards) {

@@ -14,6 +14,14 @@ afterAll(() => Promise.all([engine, sealing, old].map((one) => one.stop())));
 
 engineSuite("SQLite", () => engine);
 engineSuite("SQLite with tiny blocks", () => sealing);
+engineSuite("SQLite after a start without files", () => ({
+  ...engine,
+  async open(folder) {
+    const store = engine.openEmpty(folder);
+    await store.createFiles();
+    return store;
+  },
+}));
 engineSuite("SQLite in format 1", () => ({
   ...old,
   open: (folder) => old.open(folder, undefined, oldContext),

@@ -176,6 +176,42 @@ describe("a data node killed during shard creation, writes, recovery or deletion
   );
 });
 
+describe("a copy without a database", patience, () => {
+  it("serves all reads, and takes a missing database for damage after a write", async () => {
+    await create("unused", 0);
+    const node = await holderOf(cluster, "unused", "p");
+    await node.process.kill();
+    await restart(node);
+    await untilGreen(cluster, "unused");
+    const bodyOf = async (line: string, body?: object): Promise<unknown> =>
+      (await send(node, line, body)).body;
+    await bodyOf("PUT /unused/_mapping", { properties: { year: { type: "long" } } });
+    const nothing = { _shards: { failed: 0 }, hits: { total: { value: 0 } } };
+    const search = { sort: ["year"], aggs: { last: { max: { field: "year" } } } };
+    expect(await bodyOf("POST /unused/_search", search)).toMatchObject({
+      ...nothing,
+      aggregations: { last: { value: null } },
+    });
+    const invalid = { query: { term: { year: "never" } } };
+    expect(await bodyOf("POST /unused/_search", invalid)).toMatchObject({ status: 400 });
+    expect(await bodyOf("GET /unused/_doc/1")).toMatchObject({ found: false });
+    expect(await bodyOf("GET /unused/_search?scroll=1m")).toMatchObject(nothing);
+    const point = await bodyOf("POST /unused/_search/point_in_time?keep_alive=5m");
+    expect(readdirSync(await fileOf(node, "unused", "."))).not.toContain("store");
+
+    await fill("unused");
+    await requireAll("unused");
+    const pit = { id: (point as { pit_id: string }).pit_id };
+    expect(await bodyOf("POST /_search", { pit })).toMatchObject(nothing);
+
+    await node.process.kill();
+    rmSync(await fileOf(node, "unused", "store"), { recursive: true });
+    await restart(node);
+    await expect.poll(() => explanationOf("unused"), patience).toContain("its files are missing");
+    await bodyOf("DELETE /unused");
+  });
+});
+
 describe("bit flips in a data node's files", patience, () => {
   it("a shard with a damaged WAL or metadata file is repaired from its other copy", async () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));

@@ -26,6 +26,7 @@ describe("a data node", { timeout: 120_000 }, () => {
   it("gives up a primary whose file hangs, and can still stop", async (context) => {
     const cluster = await startCluster(context, 2);
     const primary = await holderOf(cluster, "books", "p");
+    expect(await send(primary, "PUT /books/_doc/0", {})).toMatchObject({ status: 201 });
     // Opening a pipe for writing blocks until it has a reader.
     for (const path of globSync(join(primary.dataDir, "shards/*/store", batchesName))) {
       rmSync(path);

@@ -36,9 +36,12 @@ export class IndexFile {
   }
 
   /** Ignores a record that is not newer. Calls must not overlap. */
-  async write({ version, mapping_json, metadata_json }: StoredIndex): Promise<void> {
+  async write(
+    { version, mapping_json, metadata_json }: StoredIndex,
+    writeFile: typeof writeCheckedFile = writeCheckedFile,
+  ): Promise<void> {
     if (version <= this.#version) return;
-    await writeCheckedFile(this.#files, this.#path, { version, mapping_json, metadata_json });
+    await writeFile(this.#files, this.#path, { version, mapping_json, metadata_json });
     this.#version = version;
   }
 }

@@ -1,5 +1,5 @@
 /** The files and the engine of a node, with the deadlines of a {@link DiskWatch}. */
-import { join, relative, sep } from "node:path";
+import { join, sep } from "node:path";
 
 import { trashPrefix } from "../copies/copy-registry.js";
 import type { Engine, ShardStore } from "../engine.js";
@@ -9,21 +9,23 @@ import type { DiskCall, DiskWatch } from "./disk-watch.js";
 type Place = Pick<DiskCall<unknown>, "folder" | "isWorking">;
 
 export function watchedFiles(files: NodeFiles, watch: DiskWatch, dataDir: string): NodeFiles {
+  const shardsPrefix = join(dataDir, "shards", sep);
   const watched =
     <Rest extends unknown[], Result>(call: (path: string, ...rest: Rest) => Promise<Result>) =>
     (path: string, ...rest: Rest): Promise<Result> =>
-      watch.run({ folder: folderOf(dataDir, path), start: () => call(path, ...rest) });
+      watch.run({ folder: folderOf(shardsPrefix, path), start: () => call(path, ...rest) });
   return {
     makeDirectory: watched((path) => files.makeDirectory(path)),
     makeFolder: watched((path) => files.makeFolder(path)),
     list: watched((path) => files.list(path)),
     read: watched((path) => files.read(path)),
     sizeBytes: watched((path) => files.sizeBytes(path)),
+    ...(files.writeSynced && { writeSynced: watched(files.writeSynced) }),
     rename: watched((from, to: string) => files.rename(from, to)),
     remove: watched((path) => files.remove(path)),
     syncDirectory: watched((path) => files.syncDirectory(path)),
     open: async (path) => {
-      const folder = folderOf(dataDir, path);
+      const folder = folderOf(shardsPrefix, path);
       const start = (): Promise<OpenFile> => files.open(path);
       const file = await watch.run({ folder, start, discard: (late) => late.close() });
       return {
@@ -37,19 +39,31 @@ export function watchedFiles(files: NodeFiles, watch: DiskWatch, dataDir: string
 }
 
 export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string): Engine {
+  const shardsPrefix = join(dataDir, "shards", sep);
+  const placeOf = (storeFolder: string): Place => ({
+    folder: folderOf(shardsPrefix, storeFolder),
+    isWorking: engine.isWorking?.bind(engine, storeFolder),
+  });
+  const openEmpty = engine.openEmpty?.bind(engine);
   return {
     kind: engine.kind,
     formatMax: engine.formatMax ?? 1,
     ...(engine.preparerOf && { preparerOf: engine.preparerOf.bind(engine) }),
     open: async (storeFolder, onDamage, context) => {
-      const place = {
-        folder: folderOf(dataDir, storeFolder),
-        isWorking: engine.isWorking?.bind(engine, storeFolder),
-      };
+      const place = placeOf(storeFolder);
       const start = (): Promise<ShardStore> => engine.open(storeFolder, onDamage, context);
       const store = await watch.run({ ...place, start, discard: (late) => late.close() });
       return watchedStore(store, watch, place);
     },
+    ...(openEmpty && {
+      openEmpty: (storeFolder, onDamage, context) => {
+        const place = placeOf(storeFolder);
+        const store = openEmpty(storeFolder, onDamage, context);
+        return Object.assign(watchedStore(store, watch, place), {
+          createFiles: () => watch.run({ ...place, start: () => store.createFiles() }),
+        });
+      },
+    }),
   };
 }
 
@@ -86,8 +100,8 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
 }
 
 /** All paths of a copy share one folder, also while the copy is being deleted. */
-function folderOf(dataDir: string, path: string): string {
-  const [top, name] = relative(dataDir, path).split(sep);
-  if (top !== "shards" || name === undefined) return path;
-  return join(dataDir, top, name.startsWith(trashPrefix) ? name.slice(trashPrefix.length) : name);
+function folderOf(shardsPrefix: string, path: string): string {
+  if (!path.startsWith(shardsPrefix)) return path;
+  const [name = ""] = path.slice(shardsPrefix.length).split(sep, 1);
+  return shardsPrefix + (name.startsWith(trashPrefix) ? name.slice(trashPrefix.length) : name);
 }

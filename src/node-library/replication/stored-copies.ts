@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
-import { CallError } from "../call-error.js";
+import { CallError, textOf } from "../call-error.js";
 import {
   CopyRegistry,
   folderName,
@@ -17,7 +17,7 @@ import type { ShardRecord } from "../copies/controlled-copy.js";
 import type { StoredIndex } from "../copies/index-file.js";
 import { unlessMissing } from "../files.js";
 import { openingCopiesCountMax } from "./limits.js";
-import { type CopyDeps, StoredCopy } from "./stored-copy.js";
+import { type CopyDeps, defersStores, StoredCopy } from "./stored-copy.js";
 import { isUnfinishedCopy } from "./unfinished-copy.js";
 
 export class StoredCopies extends CopyRegistry<StoredCopy> {
@@ -54,11 +54,11 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     const name = folderName(record.indexUuid, record.shard);
     const copy = new StoredCopy(this.#deps, join(this.#directory, name), record, false);
     try {
+      const mayDefer = this.#deps.engine.openEmpty !== undefined && treatment !== "stale";
+      const isDeferred = mayDefer && (await this.#prepareFolder(copy).catch(asInternal));
       await copy.open({ mayCreate: treatment !== "stale" });
       await treat(copy, treatment);
-      // The masters send the record of the index again if the copy does not report it.
-      const storing = index && copy.indexFile.write(index).catch(() => undefined);
-      await copy.storeRecord().finally(() => storing);
+      await (isDeferred ? copy.storeNewFolder(index).catch(asInternal) : storeRecords(copy, index));
     } catch (error) {
       copy.removed = true;
       await copy.close();
@@ -109,6 +109,15 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await Promise.all(this.all().map((copy) => copy.close()));
   }
 
+  /** Returns false if the copy needs its store at once. */
+  async #prepareFolder(copy: StoredCopy): Promise<boolean> {
+    const { files, directory } = this.#deps;
+    if (directory?.needsMark === true) await directory.mark();
+    if (!defersStores(this.#deps)) return false;
+    await files.makeFolder(copy.folder);
+    return true;
+  }
+
   async #load(name: string, logger: Logger): Promise<void> {
     const folder = join(this.#directory, name);
     await this.#deps.files.syncDirectory(folder);
@@ -131,6 +140,16 @@ export class StoredCopies extends CopyRegistry<StoredCopy> {
     await this.#deps.files.rename(join(this.#directory, name), trash);
     await this.#deps.files.remove(trash);
   }
+}
+
+function storeRecords(copy: StoredCopy, index: StoredIndex | undefined): Promise<void> {
+  // The masters send the record of the index again if the copy does not report it.
+  const storing = index && copy.indexFile.write(index).catch(() => undefined);
+  return copy.storeRecord().finally(() => storing);
+}
+
+function asInternal(error: unknown): never {
+  throw new CallError(status.INTERNAL, textOf(error));
 }
 
 async function treat(copy: StoredCopy, treatment: FoundDocuments): Promise<void> {

@@ -1,8 +1,13 @@
 /**
  * A shard copy in a storage engine. Its folder has the file `shard.json` with its record, the file
  * `index.json` with the record of its index, and the folder `store` of the engine.
+ *
+ * In disk format 2, a copy can lack its store until the first change of its log. Its record then
+ * has `hasStore: false`. Invariant: the store is durable before the record loses that field, and
+ * that record is durable before the log changes. So a copy with the field has never had a
+ * document, and a missing store is damage in each other copy.
  */
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
 
@@ -16,10 +21,23 @@ import {
   parseRecord,
   type ShardRecord,
 } from "../copies/controlled-copy.js";
-import { IndexFile } from "../copies/index-file.js";
-import { DamagedStoreError, type Engine } from "../engine.js";
-import { type NodeFiles, readCheckedFile, writeCheckedFile } from "../files.js";
-import { isConsistent, ShardLog } from "./shard-log.js";
+import { IndexFile, type StoredIndex } from "../copies/index-file.js";
+import {
+  DamagedStoreError,
+  type EmptyStore,
+  type Engine,
+  type ShardStore,
+  type StoreContext,
+} from "../engine.js";
+import {
+  type NodeFiles,
+  readCheckedFile,
+  replaceCheckedFile,
+  unlessMissing,
+  writeCheckedFile,
+} from "../files.js";
+import { emptyHistory } from "./history.js";
+import { isConsistent, type Progress, ShardLog } from "./shard-log.js";
 import type { DirectoryFormat } from "./directory-format.js";
 
 export interface CopyDeps {
@@ -33,7 +51,17 @@ export interface CopyDeps {
   readonly onFailed: (copy: StoredCopy) => void;
 }
 
+interface RecordOnDisk extends ShardRecord {
+  readonly hasStore?: false;
+}
+
 const recordFile = "shard.json";
+const storeName = "store";
+
+/** Requires the mark of format 2, because release 0.6 takes each missing store for damage. */
+export function defersStores({ engine, directory }: CopyDeps): boolean {
+  return engine.openEmpty !== undefined && directory?.format === 2;
+}
 
 export class StoredCopy extends ControlledCopy {
   readonly folder: string;
@@ -51,9 +79,16 @@ export class StoredCopy extends ControlledCopy {
   #authority: Authority | undefined;
   #log: ShardLog | undefined;
   #closing: Promise<void> = Promise.resolve();
+  /** True once an initialized store has been durable, even if it is lost now. */
+  #hasStore: boolean;
+  /** The value of `#hasStore` in the last record that became durable. */
+  #isStoreRecorded: boolean;
 
-  constructor(deps: CopyDeps, folder: string, record: ShardRecord, isReloaded: boolean) {
+  constructor(deps: CopyDeps, folder: string, given: RecordOnDisk, isReloaded: boolean) {
     super();
+    const { hasStore, ...record } = given;
+    this.#hasStore = isReloaded && hasStore !== false;
+    this.#isStoreRecorded = this.#hasStore;
     this.#deps = deps;
     this.folder = folder;
     this.indexFile = new IndexFile(deps.files, folder);
@@ -63,7 +98,7 @@ export class StoredCopy extends ControlledCopy {
     this.mayBeReset = isReloaded;
   }
 
-  static async recordIn(files: NodeFiles, folder: string): Promise<ShardRecord | undefined> {
+  static async recordIn(files: NodeFiles, folder: string): Promise<RecordOnDisk | undefined> {
     return parseRecord(await readCheckedFile(files, join(folder, recordFile)));
   }
 
@@ -106,7 +141,7 @@ export class StoredCopy extends ControlledCopy {
   }
 
   get #storeFolder(): string {
-    return join(this.folder, "store");
+    return join(this.folder, storeName);
   }
 
   change(patch: Partial<ShardRecord>): Promise<void> {
@@ -137,7 +172,8 @@ export class StoredCopy extends ControlledCopy {
   storeRecord(): Promise<void> {
     return this.#recordWrites.run(async () => {
       const record = this.#record;
-      if (record === this.storedRecord || this.removed) return;
+      const isStored = record === this.storedRecord && this.#isStoreRecorded === this.#hasStore;
+      if (isStored || this.removed) return;
       try {
         await this.#write(record);
       } catch (error) {
@@ -145,6 +181,22 @@ export class StoredCopy extends ControlledCopy {
         throw new CallError(status.INTERNAL, textOf(error));
       }
     });
+  }
+
+  /**
+   * Makes a new folder and its two records durable, with one sync for both names. Concurrent calls
+   * share the sync of the parent. The copy must not be visible before this resolves.
+   */
+  async storeNewFolder(index: StoredIndex | undefined): Promise<void> {
+    const { files } = this.#deps;
+    const results = await Promise.allSettled([
+      this.#write(this.#record, replaceCheckedFile),
+      // The masters send the record of the index again if the copy does not report it.
+      index && this.indexFile.write(index, replaceCheckedFile).catch(() => undefined),
+      files.syncDirectory(dirname(this.folder)),
+    ]);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    await files.syncDirectory(this.folder);
   }
 
   /** Never throws. After an error, the copy is not `readable`. */
@@ -209,8 +261,11 @@ export class StoredCopy extends ControlledCopy {
     });
   }
 
-  async #write(record: ShardRecord): Promise<void> {
-    await writeCheckedFile(this.#deps.files, join(this.folder, recordFile), record);
+  async #write(record: ShardRecord, writeFile = writeCheckedFile): Promise<void> {
+    const hasStore = this.#hasStore;
+    const onDisk: RecordOnDisk = hasStore ? record : { ...record, hasStore };
+    await writeFile(this.#deps.files, join(this.folder, recordFile), onDisk);
+    this.#isStoreRecorded = hasStore;
     this.storedRecord = record;
   }
 
@@ -219,7 +274,47 @@ export class StoredCopy extends ControlledCopy {
     if (!this.readable) throw new CallError(status.INTERNAL, this.failure);
   }
 
-  async #openLog(mayCreate: boolean): Promise<ShardLog> {
+  #openLog(mayCreate: boolean): Promise<ShardLog> {
+    const isKnownEmpty = this.storedRecord !== undefined && !this.#hasStore;
+    const mayLackStore = isKnownEmpty || (mayCreate && !this.#hasStore);
+    if (mayLackStore && defersStores(this.#deps)) return this.#openUnwritten(isKnownEmpty);
+    return this.#openStore(mayCreate || isKnownEmpty);
+  }
+
+  /** An existing store is never ignored: it can be newer than the record, as in a file backup. */
+  async #openUnwritten(isKnownEmpty: boolean): Promise<ShardLog> {
+    const names = await unlessMissing(this.#deps.files.list(this.folder));
+    if (names?.includes(storeName) === false) return this.#openEmpty();
+    return this.#openStore(true).catch((error: unknown) => {
+      if (!isKnownEmpty || error instanceof DamagedStoreError) throw error;
+      // A full disk can have interrupted the creation. The copy must stay readable.
+      return this.#openEmpty();
+    });
+  }
+
+  #openEmpty(): ShardLog {
+    const onError = (error: unknown): void => {
+      if (this.#log === log) this.fail(error);
+    };
+    const store = this.#deps.engine.openEmpty?.(this.#storeFolder, onError, this.#storeContext);
+    assert(store !== undefined, "the engine has stores without files");
+    const beforeChange = async (): Promise<void> => {
+      if (!this.#hasStore) await log.use(() => this.#createStore(store));
+      await this.storeRecord();
+      assert(this.#isStoreRecorded || this.removed, "the record has the store before a change");
+    };
+    const log: ShardLog = new ShardLog(store, emptyHistory, { beforeChange, onError });
+    return log;
+  }
+
+  async #createStore(store: EmptyStore): Promise<void> {
+    await this.#deps.files.makeDirectory(this.#storeFolder);
+    await store.createFiles();
+    const { end } = await this.#initialize(store, true);
+    if (end.position > 0) throw new Error("its files are newer than its record");
+  }
+
+  async #openStore(mayCreate: boolean): Promise<ShardLog> {
     await this.#deps.files.makeDirectory(this.#storeFolder);
     let log: ShardLog | undefined;
     const onError = (error: unknown): void => {
@@ -228,16 +323,9 @@ export class StoredCopy extends ControlledCopy {
     const { engine, directory } = this.#deps;
     // Existing files must open on a full disk, too, where the mark cannot be written.
     if (mayCreate && directory?.needsMark === true) await directory.mark();
-    const store = await engine.open(this.#storeFolder, onError, {
-      index: () => ({ name: this.#record.indexName, uuid: this.#record.indexUuid }),
-      format: directory?.format ?? 1,
-    });
+    const store = await engine.open(this.#storeFolder, onError, this.#storeContext);
     try {
-      // The engine may have found files that a killed process had not synced.
-      await this.#deps.files.syncDirectory(this.#storeFolder);
-      const found = await ShardLog.progressOf(store);
-      if (found === undefined && !mayCreate) throw new DamagedStoreError("its files are missing");
-      log = new ShardLog(store, found ?? (await ShardLog.initialize(store)), {
+      log = new ShardLog(store, await this.#initialize(store, mayCreate), {
         beforeChange: () => this.storeRecord(),
         onError,
       });
@@ -246,6 +334,23 @@ export class StoredCopy extends ControlledCopy {
       await store.close();
       throw error;
     }
+  }
+
+  get #storeContext(): StoreContext {
+    return {
+      index: () => ({ name: this.#record.indexName, uuid: this.#record.indexUuid }),
+      format: this.#deps.directory?.format ?? 1,
+    };
+  }
+
+  async #initialize(store: ShardStore, mayCreate: boolean): Promise<Progress> {
+    // The engine may have found files that a killed process had not synced.
+    await this.#deps.files.syncDirectory(this.#storeFolder);
+    const found = await ShardLog.progressOf(store);
+    if (found === undefined && !mayCreate) throw new DamagedStoreError("its files are missing");
+    const progress = found ?? (await ShardLog.initialize(store));
+    this.#hasStore = true;
+    return progress;
   }
 
   #noteError(error: unknown): void {

@@ -65,11 +65,7 @@ export function search(
     pinned,
   }: { readonly untilMs: number; readonly sizes: BlockSizes; readonly pinned?: Root },
 ): ShardResult {
-  // This clock is faster, but each thread has its own.
-  const endMs = performance.now() + untilMs - monotonicMs();
-  const checkTime = (): void => {
-    if (performance.now() >= endMs || isCancelled(request.searchId)) throw timeoutError();
-  };
+  const checkTime = timeCheckOf(request, untilMs);
   const { nowMs = Date.now() } = request;
   return withView(connection, pinned, ({ recent, state }) => {
     sizeCacheForSearches();
@@ -77,6 +73,25 @@ export function search(
     const { documentsCount } = state.root;
     return searchSegments({ segments, documentsCount, mapping, nowMs, checkTime }, request);
   });
+}
+
+/** Returns the result of a copy without documents. @throws RequestError */
+export function searchNothing(
+  request: ShardRequest,
+  mapping: Mapping,
+  untilMs: number,
+): ShardResult {
+  const checkTime = timeCheckOf(request, untilMs);
+  const { nowMs = Date.now() } = request;
+  return searchSegments({ segments: [], documentsCount: 0, mapping, nowMs, checkTime }, request);
+}
+
+function timeCheckOf(request: ShardRequest, untilMs: number): () => void {
+  // This clock is faster, but each thread has its own.
+  const endMs = performance.now() + untilMs - monotonicMs();
+  return () => {
+    if (performance.now() >= endMs || isCancelled(request.searchId)) throw timeoutError();
+  };
 }
 
 export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {

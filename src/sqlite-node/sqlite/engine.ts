@@ -1,6 +1,7 @@
 /** The storage engine of `quidditch-node`: one SQLite database for each shard copy. */
 import { resolve } from "node:path";
 import type {
+  EmptyStore,
   Engine,
   IndexIdentity,
   OnDamage,
@@ -20,6 +21,7 @@ import {
   nodeWalBytesMax,
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
+import { DeferredStore } from "./deferred-store.js";
 import { SharedMaintenance } from "./maintenance.js";
 import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
@@ -45,6 +47,7 @@ export interface SqliteEngineOptions extends Partial<StoreTimes> {
 
 export interface SqliteEngine extends Engine {
   open(folder: string, onDamage?: OnDamage, context?: StoreContext): Promise<SqliteStore>;
+  openEmpty(folder: string, onDamage?: OnDamage, context?: StoreContext): EmptyStore;
   preparerOf(index: IndexIdentity): Promise<Prepare>;
   isWorking(folder: string): boolean;
   hasCalls(): boolean;
@@ -86,6 +89,8 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     formatMax: 2,
     open: (folder, onDamage, { index, format } = defaultContext) =>
       SqliteStore.open(resolve(folder), format, { ...deps, onDamage, index }),
+    openEmpty: (folder, onDamage, { index } = defaultContext) =>
+      new DeferredStore(resolve(folder), { ...deps, onDamage, index }),
     isWorking: (folder) =>
       !pathsIn(resolve(folder)).some((path) => pools.some((pool) => pool.isStalled(path))),
     hasCalls: () => pools.some((pool) => pool.hasCalls),

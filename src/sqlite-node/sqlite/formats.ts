@@ -18,7 +18,7 @@ import { parseSort } from "../format-1/sort.js";
 import * as writing1 from "../format-1/writing.js";
 import { type CheckPosition, checkStep } from "../format-2/checking.js";
 import { findRequests, readLog } from "../format-2/log.js";
-import { read, scan, search } from "../format-2/reading.js";
+import { read, scan, search, searchNothing } from "../format-2/reading.js";
 import { type Backlog, backlogOf } from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
 import { schema, setup, type State } from "../format-2/schema.js";
@@ -111,6 +111,16 @@ const format2: Format = {
 
 export function formatAt(path: string): Format {
   return formatOf(path) === 1 ? format1 : format2;
+}
+
+/** Searches a copy of format 2 that has no database. @throws RequestError */
+export function searchEmpty(
+  request: ShardRequest,
+  parsed: ParsedRules,
+  untilMs: number,
+): ShardResult {
+  if (parsed.rules.format === 1) requireFormat1Support(request, parsed);
+  return searchNothing(request, parsed.mapping, untilMs);
 }
 
 export function withBacklog(connection: Connection, state: State, sizes: BlockSizes): Summary {

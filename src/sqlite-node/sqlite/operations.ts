@@ -14,6 +14,7 @@ import { bytesOf } from "../../search/blocks/page.js";
 import type { Rebuilt } from "../../search/blocks/rebuilds.js";
 import type { BlockSizes } from "../../search/limits.js";
 import { decodeRequest, encodeResult, requireValidSize } from "../../search/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
 import { RequestError } from "../../search/request-error.js";
 import { Connection } from "../database/connection.js";
 import { monotonicMs } from "../database/deadline.js";
@@ -34,7 +35,7 @@ import { readState } from "../format-2/rows.js";
 import { hasUnusedRows, removeUnusedRows } from "../format-2/unused-rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
 import { rebuildReserveBytes } from "../limits.js";
-import { formatAt, type SearchOptions, type Summary, withBacklog } from "./formats.js";
+import { formatAt, searchEmpty, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
 import { packed, type PackedDocuments, type PackedPage, unpacked } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
@@ -68,6 +69,8 @@ export interface Operations {
   release(path: string): void;
   /** Uses no database. */
   prepare(path: string, proposal: Proposal, rulesText: string): Prepared;
+  /** Uses no database. */
+  searchEmpty(path: string, query: Uint8Array, rulesText: string, untilMs: number): Uint8Array;
 
   // Only for format 1.
   indexAll(path: string): void;
@@ -150,22 +153,17 @@ function requireSpaceFor(path: string, { segments }: Rebuilt): void {
   throw new Error("the disk lacks space for new segments; free some space");
 }
 
-function search(
-  path: string,
+function runSearch(
   query: Uint8Array,
   rulesText: string,
-  options: SearchOptions,
+  untilMsMax: number,
+  search: (request: ShardRequest, rules: ParsedRules, untilMs: number) => ShardResult,
 ): Uint8Array {
   try {
     const request = decodeRequest(query);
     requireValidSize(request);
-    const connection = connectionTo(path);
-    const untilMs = Math.min(options.untilMs, monotonicMs() + (request.timeoutMs ?? Infinity));
-    const rules = ParsedRules.ofText(rulesText);
-    return encodeResult(
-      formatAt(path).search(connection, request, rules, { ...options, untilMs }),
-      request,
-    );
+    const untilMs = Math.min(untilMsMax, monotonicMs() + (request.timeoutMs ?? Infinity));
+    return encodeResult(search(request, ParsedRules.ofText(rulesText), untilMs), request);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return encodeResult({ kind: "rejected", type: error.type, reason: error.message });
@@ -201,7 +199,13 @@ export const operations: Operations = {
   scanStored,
   readLog: (path, ...rest) => formatAt(path).readLog(connectionTo(path), ...rest),
   findRequests: (path, requestIds) => formatAt(path).findRequests(connectionTo(path), requestIds),
-  search,
+  search(path, query, rulesText, options) {
+    const connection = connectionTo(path);
+    return runSearch(query, rulesText, options.untilMs, (request, rules, untilMs) =>
+      formatAt(path).search(connection, request, rules, { ...options, untilMs }),
+    );
+  },
+  searchEmpty: (_, ...rest) => runSearch(...rest, searchEmpty),
   checkStep: (path, position) => formatAt(path).checkStep(connectionTo(path), position),
   release(path) {
     connections.close(path);

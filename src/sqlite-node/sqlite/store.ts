@@ -18,7 +18,7 @@ import { cancelSearch } from "../database/cancellation.js";
 import { errorOf } from "../database/failures.js";
 import { conversionName, databaseNameOf } from "../database/files.js";
 import { type Command, decodeCommand, encodeReply } from "../points/commands.js";
-import { HeldPoints } from "../points/held-points.js";
+import { type FrozenCopy, HeldPoints } from "../points/held-points.js";
 import { Conversion, requireSpace } from "./conversion.js";
 import { CopyDatabase, type DatabaseDeps } from "./copy-database.js";
 import { unpacked } from "./packed-documents.js";
@@ -50,15 +50,7 @@ export class SqliteStore implements ShardStore {
     this.#folder = folder;
     this.#deps = deps;
     this.#database = database;
-    this.#points = new HeldPoints({
-      clock: nodeClock,
-      totals: deps.pointTotals,
-      newId: () => randomBytes(12).toString("base64url"),
-      freeze: async () => {
-        if (this.format === 1) throw new Error("the files of this copy must be converted first");
-        return this.#database.freeze(await deps.rulesOf(deps.index()));
-      },
-    });
+    this.#points = pointsOf(deps, () => this.freeze());
   }
 
   get sizes(): StoreSizes {
@@ -116,13 +108,18 @@ export class SqliteStore implements ShardStore {
 
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const decoded = decodeCommand(query);
-    if (decoded !== undefined) return this.#run(decoded.command, decoded.payload);
+    if (decoded !== undefined) return runCommand(this.#points, decoded.command, decoded.payload);
     const rules = await this.#deps.rulesOf(index);
     const database = this.#database;
     return database.search(query, rules).catch((error: unknown) => {
       if (database === this.#database) throw error;
       return this.#database.search(query, rules);
     });
+  }
+
+  async freeze(): Promise<FrozenCopy> {
+    if (this.format === 1) throw new Error("the files of this copy must be converted first");
+    return this.#database.freeze(await this.#deps.rulesOf(this.#deps.index()));
   }
 
   async newFields(): Promise<readonly NewField[]> {
@@ -154,12 +151,6 @@ export class SqliteStore implements ShardStore {
     await this.#turns.run(() => this.#database.close());
     if (this.#converting !== undefined) await ended(this.#converting);
     await this.#oldFilesRemoved;
-  }
-
-  async #run(command: Command, payload: Buffer): Promise<Uint8Array> {
-    if (command.is !== "cancel") return this.#points.run(command, payload);
-    cancelSearch(command.searchId);
-    return encodeReply({ kind: "done" });
   }
 
   async #convert(): Promise<void> {
@@ -208,6 +199,21 @@ export class SqliteStore implements ShardStore {
   #removeUnusedFiles(): Promise<void> {
     return ended(findFormat(this.#folder, this.#deps));
   }
+}
+
+export function pointsOf(deps: DatabaseDeps, freeze: () => Promise<FrozenCopy>): HeldPoints {
+  const newId = (): string => randomBytes(12).toString("base64url");
+  return new HeldPoints({ clock: nodeClock, totals: deps.pointTotals, newId, freeze });
+}
+
+export async function runCommand(
+  points: HeldPoints,
+  command: Command,
+  payload: Buffer,
+): Promise<Uint8Array> {
+  if (command.is !== "cancel") return points.run(command, payload);
+  cancelSearch(command.searchId);
+  return encodeReply({ kind: "done" });
 }
 
 /** Returns all paths that the threads use for the store in a folder. */

@@ -51,6 +51,11 @@ export class ThreadPool {
     return reply;
   }
 
+  /** Starts one more thread, unless all are running. */
+  startInAdvance(): void {
+    this.#threads.find(({ isStarted }) => !isStarted)?.startInAdvance();
+  }
+
   isOpen(path: string): boolean {
     return this.#users.has(path);
   }

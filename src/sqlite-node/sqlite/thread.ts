@@ -1,4 +1,4 @@
-/** Runs calls in order in a worker thread. The thread starts with the first call. */
+/** Runs calls in order in a worker thread. The thread starts with the first call at the latest. */
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../host/thread-program.js";
@@ -65,6 +65,14 @@ export class Thread {
     if (isUrgent) this.#waiting.unshift(job);
     else this.#waiting.push(job);
     this.#sendSome();
+  }
+
+  get isStarted(): boolean {
+    return this.#worker !== undefined;
+  }
+
+  startInAdvance(): void {
+    if (this.#worker === undefined) (this.#worker = this.#start()).unref();
   }
 
   /** Must be called regularly while the thread has calls. */

@@ -10,6 +10,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { between, chance, streamOf } from "../seeded.js";
 import { repository } from "../snapshots/config.js";
+import { checkStoreRecords } from "../replication/empty-copies.js";
 import { FaultyStore } from "../snapshots/faulty-store.js";
 import { Site } from "../snapshots/site.js";
 import { hourMs, type LifecycleConfig } from "./config.js";
@@ -50,6 +51,18 @@ export class LifecycleScene extends Site<LifecycleConfig> {
     });
     this.#reportInvariants();
     this.#delaySteps(streamOf(seed, "commits"));
+    if (seed % 5 === 0) this.#installFormat2();
+  }
+
+  /** The new index of each rollover then has copies without a store. */
+  #installFormat2(): void {
+    for (const node of this.nodes) {
+      const onUnmarked = (): void => {
+        this.findings.add("directory mark", `${node.nodeId} writes format 2 without it`);
+      };
+      node.format2 = { fieldOf: () => ["guessed", "long"], conversionMs: 50, onUnmarked };
+      checkStoreRecords(this, node);
+    }
   }
 
   get indices(): readonly IndexRecord[] {

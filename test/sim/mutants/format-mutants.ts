@@ -82,6 +82,31 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     replace: "",
     foundBy: "copies",
   },
+  {
+    name: "first-write-precedes-its-record",
+    needs: "newCluster",
+    file: "node-library/replication/stored-copy.ts",
+    find: " && this.#isStoreRecorded === this.#hasStore",
+    replace: "",
+    also: { find: "this.#isStoreRecorded || this.removed", replace: "true" },
+    foundBy: "store record",
+  },
+  {
+    name: "new-folder-is-not-synced",
+    needs: "newCluster",
+    file: "node-library/replication/stored-copy.ts",
+    find: "files.syncDirectory(dirname(this.folder)),",
+    replace: "",
+    foundBy: "store record",
+  },
+  {
+    name: "empty-copy-claims-a-store",
+    needs: "newCluster",
+    file: "node-library/replication/stored-copy.ts",
+    find: "hasStore ? record : { ...record, hasStore }",
+    replace: "record",
+    foundBy: "copies",
+  },
 ];
 
 export const formatMutants: readonly Mutant[] = bugs.map((bug) => ({

@@ -264,7 +264,7 @@ function hasOtherPrimary(scene: Scene, { nodeId }: LibraryNode): boolean {
   return primary !== undefined && isActive(primary) && primary.nodeId !== nodeId;
 }
 
-function routerOf(scene: Scene, name: string, given: Partial<RouterDeps> = {}): Router {
+export function routerOf(scene: Scene, name: string, given: Partial<RouterDeps> = {}): Router {
   const { cluster, config } = scene;
   const deps = {
     routing: routingIn(() => scene.state),

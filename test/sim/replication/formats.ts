@@ -10,6 +10,7 @@ import { featureVersionMax, featureVersions } from "../../../src/state/versions.
 import { lackedFields, mappedFields } from "../../support/node-library/guessing.js";
 import { LibraryNode } from "../../support/node-library/library-node.js";
 import { between, chance, pick, streamOf } from "../seeded.js";
+import { checkStoreRecords } from "./empty-copies.js";
 import { runFault } from "./faults.js";
 import { indexName, type Scene } from "./scene.js";
 
@@ -138,6 +139,7 @@ export class Formats {
     const onUnmarked = (): void => {
       this.#scene.findings.add("directory mark", `${node.nodeId} writes format 2 without it`);
     };
+    checkStoreRecords(this.#scene, node);
     node.format2 = { fieldOf, onUnmarked, conversionMs: pick(this.#random, [50, 2000, 12_000]) };
   }
 

@@ -26,7 +26,8 @@ import {
   requiredOfDisasters,
   runDisaster,
 } from "./disasters/disaster.js";
-import { drills, ownReplicaDrills, snapshotDrills } from "./drills.js";
+import { drills, ownReplicaDrills, routerOf, snapshotDrills } from "./drills.js";
+import { requiredOfEmptyCopies, runFirstWrites } from "./empty-copies.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { masterDrills } from "./master-drills.js";
@@ -65,6 +66,7 @@ export const documentsMode: SimMode = {
     "write with a new ID",
     ...requiredOfDisasters,
     ...requiredOfFormats,
+    ...requiredOfEmptyCopies,
     ...requiredOfQueries,
   ],
   largeSeedsCount: 200,
@@ -113,9 +115,23 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
   await formats?.checkHealing();
   if (!findings.isFailed()) await runDrill(scene, "silentMaster", streamOf(seed, "masters"));
-  const outcome = scene.outcome(history.length);
-  if (findings.isFailed() || config.lastPhase === undefined) return outcome;
-  return joined(outcome, await simulateQueries(seed, config, steps));
+  let outcome = scene.outcome(history.length);
+  if (outcome.violation === undefined && formats !== undefined)
+    outcome = joined(outcome, await simulateFirstWrites(seed, config), "first writes");
+  if (outcome.violation !== undefined || config.lastPhase === undefined) return outcome;
+  return joined(outcome, await simulateQueries(seed, config, steps), "queries");
+}
+
+/** In a storm, few faults meet a copy without a store, so they get a new cluster. */
+async function simulateFirstWrites(seed: number, drawn: DocumentsConfig): Promise<Outcome> {
+  const random = streamOf(seed, "first writes");
+  const config = { ...drawn, shardsCount: 3, replicasCount: random.below(2) };
+  const { scene } = await openScene(seed, config, "newCluster");
+  let hasEnded = false;
+  const writes = runFirstWrites(scene, random, routerOf(scene, "first"));
+  scene.run("the first writes", () => writes.finally(() => (hasEnded = true)));
+  await until(scene, "the first writes end", () => hasEnded);
+  return scene.outcome(0);
 }
 
 /** Repeats the first faults in a new cluster, whose clients also scroll and change by query. */
@@ -144,7 +160,7 @@ async function simulateQueries(
   return scene.outcome(history.length);
 }
 
-function joined(first: Outcome, second: Outcome): Outcome {
+function joined(first: Outcome, second: Outcome, purpose: string): Outcome {
   const counts = new Map(first.counts);
   for (const [name, count] of second.counts) counts.set(name, count + (counts.get(name) ?? 0));
   return {
@@ -153,7 +169,7 @@ function joined(first: Outcome, second: Outcome): Outcome {
     simulatedMs: first.simulatedMs + second.simulatedMs,
     eventsCount: first.eventsCount + second.eventsCount,
     counts,
-    timeline: [...first.timeline, "0.000 a new cluster starts for queries", ...second.timeline],
+    timeline: [...first.timeline, `0.000 a new cluster starts for ${purpose}`, ...second.timeline],
   };
 }
 

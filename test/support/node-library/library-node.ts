@@ -107,6 +107,8 @@ export class LibraryNode {
   diskMsMin = 0;
   /** Called once, when the engine has stored its next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
+  /** Called before an empty store gets its files. */
+  onCreatingFiles: (() => void) | undefined;
   /** For the engine of the next start. */
   onBatch: MemoryEngineDeps["onBatch"];
   /** For the engine of the next start. */
@@ -304,6 +306,7 @@ export class LibraryNode {
         await pause(clock, options.conversionMs);
         if (this.isDiskFull || this.lacksSpaceToConvert) throw fullDiskError();
       },
+      onCreatingFiles: () => this.onCreatingFiles?.(),
       onFormat2: () => {
         if (!this.isMarked) options.onUnmarked();
       },

@@ -9,6 +9,7 @@ import { crc32 } from "node:zlib";
 import { assert } from "../../../src/base/assert.js";
 import {
   DamagedStoreError,
+  type EmptyStore,
   type Engine,
   type LogRecord,
   type Prepare,
@@ -45,6 +46,8 @@ export interface Format2Deps {
   readonly convert: () => Promise<void>;
   /** Called before the engine writes files of format 2. */
   readonly onFormat2: () => void;
+  /** Called before an empty store gets its files. */
+  readonly onCreatingFiles?: () => void;
 }
 
 export interface MemoryEngineDeps {
@@ -81,7 +84,30 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
       assert(prepared.kind === "body", "each document is valid");
       return { ...prepared, newFields: format2.fieldsOf(index, prepared.body) };
     });
-  return { ...engine, formatMax: 2, preparerOf };
+  const openEmpty: Engine["openEmpty"] = (folder, _onDamage, context) =>
+    openEmptyStore(deps, folder, context);
+  return { ...engine, formatMax: 2, preparerOf, openEmpty };
+}
+
+export function newStore(format: number): MemoryStore {
+  return { format, documents: new Map(), log: [], progress: "", isDamaged: false };
+}
+
+function openEmptyStore(deps: MemoryEngineDeps, folder: string, context: StoreContext): EmptyStore {
+  const { files, stores, format2 } = deps;
+  format2?.onFormat2();
+  const store = newStore(context.format);
+  const onBatch: MemoryEngineDeps["onBatch"] = (...parameters) => {
+    assert(stores.includes(store), "the files are created before a batch");
+    deps.onBatch?.(...parameters);
+  };
+  const createFiles = async (): Promise<void> => {
+    format2?.onCreatingFiles?.();
+    const path = join(folder, storeFile);
+    Object.assign(store, stores[Number(await readJsonFile(files, path))]);
+    await writeJsonFile(files, path, stores.push(store) - 1);
+  };
+  return Object.assign(asShardStore(store, folder, { ...deps, onBatch }, context), { createFiles });
 }
 
 function createPlainEngine(deps: MemoryEngineDeps): Engine {
@@ -96,7 +122,7 @@ function createPlainEngine(deps: MemoryEngineDeps): Engine {
       if (existing !== undefined) return asShardStore(existing, folder, deps, context);
       const { format = 1 } = context ?? {};
       if (format > 1) deps.format2?.onFormat2();
-      const created = { format, documents: new Map(), log: [], progress: "", isDamaged: false };
+      const created = newStore(format);
       const createdNumber = stores.push(created) - 1;
       await writeJsonFile(files, path, createdNumber);
       return asShardStore(created, folder, deps, context);

@@ -15,6 +15,8 @@ export interface StoredContent {
   readonly folder: string;
   readonly index: string;
   readonly shard: number;
+  /** False if the copy was never written. */
+  readonly hasStore: boolean;
   readonly documentsCount: number;
   /** Hash of the ID, sequence number, term, version and body of each undeleted document. */
   readonly hash: string;
@@ -48,11 +50,21 @@ export async function storedContents(
     const copiesByDirectory = await Promise.all(dataDirs.map(copiesIn));
     for (const copy of copiesByDirectory.flat()) {
       if (!includesIndex(copy.index)) continue;
+      if ((await StoredCopy.recordIn(diskFiles, copy.folder))?.hasStore === false) {
+        const hash = await hashDocuments(engine.openEmpty(join(copy.folder, "store")));
+        contents.push({ ...copy, hasStore: false, documentsCount: 0, hash });
+        continue;
+      }
       const store = await engine.open(join(copy.folder, "store"));
       try {
         await store.check();
         const { documentsCount } = store.sizes;
-        contents.push({ ...copy, documentsCount, hash: await hashDocuments(store) });
+        contents.push({
+          ...copy,
+          hasStore: true,
+          documentsCount,
+          hash: await hashDocuments(store),
+        });
       } finally {
         await store.close();
       }

@@ -2,7 +2,11 @@
 import { dirname, join } from "node:path";
 
 import type { LibraryNode } from "../../../support/node-library/library-node.js";
-import { type MemoryStore, storeFile } from "../../../support/node-library/memory-engine.js";
+import {
+  type MemoryStore,
+  newStore,
+  storeFile,
+} from "../../../support/node-library/memory-engine.js";
 import type { Scene } from "../scene.js";
 
 export interface DiskCopy {
@@ -105,8 +109,10 @@ function copiesOn(node: LibraryNode): DiskCopy[] {
   return records.flatMap((path) => {
     const textOf = (name: string): string | undefined =>
       files.peek(join(dirname(path), name))?.toString();
-    const store = stores[Number(textOf(join("store", storeFile)))];
     const { record } = JSON.parse(textOf("shard.json") ?? "") as { record: DiskCopy };
+    const store =
+      stores[Number(textOf(join("store", storeFile)))] ??
+      ("hasStore" in record ? newStore(2) : undefined);
     const { indexUuid, shard, primaryTerm } = record;
     const indexText = textOf("index.json") ?? "";
     return store === undefined ? [] : [{ node, indexUuid, shard, primaryTerm, store, indexText }];
