@@ -103,6 +103,7 @@ async function clientRows(run: Run): Promise<string[][]> {
       return undefined;
     });
     if (request === create) await restartNodes();
+    await request(`warm-${String(++count)}`);
     await sleep(steadyMs * (1 + Math.random()));
     const startMs = performance.now();
     if (role !== "none") cluster.master(0).signal("SIGSTOP");
