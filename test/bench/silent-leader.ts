@@ -22,6 +22,8 @@ import { median } from "./statistics.js";
 const shareMax = 0.5;
 /** Time for a thawed member to rejoin. The freeze then falls at a random time between heartbeats. */
 const steadyMs = 2000;
+/** A leader that returns sooner was only slow, so the masters would raise their timeout. */
+const frozenMsMin = 2500;
 const phaseMsMax = 100;
 /**
  * A write that a follower has forwarded to the frozen leader can wait for seconds. So the client
@@ -29,7 +31,7 @@ const phaseMsMax = 100;
  */
 const attemptGapMs = 20;
 const budgetMs = 20_000;
-const clientRoundsMax = 5;
+const clientRoundsMax = 3;
 
 interface Side {
   readonly name: string;
@@ -111,7 +113,7 @@ async function clientRows(run: Run): Promise<string[][]> {
       await request(`client-${String(++count)}`);
       return performance.now() - startMs;
     } finally {
-      cluster.master(0).signal("SIGCONT");
+      if (role !== "none") await thaw(cluster.master(0), startMs);
     }
   };
   const rows: string[][] = [];
@@ -162,10 +164,15 @@ function sideOf<Client>(
     try {
       return (await firstAcknowledgedMs(write)) - startMs;
     } finally {
-      frozen.signal("SIGCONT");
+      await thaw(frozen, startMs);
     }
   };
   return { name, measureMs, outagesMs: [] };
+}
+
+async function thaw(frozen: ManagedProcess, frozenAtMs: number): Promise<void> {
+  await sleep(Math.max(0, frozenAtMs + frozenMsMin - performance.now()));
+  frozen.signal("SIGCONT");
 }
 
 /** Returns the time of the first acknowledgement. Earlier writes may fail. */
