@@ -1,5 +1,6 @@
 /** Clients whose first master is frozen. `npm run bench -- silent-leader` measures their times. */
 import { execFile, type PromiseWithChild } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
 import { expect, it, onTestFinished } from "vitest";
@@ -35,3 +36,37 @@ it("a data node and the CLI continue with another master", { timeout: 180_000 },
   expect((await run("status")).stdout).toContain("health");
   await eventually("the CLI prints new events", () => events.includes("films") || undefined);
 });
+
+// The node makes several calls for one request, and its master can freeze before each of them.
+it.each([1, 2])(
+  "a deleted index does not return when a master thaws that froze after %i responses",
+  { timeout: 180_000 },
+  async (responsesCount) => {
+    const cluster = await NodeCluster.start(3, 0);
+    onTestFinished(() => cluster.close());
+    const { masters } = cluster;
+    // Only a follower can pass a late change on at once.
+    const transfer = ["member", "transfer", masters.config(1).nodeId];
+    await promisify(execFile)(adminProgram, [...transfer, "--endpoint", masters.grpcAddress(1)]);
+    const node = await cluster.launch("n1");
+    await masters.untilNodesReported(1);
+    expect((await send(node, "PUT /books/_doc/1", {})).status).toBe(201);
+
+    const master = masters.master(0);
+    master.signal("SIGSTOP");
+    const writing = send(node, "PUT /films/_doc/1", {});
+    for (let step = 0; step < 2 * responsesCount; step += 1) {
+      const [frozen, thawed] = step % 2 === 0 ? [node.process, master] : [master, node.process];
+      await sleep(50);
+      frozen.signal("SIGSTOP");
+      thawed.signal("SIGCONT");
+    }
+    const isWaiting = (await Promise.race([writing, sleep(2000)])) === undefined;
+    if (isWaiting) master.signal("SIGCONT");
+    expect((await writing).status).toBe(201);
+    expect((await send(node, "DELETE /films")).status).toBe(200);
+    master.signal("SIGCONT");
+    expect((await send(cluster.master(), "DELETE /books")).status).toBe(200);
+    expect((await send(cluster.master(), "GET /films")).status).toBe(404);
+  },
+);

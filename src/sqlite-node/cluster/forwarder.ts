@@ -41,8 +41,6 @@ export interface Forwarded {
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal;
-  /** True if a second master may get the request, too. By default, that holds for GET and HEAD. */
-  readonly isRepeatable?: boolean;
 }
 
 interface HttpPort {
@@ -73,15 +71,16 @@ export class Forwarder {
   }
 
   /**
-   * A request is sent only once, unless it is repeatable and its master turns silent.
+   * A read is repeated if its master turns silent. A change is sent only once, even an idempotent
+   * one: the silent master could apply it later, and so revert the client's next change.
    *
    * @throws MasterError if there is no response, or RestError if too many requests are running.
    */
   async send(forwarded: Forwarded): Promise<IncomingMessage> {
-    const { method, signal, isRepeatable = method === "GET" || method === "HEAD" } = forwarded;
+    const { method, signal } = forwarded;
     const { masters } = this.#node;
     const first = await masters.tryEach((link) => this.#portOf(link)).catch(throwNoMaster);
-    if (!isRepeatable) return this.#sendTo(first, forwarded);
+    if (method !== "GET" && method !== "HEAD") return this.#sendTo(first, forwarded);
     return masters.repeatIfSilent(first.link, async (link, superseded) => {
       const master = link === first.link ? first : await this.#portOf(link).catch(throwNoMaster);
       const ended = signal === undefined ? superseded : AbortSignal.any([signal, superseded]);

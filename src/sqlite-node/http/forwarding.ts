@@ -98,9 +98,7 @@ export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): Cr
       Math.ceil(Math.min(Math.max(0, waitMs), requestMsMax)) + callGraceMs,
     );
     const put = async (path: string): Promise<MasterFailure | undefined> => {
-      // A repetition is safe, because an existing index counts as a success.
-      const request = { client, method: "PUT", path, signal, isRepeatable: true };
-      const response = await forwarder.send(request);
+      const response = await forwarder.send({ client, method: "PUT", path, signal });
       const { statusCode = 502 } = response;
       const error = errorIn(await text(response).catch(() => ""), statusCode);
       const exists = statusCode === 200 || error.type === "resource_already_exists_exception";
