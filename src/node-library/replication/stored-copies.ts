@@ -16,17 +16,18 @@ import {
 import type { ShardRecord } from "../copies/controlled-copy.js";
 import type { StoredIndex } from "../copies/index-file.js";
 import { unlessMissing } from "../files.js";
+import { Slots } from "../slots.js";
 import { openingCopiesCountMax } from "./limits.js";
-import { type CopyDeps, defersStores, StoredCopy } from "./stored-copy.js";
+import { type CopyDeps, defersStores, type SharedCopyDeps, StoredCopy } from "./stored-copy.js";
 import { isUnfinishedCopy } from "./unfinished-copy.js";
 
 export class StoredCopies extends CopyRegistry<StoredCopy> {
-  readonly #deps: CopyDeps;
+  readonly #deps: SharedCopyDeps;
   readonly #directory: string;
 
   constructor(deps: CopyDeps, dataDir: string) {
     super();
-    this.#deps = deps;
+    this.#deps = { ...deps, storeCreations: new Slots(openingCopiesCountMax) };
     this.#directory = join(dataDir, "shards");
   }
 

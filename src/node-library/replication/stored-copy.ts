@@ -36,6 +36,7 @@ import {
   unlessMissing,
   writeCheckedFile,
 } from "../files.js";
+import type { Slots } from "../slots.js";
 import { emptyHistory } from "./history.js";
 import { isConsistent, type Progress, ShardLog } from "./shard-log.js";
 import type { DirectoryFormat } from "./directory-format.js";
@@ -49,6 +50,11 @@ export interface CopyDeps {
   readonly onAuthority: (copy: StoredCopy) => void;
   /** Called after an error of the engine has closed the copy. */
   readonly onFailed: (copy: StoredCopy) => void;
+}
+
+export interface SharedCopyDeps extends CopyDeps {
+  /** One request can be the first write of all copies, and each creation needs file descriptors. */
+  readonly storeCreations: Slots;
 }
 
 interface RecordOnDisk extends ShardRecord {
@@ -73,18 +79,20 @@ export class StoredCopy extends ControlledCopy {
   isJoining = false;
   /** True from a restart until the copy has had the whole log of a primary. */
   mayBeReset: boolean;
-  readonly #deps: CopyDeps;
+  readonly #deps: SharedCopyDeps;
   readonly #recordWrites = new Mutex();
   #record: ShardRecord;
   #authority: Authority | undefined;
   #log: ShardLog | undefined;
   #closing: Promise<void> = Promise.resolve();
+  /** Aborted when the log closes, so that it does not wait for the stores of other copies. */
+  #creationWait: AbortController | undefined;
   /** True once an initialized store has been durable, even if it is lost now. */
   #hasStore: boolean;
   /** The value of `#hasStore` in the last record that became durable. */
   #isStoreRecorded: boolean;
 
-  constructor(deps: CopyDeps, folder: string, given: RecordOnDisk, isReloaded: boolean) {
+  constructor(deps: SharedCopyDeps, folder: string, given: RecordOnDisk, isReloaded: boolean) {
     super();
     const { hasStore, ...record } = given;
     this.#hasStore = isReloaded && hasStore !== false;
@@ -298,8 +306,12 @@ export class StoredCopy extends ControlledCopy {
     };
     const store = this.#deps.engine.openEmpty?.(this.#storeFolder, onError, this.#storeContext);
     assert(store !== undefined, "the engine has stores without files");
+    const createInTurn = (): Promise<void> => {
+      const { signal } = (this.#creationWait = new AbortController());
+      return this.#deps.storeCreations.run(signal, () => this.#createStore(store));
+    };
     const beforeChange = async (): Promise<void> => {
-      if (!this.#hasStore) await log.use(() => this.#createStore(store));
+      if (!this.#hasStore) await log.use(createInTurn);
       await this.storeRecord();
       assert(this.#isStoreRecorded || this.removed, "the record has the store before a change");
     };
@@ -312,6 +324,7 @@ export class StoredCopy extends ControlledCopy {
     await store.createFiles();
     const { end } = await this.#initialize(store, true);
     if (end.position > 0) throw new Error("its files are newer than its record");
+    await this.storeRecord();
   }
 
   async #openStore(mayCreate: boolean): Promise<ShardLog> {
@@ -361,6 +374,7 @@ export class StoredCopy extends ControlledCopy {
   #closeLog(): void {
     const log = this.#log;
     this.#log = undefined;
+    this.#creationWait?.abort();
     this.standDown();
     this.stopRecovery();
     // Each batch was durable before, so an error while closing loses nothing.

@@ -13,7 +13,7 @@ import type { Fence } from "../copies/fence.js";
 import { bufferOf } from "../replication/messages.js";
 import { SpeedLimit } from "../replication/speed-limit.js";
 import { basesCountMax, logUploadsCountMax, restoresCountMax } from "./limits.js";
-import { Slots } from "./slots.js";
+import { Slots } from "../slots.js";
 
 export interface RepositoryDeps {
   readonly findStore: StoreFinder;

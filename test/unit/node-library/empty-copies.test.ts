@@ -1,4 +1,6 @@
 /** In disk format 2, a copy gets its store with its first write. */
+import { setImmediate } from "node:timers/promises";
+
 import { expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
@@ -6,6 +8,7 @@ import { createRandom } from "../../../src/base/random.js";
 import type { ShardRecord } from "../../../src/node-library/copies/controlled-copy.js";
 import type { NodeFiles } from "../../../src/node-library/files.js";
 import { DirectoryFormat } from "../../../src/node-library/replication/directory-format.js";
+import { openingCopiesCountMax } from "../../../src/node-library/replication/limits.js";
 import { StoredCopies } from "../../../src/node-library/replication/stored-copies.js";
 import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
@@ -147,3 +150,28 @@ it("an old record does not hide the documents beside it", async () => {
   await file.sync();
   expect((await machine.afterPowerLoss()).documentsCount).toBe(1);
 });
+
+it.each(["/store/", "/shard.json"])(
+  "the first writes of many copies open few files (%s) at once, and a waiting copy can close",
+  async (part) => {
+    const machine = new Machine();
+    const files = machine.disk.mount();
+    const gate = { isArmed: false, openCount: 0, release: ignore };
+    const released = new Promise<void>((resolve) => (gate.release = resolve));
+    const open: NodeFiles["open"] = (path) => {
+      if (!gate.isArmed || !path.includes(part)) return files.open(path);
+      gate.openCount += 1;
+      return released.then(() => files.open(path));
+    };
+    const copies = await machine.start({ ...files, open });
+    for (let shard = 0; shard < 50; shard += 1) await copies.create({ ...record, shard }, "empty");
+    gate.isArmed = true;
+    const writes = Promise.allSettled(copies.all().map(write));
+    await setImmediate();
+    expect(gate.openCount).toBe(openingCopiesCountMax);
+    await copies.delete(assertDefined(copies.all().at(-1), "a copy waits"));
+    gate.release();
+    expect((await writes).at(-1)?.status).toBe("rejected");
+    expect(copies.all().map(({ documentsCount }) => documentsCount)).toEqual(Array(49).fill(1));
+  },
+);
