@@ -90,7 +90,7 @@ export class ThreadPool {
         const report = (): void => {
           onClosed(path);
         };
-        this.#releaseIn(thread, path).then(report, report);
+        this.#releaseIn(thread, path, { isSurplus: true }).then(report, report);
       },
     };
     const thread = new Thread(deps);
@@ -98,7 +98,7 @@ export class ThreadPool {
     return thread;
   }
 
-  #releaseIn(thread: Thread, path: string): Promise<void> {
+  #releaseIn(thread: Thread, path: string, { isSurplus = false } = {}): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         const users = this.#users.get(path);
@@ -106,7 +106,7 @@ export class ThreadPool {
         if (users?.size === 0) this.#users.delete(path);
         resolve();
       };
-      this.#add(thread, { name: "release", path, rest: [], resolve: end });
+      this.#add(thread, { name: "release", path, rest: [], resolve: end, isSurplus });
     });
   }
 

@@ -10,6 +10,8 @@ import { type Activity, activityOf, isActive } from "./thread-activity.js";
 
 export interface Job extends Call {
   readonly resolve: (reply: Reply) => void;
+  /** True for a `release` that keeps the limit of open files. It overtakes all waiting calls. */
+  readonly isSurplus?: boolean;
 }
 
 export interface ThreadDeps {
@@ -62,7 +64,7 @@ export class Thread {
   /** The call `release` frees resources, so it overtakes the calls for other databases. */
   add(job: Job): void {
     const isUrgent = job.name === "release" && !this.#waiting.some(({ path }) => path === job.path);
-    if (isUrgent) this.#waiting.unshift(job);
+    if (isUrgent || job.isSurplus === true) this.#waiting.unshift(job);
     else this.#waiting.push(job);
     this.#sendSome();
   }

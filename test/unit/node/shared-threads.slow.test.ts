@@ -71,6 +71,11 @@ describe.each([1, 2])("in format %i", (format) => {
       await Promise.all(shards.map(use));
     }
     await expect.poll(() => openFilesIn(folders), patience).toBeLessThan(1.25 * filesMax);
+    // The limit also holds while each copy has a further call in the queue.
+    const countAfterCall = ({ store }: TestShard): Promise<number> =>
+      store.progress().then(() => openFilesIn(folders));
+    const counts = await Promise.all([...shards, ...shards].map(countAfterCall));
+    expect(Math.max(...counts)).toBeLessThan(2 * filesMax);
   });
 
   it.each([
