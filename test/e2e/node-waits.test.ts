@@ -10,7 +10,7 @@ import { describe, expect, it, type TestContext } from "vitest";
 
 import { serverHeldBytesMax } from "../../src/node-library/limits.js";
 import { batchesName } from "../../src/sqlite-node/database/notes.js";
-import { holderOf } from "../support/node/cluster-requests.js";
+import { bulk, holderOf, idsFrom } from "../support/node/cluster-requests.js";
 import { JsonClient } from "../support/node/json-client.js";
 import { NodeCluster, send } from "../support/node/node-cluster.js";
 
@@ -64,6 +64,29 @@ describe("a data node", { timeout: 120_000 }, () => {
     const written = await client.send(node.url, "PUT /new/_doc/1", {});
     client.close();
     expect(written).toMatchObject({ status: 201 });
+  });
+
+  it("survives a moment without a free file descriptor", async (context) => {
+    const node = (await startCluster(context, 1)).node();
+    execFileSync("prlimit", ["--pid", String(node.process.pid), "--nofile=3:"]);
+    expect(await node.process.describe(1000)).toBe("n1 is running");
+    execFileSync("prlimit", ["--pid", String(node.process.pid), "--nofile=400:"]);
+    expect(await send(node, "PUT /books/_doc/1", {})).toMatchObject({ status: 201 });
+  });
+
+  it("takes the first writes of more copies than it may open files", async (context) => {
+    const cluster = await startCluster(context, 1);
+    const node = cluster.node();
+    execFileSync("prlimit", ["--pid", String(node.process.pid), "--nofile=200:200"]);
+    const settings = { number_of_shards: 300, number_of_replicas: 0 };
+    await cluster.createIndex("wide", { settings });
+    // The node reads its limit once a second.
+    await send(node, "GET /_cluster/health?wait_for_nodes=9&timeout=1100ms");
+    const documents = idsFrom(0, 1200).map((id) => [id, {}] as const);
+    const parts = Array.from({ length: 8 }, () => documents.splice(0, 150));
+    await Promise.all(parts.map((part) => bulk(node, "wide", part)));
+    expect((await send(node, "GET /wide/_count")).body).toMatchObject({ count: 1200 });
+    expect(node.process.log()).not.toMatch(/EMFILE|shard-failed/);
   });
 
   it("closes gRPC connections whose unfinished requests are too large together", async (context) => {

@@ -34,8 +34,17 @@ let liveBytes = 0;
 /** The largest size of the heap since it last returned its free pages to the system. */
 let peakHeapBytes = 0;
 
+/** Returns 0 while the process has no free file descriptor, because the size is in a file. */
+export function readResidentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return 0;
+  }
+}
+
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
-export function limitMainGarbage(residentBytes: number = process.memoryUsage.rss()): void {
+export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
   if (residentBytes > share * urgentResidentBytesMin) limitGarbage();
   else if (residentBytes > share * relaxedResidentBytesMax) limitGarbageIncrementally();
   else measure();

@@ -4,7 +4,7 @@ import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./
 import { failureOf } from "../database/failures.js";
 import { shrinkCache } from "../format-2/views.js";
 import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
-import { limitGarbage } from "./garbage.js";
+import { limitGarbage, readResidentBytes } from "./garbage.js";
 import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
 import { ownThreadId } from "./thread-activity.js";
@@ -38,7 +38,7 @@ let checkedAtMs = 0;
 function limitCache(): void {
   if (performance.now() - checkedAtMs < garbageCheckMs) return;
   checkedAtMs = performance.now();
-  if (process.memoryUsage.rss() > cachingResidentBytesMax) shrinkCache();
+  if (readResidentBytes() > cachingResidentBytesMax) shrinkCache();
 }
 
 parentPort?.on("message", (call: SentCall) => {
