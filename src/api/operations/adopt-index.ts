@@ -257,6 +257,8 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
   }
   const requested = { ...given, uuid: given.uuid || uuidOf(given, sources) };
   const reported = reportedCopiesOf(requested, sources);
+  // A report that arrives during the next calls must not count, because its copies are not listed.
+  const hasReported = reportersNow(sources);
   const copies = await withCurrentPrimaries(reported, sources.leaderQueries);
   const { stored, peersOf } = await indexFactsOf({ name, copies }, sources.leaderQueries);
   if (newName !== name) requireRenamable(name, copies, sources.state);
@@ -269,7 +271,6 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
     );
     return { uuid, shards, stored, warnings };
   }
-  const hasReported = (nodeId: string): boolean => sources.reportedCopies(nodeId, "") !== undefined;
   const found = {
     name: newName,
     copies,
@@ -286,6 +287,12 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
   if (doubt !== undefined && !requested.acceptDataLoss) throw doubtError(name, doubt);
   warnings.push(...planned.doubts.map((one) => doubtWarning(newName, one)), ...planned.warnings);
   return { uuid, shards: planned.shards, stored, warnings };
+}
+
+function reportersNow({ state, reportedCopies }: Sources): (nodeId: string) => boolean {
+  const nodeIds = state.nodes.sortedKeys().filter((id) => reportedCopies(id, "") !== undefined);
+  const reporters = new Set(nodeIds);
+  return (nodeId) => reporters.has(nodeId);
 }
 
 function nothingToAdopt({
