@@ -1,6 +1,7 @@
 /** Reads from data nodes, for the handlers that adopt, compare and delete copies. */
 import { MasterError } from "../../base/errors.js";
 import { type LeaderQueries, withLaterPrimaries } from "../../data-nodes/controller.js";
+import type { DataNodeClient } from "../../data-nodes/requests/data-node-calls.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { HeldCopy } from "../../placement/view/copy-choice.js";
@@ -15,6 +16,21 @@ type Queries = Pick<LeaderQueries, "clientOf">;
 /** Each call ends within its deadline, so none needs to be cancelled. */
 export function nodeCallLimits(): { readonly deadlineMs: number; readonly signal: AbortSignal } {
   return { deadlineMs: nodeCallMs, signal: new AbortController().signal };
+}
+
+/**
+ * A registration replaces the client of a node, which ends its calls. The read is then repeated
+ * once. Returns undefined if the node has no client.
+ */
+export async function readFromNode<Response extends { readonly ok: boolean }>(
+  queries: Queries,
+  nodeId: string,
+  read: (client: DataNodeClient) => Promise<Response> | undefined,
+): Promise<Response | undefined> {
+  const client = queries.clientOf(nodeId);
+  const response = await (client && read(client));
+  const next = queries.clientOf(nodeId);
+  return response?.ok === true || next === undefined || next === client ? response : read(next);
 }
 
 export interface ShardHolding extends HeldCopy {
@@ -57,8 +73,9 @@ export function withCurrentPrimaries<Copy extends ShardHolding>(
   queries: Queries,
 ): Promise<Copy[]> {
   return withLaterPrimaries(copies, async (nodeId) => {
-    const client = queries.clientOf(nodeId);
-    const response = await client?.getNodeStats({ includeShards: true }, nodeCallLimits());
+    const response = await readFromNode(queries, nodeId, (client) =>
+      client.getNodeStats({ includeShards: true }, nodeCallLimits()),
+    );
     return response?.ok === true ? response.value.shards : undefined;
   });
 }
@@ -86,9 +103,9 @@ export async function indexFactsOf(
     includesRecord: boolean,
   ): Promise<StoredIndex | undefined> => {
     const query = { indexUuid, includesRecord };
-    const response = await queries
-      .clientOf(nodeId)
-      ?.records?.describeIndex(query, nodeCallLimits());
+    const response = await readFromNode(queries, nodeId, ({ records }) =>
+      records?.describeIndex(query, nodeCallLimits()),
+    );
     if (response?.ok !== true) return undefined;
     peers.set(nodeId, response.value.peerNodeIds);
     return response.value.stored;

@@ -16,7 +16,12 @@ import { parallelCallsCountMax } from "../limits.js";
 import { listed } from "../words.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { isInTombstone } from "./dangling-indices.js";
-import { nodeCallLimits, type ShardHolding, withCurrentPrimaries } from "./node-queries.js";
+import {
+  nodeCallLimits,
+  readFromNode,
+  type ShardHolding,
+  withCurrentPrimaries,
+} from "./node-queries.js";
 
 export interface DanglingIndex {
   readonly name: string;
@@ -59,7 +64,9 @@ export async function surveyNodes(
   const responses = new Map<string, NodeResponse>();
   await forEachLimited(registered, parallelCallsCountMax, async (nodeId) => {
     const request = { includeShards: true, leader: mayFence ? own : undefined };
-    const response = await leaderQueries.clientOf(nodeId)?.getNodeStats(request, nodeCallLimits());
+    const response = await readFromNode(leaderQueries, nodeId, (client) =>
+      client.getNodeStats(request, nodeCallLimits()),
+    );
     if (response?.ok !== true || response.value.nodeId !== nodeId) return;
     const shards = response.value.shards.filter((copy) => isDangling(copy, nodeId));
     responses.set(nodeId, { ...response.value, shards });

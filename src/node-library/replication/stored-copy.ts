@@ -289,7 +289,7 @@ export class StoredCopy extends ControlledCopy {
     return this.#openStore(mayCreate || isKnownEmpty);
   }
 
-  /** An existing store is never ignored: it can be newer than the record, as in a file backup. */
+  /** An existing store is tried first: it can be newer than the record, as in a file backup. */
   async #openUnwritten(isKnownEmpty: boolean): Promise<ShardLog> {
     const names = await unlessMissing(this.#deps.files.list(this.folder));
     if (names?.includes(storeName) === false) return this.#openEmpty();

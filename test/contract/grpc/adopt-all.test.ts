@@ -1,6 +1,7 @@
 /** AdoptAllIndices over a real connection: when masters take over a cluster, and what they skip. */
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 
+import { assertDefined } from "../../../src/base/assert.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { emptyReport } from "../../../src/data-nodes/requests/data-node.js";
 import type { StoredIndex } from "../../../src/state/encoding/stored-index.js";
@@ -154,3 +155,40 @@ it.each<readonly [string, () => void, RegExp]>([
   expect((await client.refused("AdoptAllIndices", {})).text).toMatch(text);
   expect(harness.controlPlane.state).toBe(state);
 });
+
+/** Runs `happen` during each call to the present client of n1. It can replace the response. */
+function duringCalls(method: string, happen: () => object | undefined): void {
+  type Methods = Record<string, (request: object) => Promise<object>>;
+  const node = harness.deps.leaderQueries.clients.get("n1");
+  const methods = (method === "describeIndex" ? node?.records : node) as unknown as Methods;
+  const original = assertDefined(methods[method], "the client has the method");
+  methods[method] = async (request) => happen() ?? original(request);
+}
+
+it("an adoption does not overlook a node whose first report arrives meanwhile", async () => {
+  const books = recordOf("books");
+  hold("n1", [books]);
+  const dangling = [{ indexName: "books", indexUuid: books.index.uuid, shard: 0 }];
+  for (const nodeId of ["n1", "n2"]) {
+    scene.commit({ kind: "node.dangling", epoch: 1, nodeId, dangling });
+  }
+  duringCalls("describeIndex", () => {
+    hold("n2", [books]);
+    return undefined;
+  });
+  await expect(client.ok("AdoptIndex", { index_name: "books" })).rejects.toThrow("n2");
+  expect(harness.controlPlane.state.indices.size).toBe(0);
+});
+
+it.each(["getNodeStats", "describeIndex"])(
+  "an adoption continues if a node registers again during %s",
+  async (method) => {
+    hold("n1", [recordOf("books")]);
+    duringCalls(method, () => {
+      hold("n1", [recordOf("books")]);
+      return { ok: false };
+    });
+    const { indices } = await client.ok("AdoptAllIndices", { dry_run: true });
+    expect(indices).toMatchObject([{ index_name: "books", outcome: "OUTCOME_ADOPTED" }]);
+  },
+);
