@@ -1,7 +1,6 @@
 /** Reads from data nodes, for the handlers that adopt, compare and delete copies. */
 import { MasterError } from "../../base/errors.js";
 import { type LeaderQueries, withLaterPrimaries } from "../../data-nodes/controller.js";
-import type { DataNodeClient } from "../../data-nodes/requests/data-node-calls.js";
 import { forEachLimited } from "../../host/for-each-limited.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { HeldCopy } from "../../placement/view/copy-choice.js";
@@ -12,6 +11,7 @@ import { nodeCallMs, parallelCallsCountMax } from "../limits.js";
 import { listed } from "../words.js";
 
 type Queries = Pick<LeaderQueries, "clientOf">;
+type DataNodeClient = NonNullable<ReturnType<Queries["clientOf"]>>;
 
 /** Each call ends within its deadline, so none needs to be cancelled. */
 export function nodeCallLimits(): { readonly deadlineMs: number; readonly signal: AbortSignal } {

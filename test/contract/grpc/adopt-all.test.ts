@@ -162,7 +162,7 @@ function duringCalls(method: string, happen: () => object | undefined): void {
   const node = harness.deps.leaderQueries.clients.get("n1");
   const methods = (method === "describeIndex" ? node?.records : node) as unknown as Methods;
   const original = assertDefined(methods[method], "the client has the method");
-  methods[method] = async (request) => happen() ?? original(request);
+  methods[method] = (request) => Promise.resolve(happen() ?? original(request));
 }
 
 it("an adoption does not overlook a node whose first report arrives meanwhile", async () => {
