@@ -73,12 +73,12 @@ export const foundersCheckIntervalMs = 50;
 export const silenceMsMin = 350;
 /** The same in heartbeat intervals. It tolerates two lost heartbeats in a row. */
 export const silenceHeartbeatsMin = 3.5;
-/** A heartbeat may be this late, relative to the worst recent one. */
+/** The timeout grows by this share of the worst recent delay. */
 export const toleratedLatenessPercent = 400;
 /** Time after which a delay counts half. */
 export const latenessHalfLifeMsMax = 60_000;
 /** The same as a share of the member's run time, so that the delays of its start fade quickly. */
-export const latenessHalfLifePercent = 25;
+export const latenessHalfLifePercent = 40;
 /** A follower observes a new leader for this time before it shortens its timeout. */
 export const newLeaderGraceMs = 1500;
 /** A follower keeps the full election timeout for this time after it suspected a slow leader. */

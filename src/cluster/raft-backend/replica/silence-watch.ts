@@ -111,8 +111,8 @@ export class SilenceWatch {
   #timeoutMs({ firstMs, lastMs }: Contact, nowMs: number): number {
     const { tickMs, fixedTimeoutMs } = this.#deps;
     if (nowMs < this.#fixedUntilMs || lastMs - firstMs < newLeaderGraceMs) return fixedTimeoutMs;
-    const learnedMs = tickMs + (this.#latenessMs * toleratedLatenessPercent) / 100;
-    return Math.max(silenceMsMin, silenceHeartbeatsMin * tickMs, learnedMs);
+    const shortestMs = Math.max(silenceMsMin, silenceHeartbeatsMin * tickMs);
+    return shortestMs + Math.floor((this.#latenessMs * toleratedLatenessPercent) / 100);
   }
 
   #noteLateness(lateMs: number): void {

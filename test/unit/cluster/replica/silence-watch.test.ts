@@ -7,7 +7,7 @@ import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const fixedTimeoutMs = 1000;
-const longMs = 300_000;
+const longMs = 600_000;
 
 class Follower {
   readonly clock = new VirtualClock();
@@ -77,11 +77,11 @@ describe("a follower's adaptive election timeout", () => {
   });
 
   it.each<[string, (follower: Follower) => Follower]>([
-    ["a late heartbeat", (follower) => follower.wait(200)],
-    ["appends that delay a heartbeat", (follower) => follower.hear(200, 1, "append")],
+    ["a late heartbeat", (follower) => follower.wait(100)],
+    ["appends that delay a heartbeat", (follower) => follower.hear(100, 1, "append")],
     [
       "a busy event loop under another leader",
-      (follower) => Object.assign(follower.stall(200), { leader: 2 }),
+      (follower) => Object.assign(follower.stall(100), { leader: 2 }),
     ],
   ])("rises after %s, and falls again", (_, disturb) => {
     const timeoutAfter = (ms: number): number | undefined =>
@@ -91,7 +91,12 @@ describe("a follower's adaptive election timeout", () => {
   });
 
   it("soon forgets the delays of its own start", () => {
-    expect(new Follower().hear(500).stall(300).hear(3000).timeoutMs()).toBe(silenceMsMin);
+    expect(new Follower().hear(500).stall(300).hear(10_000).timeoutMs()).toBeLessThan(400);
+  });
+
+  it.each([10, 30, 60])("rises after a delay of only %i ms, a sign of a busy machine", (ms) => {
+    const follower = new Follower().hear(longMs).stall(ms).hear(1000);
+    expect(follower.timeoutMs()).toBeGreaterThan(silenceMsMin + 3 * ms);
   });
 
   it("never counts its own pause as silence of the leader", () => {
