@@ -21,7 +21,7 @@ const pages = [
 
 /** Number of blocks per page that no test runs yet. The numbers only become smaller. */
 const unrunCounts: Readonly<Record<string, number>> = {
-  "docs/performance.md": 2,
+  "docs/performance.md": 1,
 };
 
 const literal = String.raw`("(?:[^"\\]|\\.)*"|'[^']*')`;
