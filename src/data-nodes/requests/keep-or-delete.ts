@@ -117,24 +117,25 @@ function lateFate(
 /** Decides about a shard that is no known copy of an existing index. */
 function deletedFate(context: NodeContext, entry: ReportedShard): ShardDisposition {
   const { state, node } = context;
-  const deletion = context
-    .tombstonesOf(entry.indexName)
-    .find(
-      (tombstone) =>
-        fits(entry.indexUuid, tombstone.indexUuid) &&
-        ownValue(tombstone.holders, node.nodeId)?.includes(entry.shard) === true,
-    );
+  const { indexName, indexUuid, allocationId } = entry;
+  // Thousands of deleted indices can have one name, so only a copy without a UUID searches them.
+  const candidates =
+    indexUuid === "" ? context.tombstonesOf(indexName) : [state.tombstones.get(indexUuid)];
+  const deletion = candidates.find(
+    (tombstone) =>
+      tombstone?.indexName === indexName &&
+      ownValue(tombstone.holders, node.nodeId)?.includes(entry.shard) === true,
+  );
   if (deletion === undefined) {
-    const { indexUuid, allocationId } = entry;
     const isInUse =
-      state.indices.get(entry.indexName)?.uuid === indexUuid ||
+      state.indices.get(indexName)?.uuid === indexUuid ||
       state.tombstones.get(indexUuid)?.kept !== undefined;
     const isLate = !isInUse && context.wasAbandoned(allocationId);
     return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
   }
   if (deletion.kept !== undefined)
     return { kind: "restorable", index: deletion.kept, deletedAtMs: deletion.deletedAtMs };
-  return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
+  return { kind: "delete", indexUuid: deletion.indexUuid, allocationId };
 }
 
 export function danglingOf(

@@ -1,6 +1,7 @@
 /** Deleted indices on reference data nodes with the real leader, in virtual time. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
+import { PersistentMap } from "../../../src/base/persistent-map.js";
 import type { Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -76,6 +77,24 @@ describe("a soft-deleted index", () => {
     expect(cluster.writesLostOnCopies("logs")).toEqual([]);
     expect(cluster.plane.fixture.state.lastMoveSeq).toBe(lastMoveSeq);
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
+  });
+
+  it("causes work that grows at most linearly with the deleted indices of its name", async () => {
+    const cluster = await clusterOf(1);
+    const lookupsAfter = async (count: number): Promise<number> => {
+      while (cluster.plane.state.tombstones.size < count) await createAndDelete(cluster, "logs");
+      await cluster.clock.advance(10_000);
+      const get = vi.spyOn(PersistentMap.prototype, "get");
+      try {
+        await createAndDelete(cluster, "logs");
+        await cluster.clock.advance(10_000);
+        return get.mock.calls.length;
+      } finally {
+        get.mockRestore();
+      }
+    };
+    const few = await lookupsAfter(15);
+    expect(await lookupsAfter(60)).toBeLessThan(4 * few);
   });
 
   it("is purged when its retention time ends, even if the leader changes", async () => {
