@@ -2,6 +2,8 @@
  * A master is retired when its cluster has moved to the other backend, and the move has finished.
  * Its state is then outdated for good. Clients that know only the address of a load balancer cannot
  * choose another master, so a retired master rejects their calls and closes their connections.
+ *
+ * The servers convert the rejection of a change, so the results of the state machine stay the same.
  */
 import type { TimerHandle } from "../base/clock.js";
 import { MasterError } from "../base/errors.js";

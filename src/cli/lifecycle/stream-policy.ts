@@ -1,6 +1,9 @@
 /**
  * Converts between the flags of `stream create` and a lifecycle policy. Ages count from the
  * rollover, so that the newest document of an index also stays for the whole time.
+ *
+ * The result is an ordinary policy. `stream update` reads the flags back from it, and rejects a
+ * policy that they cannot express.
  */
 import { isDeepStrictEqual } from "node:util";
 

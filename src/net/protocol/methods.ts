@@ -1,4 +1,9 @@
-/** The facts and types of each method of the masters' gRPC services. */
+/**
+ * The facts and types of each method of the masters' gRPC services.
+ *
+ * The server, the REST routes, the audit log and the CLI read this table. Handlers take their types
+ * from it (api/operations/handlers.ts).
+ */
 import type { AdminServiceHandlers } from "../../generated/quidditch/master/AdminService.js";
 import type { AllocationAdminHandlers } from "../../generated/quidditch/master/AllocationAdmin.js";
 import type { LifecycleAdminHandlers } from "../../generated/quidditch/master/LifecycleAdmin.js";

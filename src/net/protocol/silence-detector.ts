@@ -3,6 +3,8 @@
  * nothing, so a waiting client sends probes, to which a master responds without a leader. A master
  * is silent if its probe is overdue, and another master responds to a later probe first. An idle
  * client sends nothing.
+ *
+ * A repeatable call then goes to both masters, so a slow master can still respond.
  */
 import { assert } from "../../base/assert.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";

@@ -6,6 +6,9 @@
  * has `hasStore: false`. Invariant: the store is durable before the record loses that field, and
  * that record is durable before the log changes. So a copy with the field has never had a
  * document, and a missing store is damage in each other copy.
+ *
+ * New copies share the syncs of folders. A shared journal of their records would save more syncs,
+ * but one damaged file would affect many copies.
  */
 import { dirname, join } from "node:path";
 

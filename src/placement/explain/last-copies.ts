@@ -2,6 +2,9 @@
  * Answers the question "what is lost without these nodes?" for drains, `node remove`, restarts,
  * plans and the loss warning. A copy is complete if it is in-sync, even while it is unassigned,
  * while its node still opens it, or while its index is deleted and can be restored.
+ *
+ * Each caller of `lostWithout` says which nodes are reliable, and whether the outage is a restart.
+ * A shard of a deleted index blocks only a drain. The other callers report it.
  */
 import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";

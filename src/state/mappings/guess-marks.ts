@@ -2,6 +2,8 @@
  * A field that a data node has added to a mapping has the mark `meta.guessed`. A client can replace
  * such a field. The state machine uses this file, so a changed rule needs a feature version
  * (versions.ts).
+ *
+ * The mark is part of the mapping, so records on nodes, backups and adoptions keep it.
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { entriesOf, keysOf, objectOf, objectSteps } from "../../base/large-json.js";

@@ -2,6 +2,8 @@
  * The large mappings of a state, each with the number of indices that use it. Thousands of indices
  * can come from one template, and then share one mapping in memory. Sharing changes no value, so
  * the hash of the state stays the same.
+ *
+ * A new index names the index whose mapping it gets, so the log does not repeat it either.
  */
 import { assertDefined } from "../../base/assert.js";
 import { lastResult } from "../../base/last-result.js";

@@ -1,4 +1,9 @@
-/** The parts of an index record that only an index in disk format 2 has. */
+/**
+ * The parts of an index record that only an index in disk format 2 has.
+ *
+ * A request requires only the last version of its index that was not a guess. Otherwise, masters
+ * that stop right after a guess would leave each node unusable that has missed it.
+ */
 import { type Codec, natural, object } from "../encoding/codec.js";
 
 export interface IndexFormats {

@@ -2,6 +2,9 @@
  * Go coordination nodes call only primaries, and find a new or returned data node late. Until then,
  * their searches silently omit its shards. They do not register, so data nodes report their calls.
  * The state machine uses this file, so a changed rule needs a feature version (versions.ts).
+ *
+ * The state has a time for each data node, and the time of the last call, which the leader updates
+ * at most once per hour. So a new leader continues the waits.
  */
 import type { ClusterState, NodeRecord } from "../model/model.js";
 import { addressOf } from "./node-attributes.js";

@@ -23,6 +23,8 @@
  * would consider all other members lost. The counts restart when the voters change. So at most one
  * change in each period of `replace_lost_after` takes votes from lost members, and the log needs no
  * timestamps for this.
+ *
+ * A swap is one joint change. The lost member keeps its ID and data, and returns as a spare.
  */
 import { assertDefined } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
