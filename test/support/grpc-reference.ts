@@ -5,14 +5,9 @@ import { accessRoles } from "../../src/base/access-role.js";
 import { isMethodName, methodFacts, type MethodFacts } from "../../src/net/protocol/methods.js";
 import { isAllowed, plainCaller } from "../../src/security/access/callers.js";
 import { markdownOf, tableOf, withGeneratedPart } from "./markdown.js";
-import {
-  protoDeclarations,
-  type ProtoDeclaration,
-  type ProtoField,
-  type ProtoMethod,
-} from "./proto-declarations.js";
+import { protoServices, type ProtoMethod, type ProtoService } from "./proto-services.js";
 
-const declarations = [
+const services = [
   "master.proto",
   "allocation.proto",
   "snapshots.proto",
@@ -20,13 +15,8 @@ const declarations = [
   "admin.proto",
 ].flatMap((file) => {
   const source = readFileSync(new URL(`../../proto/${file}`, import.meta.url), "utf8");
-  return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));
+  return protoServices(source).map((service) => ({ ...service, file }));
 });
-const services = declarations.filter(({ kind }) => kind === "service");
-const messagesAndEnums = declarations
-  .filter(({ kind }) => kind !== "service")
-  .sort((a, b) => a.name.localeCompare(b.name, "en"));
-const typeNames = new Set(messagesAndEnums.map(({ name }) => name));
 
 /** Texts of the column "repeated by": the senders that retry a call whose outcome is unknown. */
 const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
@@ -41,17 +31,15 @@ export async function grpcReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Services",
     tableOf(
-      ["service", "definition"],
+      ["service", "methods and messages"],
       services.map(({ name, file }) => [linkTo(name), `[${file}](../proto/${file})`]),
     ),
     ...services.flatMap(serviceBlocks),
-    "## Messages and enums",
-    ...messagesAndEnums.flatMap(typeBlocks),
   ]);
 }
 
-/** Like the other `…Blocks` functions, returns Markdown headings, paragraphs and tables. */
-function serviceBlocks({ name, comment, methods }: ProtoDeclaration): string[] {
+/** Returns Markdown headings, paragraphs and tables. */
+function serviceBlocks({ name, comment, methods }: ProtoService): string[] {
   return [
     `## ${name}`,
     ...paragraphsOf(comment),
@@ -71,34 +59,9 @@ function methodRow({ name }: ProtoMethod): string[] {
 function methodBlocks({ name, comment, request, response, isStream }: ProtoMethod): string[] {
   return [
     `### ${name}`,
-    `Request: ${linkTo(request)}. Response: ${isStream ? "a stream of " : ""}${linkTo(response)}.`,
+    `Request: \`${request}\`. Response: ${isStream ? "a stream of " : ""}\`${response}\`.`,
     ...paragraphsOf(comment),
   ];
-}
-
-function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[] {
-  const isEnum = kind === "enum";
-  const header = isEnum ? ["value", "number", "meaning"] : ["field", "number", "type", "meaning"];
-  const rows = fields.map((field) => [
-    `\`${field.name}\``,
-    String(field.number),
-    ...(isEnum ? [] : [typeText(field, name)]),
-    paragraphsOf(field.comment).join("<br>"),
-  ]);
-  return [
-    `### ${name}`,
-    ...paragraphsOf(comment),
-    rows.length === 0 ? "No fields." : tableOf(header, rows),
-  ];
-}
-
-/** Links the type names in a field's type. Prefers types nested in `messageName`. */
-function typeText({ type, oneof }: ProtoField, messageName: string): string {
-  const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
-    const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));
-    return name === undefined ? word : linkTo(name);
-  });
-  return oneof === "" ? text : `${text} (oneof \`${oneof}\`)`;
 }
 
 function paragraphsOf(comment: string): string[] {
@@ -107,5 +70,5 @@ function paragraphsOf(comment: string): string[] {
 }
 
 function linkTo(heading: string): string {
-  return `[${heading}](#${heading.toLowerCase().replaceAll(".", "")})`;
+  return `[${heading}](#${heading.toLowerCase()})`;
 }

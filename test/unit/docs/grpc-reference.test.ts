@@ -5,18 +5,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 
-import { messages } from "../../../src/net/protocol/load.js";
 import { methodFacts } from "../../../src/net/protocol/methods.js";
 import { grpcReference } from "../../support/grpc-reference.js";
-import { protoDeclarations } from "../../support/proto-declarations.js";
+import { protoServices } from "../../support/proto-services.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 const path = new URL("../../../docs/grpc.md", import.meta.url);
-
-interface Descriptor {
-  readonly field?: readonly { readonly name: string; readonly number: number }[];
-  readonly value?: Descriptor["field"];
-}
 
 it("docs/grpc.md matches the .proto files and the method definitions in the code", async () => {
   const page = readFileSync(path, "utf8");
@@ -35,33 +29,14 @@ it("docs/grpc.md has one section for each method, and no duplicate anchors", () 
   expect(anchors).toEqual([...new Set(anchors)]);
 });
 
-it("docs/grpc.md lists the same fields and enum values as the gRPC loader", () => {
-  const sections = readFileSync(path, "utf8").split("\n### ");
-  const loaded = Object.entries(messages as unknown as Record<string, { type?: Descriptor }>);
-  expect(loaded.length).toBeGreaterThan(100);
-  for (const [name, { type }] of loaded) {
-    if (type === undefined) continue;
-    const section = sections.find((text) => text.startsWith(`${name}\n`));
-    expect(section, name).toBeDefined();
-    const rows = [...(section ?? "").matchAll(/^\| `(\w+)` +\| (\d+) /gm)];
-    expect(
-      rows.map(([, field, number]) => [field, Number(number)]),
-      name,
-    ).toEqual((type.field ?? type.value ?? []).map((field) => [field.name, field.number]));
-  }
-});
-
 it("the .proto parser uses only the comment directly above a declaration", () => {
-  const source = "// File.\n\n// One\n// two.\nmessage A {\n  // Group.\n\n  bool b = 1;\n}\n";
-  expect(protoDeclarations(source)).toMatchObject([
-    { name: "A", comment: "One\ntwo.", fields: [{ name: "b", comment: "" }] },
+  const body = "  // Group.\n\n  rpc Call(A) returns (B);";
+  expect(protoServices(`// File.\n\n// One\n// two.\nservice S {\n${body}\n}\n`)).toMatchObject([
+    { name: "S", comment: "One\ntwo.", methods: [{ name: "Call", comment: "" }] },
   ]);
 });
 
-it.each([
-  ["a field option", "message A {\n  bool b = 1 [deprecated = true];\n}"],
-  ["a streaming request", "service S {\n  rpc Call(stream A) returns (B);\n}"],
-  ["an extend block", "extend A {\n}"],
-])("the .proto parser rejects %s as unsupported", (_, source) => {
-  expect(() => protoDeclarations(source)).toThrow("unsupported line");
+it("the .proto parser rejects a streaming request as unsupported", () => {
+  const source = "service S {\n  rpc Call(stream A) returns (B);\n}";
+  expect(() => protoServices(source)).toThrow("unsupported line");
 });
