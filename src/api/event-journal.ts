@@ -8,9 +8,9 @@
  * Invariant: for each kind, a journal has the newest `eventsPerKindMax` distinct events that it was
  * given, whatever their order of arrival, apart from ties at the oldest time.
  *
- * The journal is not in the state, because an election must not change its version, and events also
- * occur without a leader. So two timelines can differ for seconds, and a crash loses the events
- * that no other master has copied. If all masters stop at once, the journal is lost.
+ * The journal is only in memory, because an election must not change the version of the state, and
+ * events also occur without a leader. So two timelines can differ for seconds, and a crash loses
+ * the events that no other master has copied. If all masters stop at once, the journal is lost.
  */
 import { eventsPerKindMax, eventsPerPageMax, eventTextLengthMax } from "./limits.js";
 import { assertDefined } from "../base/assert.js";

@@ -3,7 +3,8 @@
  * Its state is then outdated for good. Clients that know only the address of a load balancer cannot
  * choose another master, so a retired master rejects their calls and closes their connections.
  *
- * The servers convert the rejection of a change, so the results of the state machine stay the same.
+ * The servers convert `wrong_state` to `cluster_moved`, so that the results of the state machine
+ * stay the same.
  */
 import type { TimerHandle } from "../base/clock.js";
 import { MasterError } from "../base/errors.js";

@@ -2,9 +2,9 @@
  * Switches an index to disk format 2 when its copies have reported that format. A recovering copy
  * counts, too, because it can become in-sync without another request of the leader.
  *
- * The formats of copies are only in reports. So the entry names the version that the leader has
- * checked, and is rejected if a shard has changed since. A later recovery converts old files before
- * it reuses them.
+ * The formats of copies are only in reports. So the log entry of a switch names the version that
+ * the leader has checked, and is rejected if a shard has changed since. A later recovery converts
+ * old files before it reuses them.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import type { Change } from "../state/changes.js";

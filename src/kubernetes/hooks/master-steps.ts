@@ -7,8 +7,8 @@
  * - A volume is deleted only if a Job has released it for the cluster that has a leader now, and if
  *   its pod is no member of that cluster.
  *
- * No step relies on an earlier one. The only records of a Job are an annotation on the StatefulSet
- * during a change, and one on each volume that may be deleted.
+ * The only durable records of a Job are an annotation on the StatefulSet during a change, and one
+ * on each volume that may be deleted.
  */
 import { shellWord } from "../../base/text.js";
 import { isEnabled } from "../../state/versions.js";

@@ -4,7 +4,8 @@
  * is silent if its probe is overdue, and another master responds to a later probe first. An idle
  * client sends nothing.
  *
- * A repeatable call then goes to both masters, so a slow master can still respond.
+ * A repeatable call to a silent master also goes to another one, so a slow master can still
+ * respond.
  */
 import { assert } from "../../base/assert.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";

@@ -3,7 +3,8 @@
  * A scan of the store finds all others. It follows the start of a primary, a failed call, and each
  * change of the index, which includes a switch of its format, an adoption and a restore.
  *
- * That rule also covers a raised limit, and a type that another shard has committed first.
+ * The scan after a change also covers a raised limit, and a type that another shard has committed
+ * first.
  */
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";

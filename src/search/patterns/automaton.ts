@@ -1,7 +1,8 @@
 /**
  * Builds a deterministic automaton, which reads each character of a text at most once.
  *
- * Its size has a limit, so the time of a match grows only with the length of the word.
+ * So the time of a match grows only with the length of the word. A limit on the size of the
+ * automaton bounds the time and memory for building it.
  */
 import { invalidValue } from "../request-error.js";
 import { type Expression, Expressions, type PatternBudget, tooComplex } from "./expressions.js";

@@ -3,9 +3,9 @@
  * the batches of the copy, and each batch also changes the new database. So a document that was
  * copied once stays equal in both.
  *
- * A conversion compares all documents before the file is renamed. After a crash, it restarts, so it
- * stores no progress. Until its index switches, a converted copy rejects the searches that format 1
- * rejects.
+ * A conversion restarts after a crash, so it stores no progress. It compares all documents before
+ * the file is renamed. Until its index switches, a converted copy rejects the searches that format
+ * 1 rejects.
  */
 import type { Mutex } from "../../node-library/async.js";
 import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";

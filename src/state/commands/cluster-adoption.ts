@@ -2,8 +2,9 @@
  * Commands with which masters without indices take over the data nodes of a cluster whose masters
  * were lost. The indices are adopted between the two commands.
  *
- * The state has the UUID that the masters show to nodes and clients, and an offset for their epoch.
- * So the takeover works in both backends, and the fence of the nodes needs no exception.
+ * The takeover changes the state, not Raft. The state has the UUID that the masters show to nodes
+ * and clients, and an offset for their epoch. So one log entry changes both in each backend, and
+ * the fence of the nodes needs no exception.
  */
 import { counted } from "../../base/counted.js";
 import { firstNumberOf } from "../../base/unused-numbers.js";

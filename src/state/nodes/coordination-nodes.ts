@@ -3,8 +3,9 @@
  * their searches silently omit its shards. They do not register, so data nodes report their calls.
  * The state machine uses this file, so a changed rule needs a feature version (versions.ts).
  *
- * The state has a time for each data node, and the time of the last call, which the leader updates
- * at most once per hour. So a new leader continues the waits.
+ * The leader waits for coordination nodes to find a data node. The state has the time of each wait,
+ * and the time of their last call, which the leader updates at most once per hour. So a new leader
+ * continues the waits.
  */
 import type { ClusterState, NodeRecord } from "../model/model.js";
 import { addressOf } from "./node-attributes.js";

@@ -79,7 +79,7 @@ describe("a soft-deleted index", () => {
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
   });
 
-  it("causes work that grows at most linearly with the deleted indices of its name", async () => {
+  it("needs lookups in the state that grow at most linearly with deletions of its name", async () => {
     const cluster = await clusterOf(1);
     const lookupsAfter = async (count: number): Promise<number> => {
       while (cluster.plane.state.tombstones.size < count) await createAndDelete(cluster, "logs");

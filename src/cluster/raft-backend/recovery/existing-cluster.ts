@@ -4,6 +4,9 @@
  * They would agree on their peers and found a new cluster. To prevent this, members regularly
  * announce their cluster by probing all unconnected addresses, even before they have restored their
  * data. Founders wait long enough to receive such a probe before they create a cluster.
+ *
+ * This case is likely with spares, because `peers` still lists the founders after their votes have
+ * moved. Each member also names its cluster in its responses on the Raft port.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { KnownCluster, Transport } from "../../../net/peers/types.js";
