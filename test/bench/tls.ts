@@ -6,7 +6,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
+import { changesPerCaller } from "../../src/api/limits.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
 import { openDialer } from "../../src/security/tls/dialer.js";
@@ -132,7 +134,7 @@ async function measure(
   { method, request }: (typeof loads)[number],
 ): Promise<RawResult> {
   const address = masters.cluster.grpcAddress(await masters.leader());
-  return runRawLoad(
+  const result = await runRawLoad(
     run,
     {
       address,
@@ -145,6 +147,12 @@ async function measure(
     },
     masters.pids,
   );
+  if (method === service.UpdateIndexSettings.path) {
+    // A round is a burst above the rate limit of one client. Without a pause, later rounds fail.
+    const callsCount = result.calls ?? changesPerCaller.burst;
+    await sleep((callsCount / changesPerCaller.perSecond) * 1000);
+  }
+  return result;
 }
 
 function rowOf(load: string, side: string, results: readonly RawResult[]): readonly string[] {
