@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type AddressInfo, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { credentials, Server, ServerCredentials } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
@@ -155,6 +156,8 @@ describe("a Raft member whose address changes with each restart", () => {
 
   it("is dialed only at its configured address and its latest address", async () => {
     const { one, dialed, round } = await afterRestarts(reconnectBackoffMaxMs);
+    // A closed client of grpc-js still makes the one retry that it has planned, in real time.
+    await sleep(2 * reconnectBackoffMaxMs);
     dialed.length = 0;
     await eventually("it is dialed for several rounds", () => {
       one.clock.advanceSync(openingPatienceMaxMs / 4);
