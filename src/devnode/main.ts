@@ -4,9 +4,9 @@
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
+import { createLineLogger } from "../host/logger.js";
 import { openNodeSecurity } from "../node-library/network/node-tls.js";
 import { Fleet } from "./fleet.js";
-import { createJsonLog } from "./json-log.js";
 import { type DevNodeHandle, startDevNode } from "./node.js";
 import { type Invocation, parseCommandLine, usage } from "./options.js";
 
@@ -18,7 +18,17 @@ async function main(args: readonly string[]): Promise<void> {
   }
   // If a reader of the output disappears, the node continues without a log.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
-  const logger = createJsonLog((line) => process.stderr.write(line), invocation.logLevel);
+  // Writes at once, because an injected crash leaves no time to flush.
+  const logger = createLineLogger(
+    { level: invocation.logLevel, prefix: () => "" },
+    {
+      write: (line) => {
+        process.stderr.write(line);
+      },
+      flush: () => true,
+      droppedCount: 0,
+    },
+  );
   const running = await start(invocation, logger);
   for (const node of running.nodes) {
     process.stdout.write(`${node.nodeId} listens on ${node.address}\n`);

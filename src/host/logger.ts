@@ -1,5 +1,5 @@
 /**
- * The log of the master: one JSON object per line on standard error, and temporary changes of its
+ * The log of a program: one JSON object per line on standard error, and temporary changes of its
  * level.
  */
 import { pino } from "pino";
@@ -31,7 +31,7 @@ export function createLogger(level: LogLevel, nodeId: string, prefix: LinePrefix
 }
 
 export function createLineLogger(
-  options: { readonly level: LogLevel; readonly nodeId: string; readonly prefix: LinePrefix },
+  options: { readonly level: LogLevel; readonly nodeId?: string; readonly prefix: LinePrefix },
   sink: LineSink,
 ): ProcessLogger {
   /** Level of the line that pino is formatting. */

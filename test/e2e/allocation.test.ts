@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { plainEquipment } from "../../src/devnode/simulated-hardware.js";
 import { Fleet } from "../../src/devnode/fleet.js";
-import { createJsonLog } from "../../src/devnode/json-log.js";
+import { silentLogger } from "../support/cluster/silent-logger.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { MoveEntry__Output } from "../../src/generated/quidditch/master/MoveEntry.js";
 import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
@@ -347,7 +347,7 @@ describe("a fleet of 200 data nodes", () => {
         mode: "reference",
       },
       { count: 200, zones: ["a", "b", "c", "d"] },
-      { logger: createJsonLog(() => undefined, "error") },
+      { logger: silentLogger },
     );
     alsoClose(() => fleet.stop());
     // Copies go only to nodes that have reported their copies.

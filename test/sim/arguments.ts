@@ -1,5 +1,6 @@
 /** The command line of the simulator. */
 import { randomInt } from "node:crypto";
+import { parseArgs } from "node:util";
 
 import { modeNames, type ModeName } from "./mode.js";
 
@@ -58,48 +59,56 @@ const seedMax = 2 ** 40;
 /** Upper bound of `--from random`, which leaves space for the largest batch below `seedMax`. */
 const randomFromMax = 2 ** 30;
 
+const options = {
+  mode: { type: "string", default: "raft" },
+  seeds: { type: "string", default: "400" },
+  from: { type: "string", default: "1" },
+  seed: { type: "string" },
+  drop: { type: "string", default: "" },
+  twice: { type: "string", default: "10" },
+  jobs: { type: "string", default: "1" },
+  mutant: { type: "string" },
+  mutants: { type: "boolean", default: false },
+  sample: { type: "string" },
+  minutes: { type: "string", default: "5" },
+  share: { type: "string" },
+  worker: { type: "boolean", default: false },
+  core: { type: "boolean", default: false },
+  "until-found": { type: "boolean", default: false },
+  "no-shrink": { type: "boolean", default: false },
+} as const;
+
 /** Returns the arguments, or an error message. */
 export function parseArguments(args: readonly string[]): SimArguments | string {
-  const values = new Map<string, string>();
-  const flags = new Set<string>();
-  for (let at = 0; at < args.length; at += 1) {
-    const name = args[at] ?? "";
-    if (flagNames.has(name)) flags.add(name);
-    else if (valueNames.has(name)) {
-      at += 1;
-      const value = args[at];
-      if (value === undefined) return `${name} needs a value`;
-      values.set(name, value);
-    } else return `unknown option ${name}`;
+  let values;
+  try {
+    ({ values } = parseArgs({ args: [...args], options }));
+  } catch (thrown) {
+    return (thrown as Error).message;
   }
-  const number = (name: string, fallback: number): number => {
-    const text = values.get(name);
-    return text === undefined ? fallback : Number(text);
-  };
-  const seed = values.has("--seed") ? number("--seed", 1) : undefined;
-  const dropped = parseNumbers(values.get("--drop") ?? "");
+  const dropped = parseNumbers(values.drop);
   if (dropped === undefined) return "--drop takes numbers and ranges, such as 3,7-9";
-  const mode = modeNames.find((name) => name === (values.get("--mode") ?? "raft"));
+  const mode = modeNames.find((name) => name === values.mode);
   if (mode === undefined) return `--mode is one of ${modeNames.join(", ")}`;
-  const isFromRandom = values.get("--from") === "random";
+  const isFromRandom = values.from === "random";
   const parsed: SimArguments = {
     mode,
-    seedsCount: number("--seeds", 400),
-    from: isFromRandom ? randomInt(randomFromMax) : number("--from", 1),
+    seedsCount: Number(values.seeds),
+    from: isFromRandom ? randomInt(randomFromMax) : Number(values.from),
     isFromRandom,
-    seed,
+    seed: values.seed === undefined ? undefined : Number(values.seed),
     dropped,
-    mutant: values.get("--mutant"),
-    mutants: flags.has("--mutants"),
-    sample: values.get("--sample"),
-    sampleMs: number("--minutes", 5) * 60_000,
-    share: parseShare(values.get("--share")),
-    jobsCount: number("--jobs", 1),
-    twiceEvery: number("--twice", 10),
-    worker: flags.has("--worker"),
-    core: flags.has("--core"),
-    untilFound: flags.has("--until-found"),
-    shrink: !flags.has("--no-shrink"),
+    mutant: values.mutant,
+    mutants: values.mutants,
+    sample: values.sample,
+    sampleMs: Number(values.minutes) * 60_000,
+    share: parseShare(values.share),
+    jobsCount: Number(values.jobs),
+    twiceEvery: Number(values.twice),
+    worker: values.worker,
+    core: values.core,
+    untilFound: values["until-found"],
+    shrink: !values["no-shrink"],
   };
   return problemOf(parsed) ?? selectionProblem(parsed) ?? parsed;
 }
@@ -124,27 +133,6 @@ export function formatNumbers(numbers: readonly number[]): string {
   }
   return parts.join(",");
 }
-
-const flagNames: ReadonlySet<string> = new Set([
-  "--mutants",
-  "--worker",
-  "--core",
-  "--until-found",
-  "--no-shrink",
-]);
-const valueNames: ReadonlySet<string> = new Set([
-  "--mode",
-  "--seeds",
-  "--from",
-  "--seed",
-  "--drop",
-  "--twice",
-  "--jobs",
-  "--mutant",
-  "--sample",
-  "--minutes",
-  "--share",
-]);
 
 function parseShare(text: string | undefined): SimArguments["share"] {
   if (text === undefined) return undefined;

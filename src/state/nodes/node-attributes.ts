@@ -1,6 +1,7 @@
 /** Attributes of data nodes, and the allocation filters that match them. */
 import type { NodeFilter, NodeFilters } from "../settings/allocation-settings.js";
 import { hasCapability, type NodeRecord } from "../model/model.js";
+import { globOf } from "../../base/glob.js";
 import { hostPortText } from "../../base/host-port.js";
 
 export interface FilterObjection {
@@ -48,7 +49,10 @@ const shortListCountMax = 16;
 /** For each long list of a filter, the values that match it and those that do not. */
 const longLists = new WeakMap<
   readonly string[],
-  { readonly results: Map<string, boolean>; readonly patterns: readonly string[] }
+  {
+    readonly results: Map<string, boolean>;
+    readonly patterns: readonly ((text: string) => boolean)[];
+  }
 >();
 
 /** A list can have thousands of items, and each node is compared with it many times. */
@@ -58,12 +62,11 @@ function matchesLongList(list: readonly string[], value: string): boolean {
     const names = list.filter((one) => !one.includes("*"));
     known = {
       results: new Map(names.map((one) => [one, true])),
-      patterns: list.filter((one) => one.includes("*")),
+      patterns: list.filter((one) => one.includes("*")).map(globOf),
     };
     longLists.set(list, known);
   }
-  const result =
-    known.results.get(value) ?? known.patterns.some((pattern) => matchesPattern(pattern, value));
+  const result = known.results.get(value) ?? known.patterns.some((matches) => matches(value));
   known.results.set(value, result);
   return result;
 }
@@ -81,34 +84,9 @@ function matchesAll(filter: NodeFilter, node: NodeRecord): boolean {
   return true;
 }
 
-/**
- * Matches `text` against a pattern with `*` wildcards. After a mismatch, the most recent `*`
- * consumes one more character of the text, and matching resumes behind that `*`.
- */
+/** Placement calls this for each node, so a plain name must not allocate. */
 function matchesPattern(pattern: string, text: string): boolean {
-  if (pattern === text) return true;
-  let star = -1;
-  let resumeAt = 0;
-  let p = 0;
-  let t = 0;
-  while (t < text.length) {
-    if (pattern[p] === "*") {
-      star = p;
-      resumeAt = t;
-      p += 1;
-    } else if (pattern[p] === text[t]) {
-      p += 1;
-      t += 1;
-    } else if (star >= 0) {
-      resumeAt += 1;
-      t = resumeAt;
-      p = star + 1;
-    } else {
-      return false;
-    }
-  }
-  while (pattern[p] === "*") p += 1;
-  return p === pattern.length;
+  return pattern === text || (pattern.includes("*") && globOf(pattern)(text));
 }
 
 function filterText({ key, values }: NodeFilter): string {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
-import { createJsonLog } from "../../../src/devnode/json-log.js";
+import { silentLogger } from "../cluster/silent-logger.js";
 import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
 import type { DevNodeOptions } from "../../../src/devnode/options.js";
 import { clientOptions } from "../../../src/node-library/network/connections.js";
@@ -147,7 +147,7 @@ export class LocalDevNodes {
         equipment: { ...plainEquipment, ...options.equipment },
       },
       {
-        logger: createJsonLog(() => undefined, "error"), // Discards all output.
+        logger: silentLogger,
         times: {
           heartbeatIntervalMs: 5,
           registerRetryMs: 5,

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 
 import { plainEquipment } from "../../../src/devnode/simulated-hardware.js";
 import { Fleet } from "../../../src/devnode/fleet.js";
-import { createJsonLog } from "../../../src/devnode/json-log.js";
+import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { DevNodeOptions, FleetPlan } from "../../../src/devnode/options.js";
 import { LocalDevNodes, emptyPrimaryRequest } from "../../support/devnode/local-dev-nodes.js";
 import { freePortRange } from "../../support/processes.js";
@@ -39,7 +39,7 @@ async function start(plan: FleetPlan, changes: Partial<DevNodeOptions> = {}): Pr
     mode: "reference",
     ...changes,
   };
-  fleet = await Fleet.start(base, plan, { logger: createJsonLog(() => undefined, "error") });
+  fleet = await Fleet.start(base, plan, { logger: silentLogger });
   return fleet;
 }
 
