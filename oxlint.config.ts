@@ -162,7 +162,6 @@ export default defineConfig({
         "test/bench/**/*.ts",
         "test/{chaos,conformance,damage,linearizability,opensearch,upgrade}/main.ts",
         "test/fixtures/make.ts",
-        "test/gates/counts.ts",
       ],
       rules: { "no-console": "off" },
     },

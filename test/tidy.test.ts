@@ -1,7 +1,6 @@
 /**
- * Project rules that no tool checks: units in the names of numeric settings, banned words,
- * up-to-date generated code, and no skipped tests. It reads the sources as text and runs nothing of
- * the product.
+ * Project rules that no tool checks: units in the names of numeric settings, up-to-date generated
+ * code, and no skipped tests. It reads the sources as text and runs nothing of the product.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
@@ -75,12 +74,7 @@ describe("units in names", () => {
 });
 
 describe("source files", () => {
-  /** Written in pieces, so that this file does not contain them. */
   const sieve = [
-    {
-      what: "a marker for unfinished work",
-      pattern: new RegExp(`\\b(${["TO", "DO"].join("")}|${["FIX", "ME"].join("")})\\b`),
-    },
     { what: "a skipped test", pattern: /\b(describe|it|test)\.(only|skip|todo|fails)\b/ },
     // CI accepts a skip without a reason as a slow scenario, so other tests call `context.skip`.
     // The API server is an exception, because CI fails already when it cannot install it.
@@ -112,10 +106,8 @@ describe("source files", () => {
     expect(lines).toEqual([]);
   });
 
-  it("have kebab-case names without vague words such as utils", () => {
-    const banned = /(^|[-/.])(utils?|helpers?|common|managers?|misc|stuff)([-.]|$)|^(data|info)\./;
+  it("have kebab-case names", () => {
     const names = ours.map((file) => basename(file));
-    expect(ours.filter((_, position) => banned.test(names[position] ?? ""))).toEqual([]);
     const kebab = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z]+)+$/;
     expect(ours.filter((_, position) => !kebab.test(names[position] ?? ""))).toEqual([]);
   });

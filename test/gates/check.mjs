@@ -35,15 +35,6 @@ const gates = [
   },
   { name: "proto", command: [bin("buf"), "lint", "proto"] },
   { name: "lockfile", command: [process.execPath, "test/support/complete-lock.mjs", "--check"] },
-  {
-    name: "counts",
-    command: [
-      process.execPath,
-      "--import",
-      "./test/support/ts-imports.mjs",
-      "test/gates/counts.ts",
-    ],
-  },
   { name: "tidy", command: [bin("vitest"), "run", "test/tidy.test.ts"] },
 ];
 

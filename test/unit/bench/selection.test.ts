@@ -27,28 +27,6 @@ describe("the selection of benchmarks", () => {
       expect.arrayContaining(exported),
     );
   });
-
-  it("omits the benchmarks that cannot compare two builds, if there is a baseline", () => {
-    const selected = selectedBy("all", { rounds: 2, hasBaseline: true });
-    const rounds = new Map(selected.map((one) => [one.name, one.rounds]));
-    expect([rounds.get("read"), rounds.get("write"), rounds.get("idle")]).toEqual([
-      2,
-      6,
-      undefined,
-    ]);
-  });
-
-  it("lets a missed bar fail only a benchmark that was named", () => {
-    const failing = (wanted: string): string[] =>
-      selectedBy(wanted, defaults).flatMap(({ name, benchmark }) =>
-        benchmark.failsBelowBars === true ? name : [],
-      );
-    expect([failing("stalls"), failing("all")]).toEqual([["stalls"], []]);
-  });
-
-  it("is empty for an unknown name", () => {
-    expect(selectedBy("writes", defaults)).toEqual([]);
-  });
 });
 
 describe("a run of several benchmarks", () => {

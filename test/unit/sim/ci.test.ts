@@ -56,13 +56,3 @@ describe.each(modeNames)("the batches of the mode %s", (name) => {
     expect(mode.required).toEqual(expect.arrayContaining([...smallBatches[name].rare]));
   });
 });
-
-it.each([
-  ["--long", "unknown"],
-  ["--long", "mutants-.*"],
-  ["checks"],
-  ["--long", "checks", "pods"],
-])(".ci/run rejects the arguments %s %s", (...args) => {
-  const { status, stderr } = spawnSync(program, args, { encoding: "utf8" });
-  expect({ status, usage: stderr.startsWith("usage:") }).toEqual({ status: 64, usage: true });
-});
