@@ -101,7 +101,6 @@ const rules = {
   "no-unused-vars": ["error", { argsIgnorePattern: "^_" }],
   "no-useless-constructor": "error",
   "no-var": "error",
-  "no-warning-comments": ["error", { terms: ["todo", "fixme", "xxx", "hack"] }],
   "prefer-const": "error",
   "prefer-rest-params": "error",
   "prefer-spread": "error",

@@ -1,4 +1,5 @@
 /** Writes and lists documents in shard 0 of an index in a simulated cluster. */
+import { inBackground } from "../cli/simulated-rollout.js";
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 /** Writes, and advances virtual time until no write is pending. True if acknowledged. */
@@ -22,4 +23,18 @@ export function documentIdsOn(
   const { uuid } = cluster.plane.fixture.index(indexName);
   const documents = cluster.node(nodeId).documents(uuid, 0);
   return documents.map(({ id }) => id).sort();
+}
+
+/** Writes a new document to shard 0 every 20 ms. Returns a function that stops the writes. */
+export function keepWriting(cluster: DevNodeCluster, indexName: string): () => void {
+  let count = 0;
+  const write = (): void => {
+    count += 1;
+    inBackground(cluster.write(indexName, 0, { id: `d${String(count)}`, body: "text" }));
+    timer = cluster.clock.after(20, write);
+  };
+  let timer = cluster.clock.after(0, write);
+  return () => {
+    timer.cancel();
+  };
 }
