@@ -99,6 +99,7 @@ describe("restoring the masters from an outdated backup", () => {
     expect(copiesCount()).toBe(4);
     await cluster.applyAssignment(index, {
       action: "stalePrimary",
+      allocationId: cluster.plane.fixture.freshId(),
       acceptDataLoss: true,
       slot: primary?.slot ?? 0,
       nodeId,
