@@ -3,7 +3,7 @@
  * timers. Allocation has two stages. `computeMoves` runs the balancer, whose result is a list of
  * desired moves. `plan` then decides which copies to assign or move now.
  */
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
+import { ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { DesiredMoves } from "../../../src/placement/assignment/moves.js";
 import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
@@ -17,8 +17,9 @@ import type { Applied } from "../../../src/state/draft.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model/model.js";
+import { FakeReports } from "../placement/fake-reports.js";
 import { planToEnd } from "../placement/random-clusters.js";
-import type { StateFixture } from "../state/state-fixture.js";
+import { StateFixture } from "../state/state-fixture.js";
 
 /** One applied decision: the assignment or move of one shard copy. */
 export interface AllocationStep {
@@ -40,19 +41,37 @@ interface CopyRef {
   readonly slot: number;
 }
 
+interface DriverOptions {
+  /** If true, the driver throws if one of its own assignments or starts is rejected. */
+  readonly isStrict?: boolean;
+  /** Time that passes before each `planAndApply`. */
+  readonly waitMs?: number;
+}
+
 export class AllocationDriver {
   readonly cluster: StateFixture;
   readonly view: ClusterView;
   readonly desiredMoves: DesiredMoves = new DesiredMoves();
   /** All applied decisions, oldest first. */
   readonly steps: AllocationStep[] = [];
+  /** The allocator reads these only in a driver from {@link withReports}. */
+  readonly reports: FakeReports = new FakeReports();
   nowMs = 1_000;
+  readonly #options: DriverOptions;
   #statsOverrides: Partial<LeaderStats> = {};
   #balancerResultNo = 0;
 
-  constructor(cluster: StateFixture) {
+  constructor(cluster: StateFixture, options: DriverOptions = {}) {
+    this.#options = options;
     this.cluster = cluster;
     this.view = new ClusterView(cluster.state, this.nowMs);
+  }
+
+  /** Returns a strict driver of an empty cluster. It skips allocation delays and back-offs. */
+  static withReports(): AllocationDriver {
+    const driver = new AllocationDriver(new StateFixture(), { isStrict: true, waitMs: 10_000_000 });
+    driver.setLeaderStats(driver.reports.statsOf(driver.cluster));
+    return driver;
   }
 
   get leaderStats(): LeaderStats {
@@ -70,6 +89,18 @@ export class AllocationDriver {
     const { state, changes } = applied;
     if (state !== before) this.view.apply({ before, after: state, changes }, this.nowMs);
     return applied;
+  }
+
+  /** Like {@link apply}, but throws if the command or one of its items is rejected. */
+  ok(command: Command): void {
+    const { result } = this.apply(command);
+    const rejection = result.ok ? result.items.find((item) => !item.ok) : result;
+    if (rejection !== undefined) throw new Error(`rejected: ${rejection.message}`);
+  }
+
+  #submit(command: Command): void {
+    if (this.#options.isStrict === true) this.ok(command);
+    else this.apply(command);
   }
 
   /** Sets the desired moves, as if the balancer had computed them. */
@@ -118,6 +149,7 @@ export class AllocationDriver {
   }
 
   planAndApply(): readonly AllocationStep[] {
+    this.nowMs += this.#options.waitMs ?? 0;
     return this.applyPlan(this.plan());
   }
 
@@ -132,7 +164,7 @@ export class AllocationDriver {
         steps.push({ assignment, plan, reason, from, topologyNo });
       }
       const { epoch } = this.cluster;
-      this.apply({ kind: "shard.assign", epoch, reason, plan, origin: "planner", assignments });
+      this.#submit({ kind: "shard.assign", epoch, reason, plan, origin: "planner", assignments });
     }
     this.steps.push(...steps);
     return steps;
@@ -166,9 +198,19 @@ export class AllocationDriver {
     return refs;
   }
 
-  /** Completes the recovery of an initializing copy. */
-  completeRecovery(copy: CopyRef): void {
-    this.apply(this.cluster.startCommand(copy.name, copy.slot, copy.shard));
+  /** Starts an initializing copy. A copy that came from a peer adds to the disk usage. */
+  completeRecovery({ name, shard, slot }: CopyRef): void {
+    const copy = this.cluster.copy(name, slot, shard);
+    this.#submit(this.cluster.startCommand(name, slot, shard));
+    if (copy.state !== "INITIALIZING" || copy.source !== "peer") return;
+    this.reports.addDiskUsage(copy.nodeId, this.reports.sizes.get(shardKey(name, shard)) ?? 0);
+  }
+
+  /** Returns the number of copies that it started. */
+  completeRecoveries(): number {
+    const copies = this.recoveringCopies();
+    for (const copy of copies) this.completeRecovery(copy);
+    return copies.length;
   }
 
   /** Alternates {@link settle} and {@link computeMoves} until no copy must move. */
@@ -188,26 +230,13 @@ export class AllocationDriver {
   settle(): void {
     for (let round = 0; round < 1_000; round += 1) {
       this.planAndApplyAll();
-      const copies = this.recoveringCopies();
-      if (copies.length === 0) return;
-      for (const copy of copies) this.completeRecovery(copy);
+      if (this.completeRecoveries() === 0) return;
     }
     throw new Error("recoveries did not end within 1,000 rounds");
   }
 }
 
-/** Throws if the state machine rejects a command, or one item of a command. */
-class ThrowingDriver extends AllocationDriver {
-  override apply(command: Command): Applied {
-    const applied = super.apply(command);
-    const { result } = applied;
-    const rejection = result.ok ? result.items.find((item) => !item.ok) : result;
-    if (rejection !== undefined) throw new Error(`rejected: ${rejection.message}`);
-    return applied;
-  }
-}
-
 /** Assigns and starts all copies that some node may take. Throws if an assignment is rejected. */
 export function settleCopies(cluster: StateFixture): void {
-  new ThrowingDriver(cluster).settle();
+  new AllocationDriver(cluster, { isStrict: true }).settle();
 }

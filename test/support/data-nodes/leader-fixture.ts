@@ -159,6 +159,18 @@ export class LeaderFixture {
     return result;
   }
 
+  /** Imitates an election: the same master loses the leadership, and regains it 500 ms later. */
+  async changeLeader(): Promise<void> {
+    this.plane.setLeading(false);
+    await this.clock.advance(500);
+    this.plane.setLeading(true);
+  }
+
+  async setSettings(settings: Readonly<Record<string, string | null>>): Promise<void> {
+    const result = await this.propose({ kind: "cluster.settings", changes: settings });
+    if (!result.ok) throw new Error(result.message);
+  }
+
   copies(name: string): ShardCopy[] {
     return this.plane.fixture.index(name).shards.flatMap((shard) => shard.copies);
   }

@@ -28,6 +28,7 @@ import {
   type ClusterState,
   type ShardRecord,
 } from "../../../src/state/model/model.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
@@ -45,7 +46,7 @@ import {
   type SimulatedMachine,
   type SimulatedNode,
 } from "./simulated-node.js";
-import { VirtualClock } from "../virtual-clock.js";
+import { settledProbe, VirtualClock } from "../virtual-clock.js";
 
 export const masterAddress = "10.0.0.1:9301";
 const writeDeadlineMs = 15_000;
@@ -130,6 +131,10 @@ export class DevNodeCluster {
     this.#master = this.#startMaster({ seed });
   }
 
+  get state(): ClusterState {
+    return this.plane.state;
+  }
+
   get controller(): Controller {
     return this.#master.controller;
   }
@@ -204,6 +209,37 @@ export class DevNodeCluster {
     await cluster.clock.advance(2_000);
     await Promise.all(starts);
     return cluster;
+  }
+
+  /** Like {@link withNodes}, with a wall clock. By default, all features are enabled. */
+  static async upgraded(
+    nodesCount: number,
+    machine: SimulatedMachine = {},
+    seed = 1,
+    featureVersion: number = featureVersionMax,
+  ): Promise<DevNodeCluster> {
+    // Starts without nodes, so that they register after the feature version is set.
+    const cluster = await DevNodeCluster.withNodes(seed, 0);
+    cluster.useWallClock();
+    await cluster.propose({ kind: "cluster.upgrade", featureVersion });
+    const starts: Promise<void>[] = [];
+    for (let n = 1; n <= nodesCount; n += 1) starts.push(cluster.addNode(`n${n}`, machine).start());
+    await cluster.clock.advance(3_000);
+    await Promise.all(starts);
+    return cluster;
+  }
+
+  /** Counts from a fixed date, in whole milliseconds, because the state stores no fractions. */
+  useWallClock(): void {
+    this.clock.wallMs = () => 1_700_000_000_000 + Math.floor(this.clock.monotonicMs());
+    this.plane.useClock(this.clock);
+  }
+
+  /** Advances the virtual time until `work` settles, and returns its result. */
+  async runUntilDone<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
+    const hasSettled = await this.clock.advanceUntil(settledProbe(work), atMostMs);
+    if (!hasSettled) throw new Error(`the work did not end within ${atMostMs} ms`);
+    return work;
   }
 
   /** Adds a node without starting it. */
@@ -319,7 +355,7 @@ export class DevNodeCluster {
 
   /** Returns true if every copy of the index is started. */
   isComplete(name: string): boolean {
-    const shards = this.plane.fixture.state.indices.get(name)?.shards;
+    const shards = this.state.indices.get(name)?.shards;
     return shards?.every(({ copies }) => copies.every(({ state }) => state === "STARTED")) ?? false;
   }
 
@@ -346,7 +382,7 @@ export class DevNodeCluster {
     shard: number,
     document: { id: string; body: string },
   ): Promise<boolean> {
-    const index = this.plane.fixture.state.indices.get(indexName);
+    const index = this.state.indices.get(indexName);
     const shardRecord = index?.shards[shard];
     const primary = shardRecord === undefined ? undefined : primaryOf(shardRecord);
     const node = this.nodes.get(primary?.nodeId ?? "");

@@ -13,7 +13,8 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../state/commands.js";
-import { PlacementCluster } from "./placement-cluster.js";
+import { AllocationDriver } from "../data-nodes/allocation-driver.js";
+import { applyAdvice } from "./apply-advice.js";
 
 /** Name of the index whose copies may be impossible to place. */
 export const stuckIndex = "logs";
@@ -26,26 +27,26 @@ const gibibyte = 2 ** 30;
 const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
-export function stuckCluster(seed: number): PlacementCluster {
+export function stuckCluster(seed: number): AllocationDriver {
   const random = createRandom(seed);
-  const cluster = new PlacementCluster();
-  addNodes(cluster, random);
-  addIndexThatUsesCapacity(cluster, random);
+  const driver = AllocationDriver.withReports();
+  addNodes(driver, random);
+  addIndexThatUsesCapacity(driver, random);
   const restrictsBeforeCreation = random.below(3) === 0;
-  if (restrictsBeforeCreation) addRestrictions(cluster, random);
-  addStuckIndex(cluster, random);
+  if (restrictsBeforeCreation) addRestrictions(driver, random);
+  addStuckIndex(driver, random);
   if (!restrictsBeforeCreation) {
-    cluster.settle();
-    addRestrictions(cluster, random);
+    driver.settle();
+    addRestrictions(driver, random);
   }
-  injectFaults(cluster, random);
-  if (random.below(4) > 0) cluster.settle();
-  if (random.below(2) === 0) addRestrictions(cluster, random);
-  return cluster;
+  injectFaults(driver, random);
+  if (random.below(4) > 0) driver.settle();
+  if (random.below(2) === 0) addRestrictions(driver, random);
+  return driver;
 }
 
 /** Also gives some nodes a disk, and some shards of the stuck index a size. */
-function addNodes(cluster: PlacementCluster, random: Random): void {
+function addNodes(driver: AllocationDriver, random: Random): void {
   const count = 1 + random.below(nodesCountMax);
   for (let n = 1; n <= count; n += 1) {
     const base = nodeRegister(`n${String(n)}`, {
@@ -53,7 +54,7 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
       capabilities: random.below(8) === 0 ? [] : ["peer_recovery", "fencing"],
     });
     const zone = pick(random, ["a", "b", "b", ""]); // Repeated values are more likely.
-    cluster.ok({
+    driver.ok({
       ...base,
       attributes: {
         ...base.attributes,
@@ -65,24 +66,25 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
     });
     if (random.below(3) === 0) {
       const usedBytes = pick(random, [10, 60, 84, 91, 97]) * gibibyte; // Watermarks: 85, 90, 95%.
-      cluster.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
+      driver.reports.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
     }
   }
   for (let shard = 0; shard < shardsCountMax; shard += 1) {
-    if (random.below(2) === 0) cluster.sizes.set(`${stuckIndex}/${String(shard)}`, 3 * gibibyte);
+    if (random.below(2) === 0)
+      driver.reports.sizes.set(`${stuckIndex}/${String(shard)}`, 3 * gibibyte);
   }
 }
 
-function addIndexThatUsesCapacity(cluster: PlacementCluster, random: Random): void {
+function addIndexThatUsesCapacity(driver: AllocationDriver, random: Random): void {
   const numberOfShards = 1 + random.below(4);
-  cluster.ok(indexCreate("fill", { numberOfShards, tiering: anyTier }));
-  cluster.settle();
+  driver.ok(indexCreate("fill", { numberOfShards, tiering: anyTier }));
+  driver.settle();
 }
 
-function addStuckIndex(cluster: PlacementCluster, random: Random): void {
+function addStuckIndex(driver: AllocationDriver, random: Random): void {
   // "" allows any tier. No node has the tier "cold".
   const defaultTier = pick(random, ["", "", "hot", "warm", "warm,hot", "cold"]);
-  cluster.ok(
+  driver.ok(
     indexCreate(stuckIndex, {
       numberOfShards: 1 + random.below(shardsCountMax),
       numberOfReplicas: random.below(4),
@@ -92,14 +94,14 @@ function addStuckIndex(cluster: PlacementCluster, random: Random): void {
   );
 }
 
-function addRestrictions(cluster: PlacementCluster, random: Random): void {
+function addRestrictions(driver: AllocationDriver, random: Random): void {
   const count = random.below(4);
-  for (let i = 0; i < count; i += 1) addRestriction(cluster, random);
+  for (let i = 0; i < count; i += 1) addRestriction(driver, random);
 }
 
-function addRestriction(cluster: PlacementCluster, random: Random): void {
+function addRestriction(driver: AllocationDriver, random: Random): void {
   const setClusterSetting = (key: string, value: string): void => {
-    cluster.ok({ kind: "cluster.settings", changes: { [key]: value } });
+    driver.ok({ kind: "cluster.settings", changes: { [key]: value } });
   };
   switch (random.below(9)) {
     case 0:
@@ -121,19 +123,19 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
       const value = pick(random, values[attribute] ?? ["none"]);
       const filter = `${action}.${attribute}`;
       if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.${filter}`, value);
-      else setOnStuckIndex(cluster, `${indexPrefix}.${filter}`, value);
+      else setOnStuckIndex(driver, `${indexPrefix}.${filter}`, value);
       return;
     }
     case 3:
       setClusterSetting(`${clusterPrefix}.total_shards_per_node`, String(1 + random.below(3)));
       return;
     case 4:
-      setOnStuckIndex(cluster, `${indexPrefix}.total_shards_per_node`, "1");
+      setOnStuckIndex(driver, `${indexPrefix}.total_shards_per_node`, "1");
       return;
     case 5: {
       const value = pick(random, ["none", "primaries", "new_primaries"]);
       if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.enable`, value);
-      else setOnStuckIndex(cluster, `${indexPrefix}.enable`, value);
+      else setOnStuckIndex(driver, `${indexPrefix}.enable`, value);
       return;
     }
     case 6:
@@ -143,79 +145,79 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
       setClusterSetting(`${clusterPrefix}.node_concurrent_recoveries`, "0");
       return;
     default:
-      addOperatorIntent(cluster, random);
+      addOperatorIntent(driver, random);
   }
 }
 
-function setOnStuckIndex(cluster: PlacementCluster, key: string, value: string): void {
-  if (!cluster.fixture.state.indices.has(stuckIndex)) return; // Not created yet.
-  cluster.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
+function setOnStuckIndex(driver: AllocationDriver, key: string, value: string): void {
+  if (!driver.cluster.state.indices.has(stuckIndex)) return; // Not created yet.
+  driver.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 
-function addOperatorIntent(cluster: PlacementCluster, random: Random): void {
+function addOperatorIntent(driver: AllocationDriver, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
   const nodeId = `n${String(1 + random.below(nodesCountMax))}`;
   const otherId = nodeId === "n1" ? "n2" : "n1";
   const replacementId = intent === "replace" ? otherId : "";
   // The node may not exist, so a rejection is ignored.
-  cluster.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
+  driver.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
 }
 
-function injectFaults(cluster: PlacementCluster, random: Random): void {
+function injectFaults(driver: AllocationDriver, random: Random): void {
   const count = random.below(4);
-  for (let i = 0; i < count; i += 1) injectFault(cluster, random);
+  for (let i = 0; i < count; i += 1) injectFault(driver, random);
 }
 
-function injectFault(cluster: PlacementCluster, random: Random): void {
-  const nodes = cluster.fixture.state.nodes.sortedValues();
+function injectFault(driver: AllocationDriver, random: Random): void {
+  const nodes = driver.cluster.state.nodes.sortedValues();
   if (nodes.length === 0) return;
   const { nodeId, incarnation } = pick(random, nodes);
   switch (random.below(8)) {
     case 0:
-      cluster.ok(nodeOffline(nodeId, { incarnation }));
+      driver.ok(nodeOffline(nodeId, { incarnation }));
       return;
     case 1:
-      cluster.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
+      driver.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
       return;
     case 2:
-      cluster.ok({ kind: "node.unregister", nodeId });
+      driver.ok({ kind: "node.unregister", nodeId });
       return;
     case 3:
-      reportCopyMissing(cluster, random);
+      reportCopyMissing(driver, random);
       return;
     case 4:
-      exhaustRetries(cluster);
+      exhaustRetries(driver);
       return;
     case 5:
-      cluster.rejectingNodes.add(nodeId);
+      driver.reports.rejectingNodes.add(nodeId);
       return;
     case 6: // The node restarts.
-      cluster.ok(nodeOffline(nodeId, { incarnation }));
-      cluster.applyAdvice({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
+      driver.ok(nodeOffline(nodeId, { incarnation }));
+      applyAdvice(driver, { kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
       return;
     default:
-      cluster.unreportedNodes.add(nodeId);
+      driver.reports.unreportedNodes.add(nodeId);
   }
 }
 
-function reportCopyMissing(cluster: PlacementCluster, random: Random): void {
-  const { copies } = cluster.fixture.shard(stuckIndex);
+function reportCopyMissing(driver: AllocationDriver, random: Random): void {
+  const { copies } = driver.cluster.shard(stuckIndex);
   const copy = pick(random, copies);
   if (copy.allocationId === "" || copy.state === "INITIALIZING") return;
   const cause = { reason: "copy_missing", detail: "no such directory" } as const;
-  const lost = failedItem(cluster.fixture.ref(stuckIndex), copy.allocationId, cause);
-  cluster.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
+  const lost = failedItem(driver.cluster.ref(stuckIndex), copy.allocationId, cause);
+  driver.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
 }
 
 /** Fails an initializing copy until the allocator reaches its retry limit. */
-function exhaustRetries(cluster: PlacementCluster): void {
+function exhaustRetries(driver: AllocationDriver): void {
   for (let failures = 0; failures < failuresCountMax; failures += 1) {
-    cluster.runAllocatorOnce();
-    const { copies } = cluster.fixture.shard(stuckIndex);
+    driver.planAndApply();
+    const { copies } = driver.cluster.shard(stuckIndex);
     const copy = copies.find((each) => each.state === "INITIALIZING" && !isRelocationTarget(each));
     if (copy === undefined) return;
-    const ref = cluster.fixture.ref(stuckIndex);
+    const ref = driver.cluster.ref(stuckIndex);
     const failed = failedItem(ref, copy.allocationId, { detail: "broken" });
-    cluster.ok({ kind: "shard.failed", epoch: 1, items: [failed] });
+    driver.ok({ kind: "shard.failed", epoch: 1, items: [failed] });
   }
 }

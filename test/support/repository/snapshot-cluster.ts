@@ -14,6 +14,7 @@ import type { PolicySpec } from "../../../src/state/model/snapshot-policy.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { LibraryNode } from "../node-library/library-node.js";
 import { clientOf } from "../node-library/scripted-shard.js";
+import { settledProbe } from "../virtual-clock.js";
 import { MemoryStore } from "./memory-store.js";
 
 export const backups: RepositorySpec = {
@@ -68,9 +69,7 @@ export class SnapshotCluster {
   static async open(): Promise<SnapshotCluster> {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const site = new SnapshotCluster(cluster);
-    // Times in the state are whole numbers.
-    cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
-    cluster.plane.useClock(cluster.clock);
+    cluster.useWallClock();
     cluster.plane.fixture.upgrade();
     site.changeLeader();
     const errors: unknown[] = [];
@@ -95,7 +94,7 @@ export class SnapshotCluster {
   }
 
   get state(): ClusterState {
-    return this.cluster.plane.state;
+    return this.cluster.state;
   }
 
   get listed(): readonly ListedSnapshot[] {
@@ -180,10 +179,7 @@ export class SnapshotCluster {
   }
 
   async run<Result>(call: Promise<Result>): Promise<Result> {
-    let hasEnded = false;
-    const end = (): boolean => (hasEnded = true);
-    call.then(end, end);
-    await this.until(() => hasEnded);
+    await this.until(settledProbe(call));
     return call;
   }
 

@@ -5,32 +5,32 @@
 import { describe, expect, it } from "vitest";
 
 import { isLongRun } from "../../support/cases.js";
-import { BusyCluster, minuteMs } from "../../support/data-nodes/busy-cluster.js";
+import { WorkloadModel, minuteMs } from "../../support/data-nodes/workload-model.js";
 
 const patienceMs = 600_000;
 
-async function skewedCluster(seed: number, recoveryMs: number): Promise<BusyCluster> {
-  const cluster = await BusyCluster.withNodes(50, seed);
+async function skewedModel(seed: number, recoveryMs: number): Promise<WorkloadModel> {
+  const model = await WorkloadModel.withNodes(50, seed);
   const keys: string[] = [];
   for (let n = 0; n < 100; n += 1)
-    keys.push(...(await cluster.createIndex(`index-${String(n)}`, 10)));
-  await cluster.endSetup();
-  cluster.recoveryMs = recoveryMs;
-  cluster.skew(keys, 4_000);
-  expect(cluster.peakRatio()).toBeGreaterThan(1.8);
-  return cluster;
+    keys.push(...(await model.createIndex(`index-${String(n)}`, 10)));
+  await model.endSetup();
+  model.recoveryMs = recoveryMs;
+  model.skew(keys, 4_000);
+  expect(model.peakRatio()).toBeGreaterThan(1.8);
+  return model;
 }
 
 /** Adds the nodes, and checks the load each minute from the tenth on. The leader changes, too. */
-async function expectBalance(cluster: BusyCluster, minutes: number): Promise<void> {
-  await cluster.addNodes(5);
-  await cluster.advance(10 * minuteMs);
+async function expectBalance(model: WorkloadModel, minutes: number): Promise<void> {
+  await model.addNodes(5);
+  await model.leader.clock.advance(10 * minuteMs);
   for (let minute = 10; minute < minutes; minute += 1) {
-    expect(cluster.peakRatio(), `after ${String(minute)} min`).toBeLessThanOrEqual(1.3);
-    if (minute % 20 === 0) await cluster.changeLeader();
-    await cluster.advance(minuteMs);
+    expect(model.peakRatio(), `after ${String(minute)} min`).toBeLessThanOrEqual(1.3);
+    if (minute % 20 === 0) await model.leader.changeLeader();
+    await model.leader.clock.advance(minuteMs);
   }
-  expect(cluster.copiesMovedTwice()).toEqual([]);
+  expect(model.copiesMovedTwice()).toEqual([]);
 }
 
 describe("load balancing after 5 nodes join a cluster of 50", () => {
@@ -39,11 +39,11 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
     it(
       "evens out a long-standing imbalance in 10 minutes, and moves no shard twice in an hour",
       async () => {
-        const cluster = await skewedCluster(2, minuteMs);
-        await cluster.advance(30 * minuteMs);
-        await cluster.endSetup();
-        await expectBalance(cluster, 70);
-        expect(cluster.shardsMovedTwice()).toEqual([]);
+        const model = await skewedModel(2, minuteMs);
+        await model.leader.clock.advance(30 * minuteMs);
+        await model.endSetup();
+        await expectBalance(model, 70);
+        expect(model.shardsMovedTwice()).toEqual([]);
       },
       patienceMs,
     );
@@ -52,7 +52,7 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
   it(
     "evens out a recent imbalance within 10 minutes",
     async () => {
-      await expectBalance(await skewedCluster(3, 20_000), 15);
+      await expectBalance(await skewedModel(3, 20_000), 15);
     },
     patienceMs,
   );

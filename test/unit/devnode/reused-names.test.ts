@@ -1,14 +1,8 @@
 /** A request without an index UUID reaches the index that has its name in the cluster state. */
 import { describe, expect, it } from "vitest";
 
-import type { Command } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
-
-async function propose({ plane }: DevNodeCluster, command: Command): Promise<void> {
-  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
-  expect(result.ok).toBe(true);
-}
 
 async function createLogs(cluster: DevNodeCluster): Promise<void> {
   await cluster.createIndex("logs", 1, 0);
@@ -25,12 +19,12 @@ describe.each([
   ])("routes writes to %s", async (_name, restores) => {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, plane } = cluster;
-    await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    await cluster.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const node = cluster.addNode("n1");
     await Promise.all([node.start(), clock.advance(3_000)]);
     await createLogs(cluster);
     const backup = plane.fixture.state;
-    await propose(cluster, { kind: "index.delete", name: "logs" });
+    await cluster.propose({ kind: "index.delete", name: "logs" });
     await createLogs(cluster);
     const restoring = restores ? cluster.restore(backup) : undefined;
     await clock.advance(20_000);

@@ -2,7 +2,6 @@
 import { describe, expect, it } from "vitest";
 
 import type { TimedFinding } from "../../../src/api/findings-report.js";
-import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
@@ -13,18 +12,13 @@ const key = "cluster.routing.allocation.mass_loss_delay";
 const minuteMs = 60_000;
 const patienceMs = 120_000;
 
-async function propose({ plane }: DevNodeCluster, command: Command): Promise<void> {
-  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
-  expect(result.ok).toBe(true);
-}
-
 /** Nodes a0, b0, c0, a1, ... with 6 copies each. A recovery takes 10 s. */
 async function zonedCluster(nodesCount: number): Promise<DevNodeCluster> {
   const cluster = await DevNodeCluster.withNodes(1, 0);
   cluster.plane.useClock(cluster.clock);
   cluster.plane.fixture.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
-  await propose(cluster, { kind: "cluster.settings", changes });
+  await cluster.propose({ kind: "cluster.settings", changes });
   const starts: Promise<void>[] = [];
   for (let n = 0; n < nodesCount; n += 1) {
     const zone = "abc".charAt(n % 3);
@@ -35,7 +29,7 @@ async function zonedCluster(nodesCount: number): Promise<DevNodeCluster> {
   await Promise.all(starts);
   const tiering = { defaultTier: "", tierRules: {} };
   const settings = { numberOfShards: 2 * nodesCount, numberOfReplicas: 2, tiering };
-  await propose(cluster, indexCreate("logs", { ...settings, delayedTimeoutMs: minuteMs }));
+  await cluster.propose(indexCreate("logs", { ...settings, delayedTimeoutMs: minuteMs }));
   expect(await cluster.untilComplete("logs", 5 * minuteMs)).toBe(true);
   await cluster.clock.advance(30_000);
   expect(cluster.isComplete("logs")).toBe(true);
@@ -130,10 +124,10 @@ describe("the extra delay of replica allocation in a mass outage", () => {
       cutOff(cluster, isInB);
       await cluster.clock.advance(3 * minuteMs);
       expect(copiedCount()).toBe(0);
-      await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      await cluster.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
       const command = `settings set ${key}=0 --expires 30m`;
       expect((await delayFinding(cluster))?.commands).toEqual([command]);
-      await propose(cluster, { kind: "cluster.settings", changes: { [key]: "0" } });
+      await cluster.propose({ kind: "cluster.settings", changes: { [key]: "0" } });
       expect(await cluster.untilComplete("logs", minuteMs)).toBe(true);
       expect(copiedCount()).toBeGreaterThanOrEqual(12);
     },
@@ -145,7 +139,7 @@ describe("the extra delay of replica allocation in a mass outage", () => {
     async () => {
       const cluster = await zonedCluster(6);
       const { clock, plane } = cluster;
-      await propose(cluster, { kind: "cluster.settings", changes: { [key]: "5m" } });
+      await cluster.propose({ kind: "cluster.settings", changes: { [key]: "5m" } });
       const copiedCount = watchCopying(cluster);
       const lostMs = clock.monotonicMs();
       cutOff(cluster, isInB);

@@ -8,44 +8,41 @@ import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src
 import { clusterHealth } from "../../../src/state/health.js";
 import { findMassLoss, recordedLoss } from "../../../src/state/nodes/mass-loss.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import {
+  callMaster,
+  findingsOf,
+  joinNode,
+  setIntent,
+  startIndex,
+} from "../../support/devnode/operator-actions.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-function stateOf({
-  cluster,
-}: OperatedCluster): OperatedCluster["cluster"]["plane"]["fixture"]["state"] {
-  return cluster.plane.fixture.state;
+async function kindsOf(cluster: DevNodeCluster): Promise<string[]> {
+  return (await findingsOf(cluster)).findings.map(({ kind }) => kind);
 }
 
-async function kindsOf(operated: OperatedCluster): Promise<string[]> {
-  return (await operated.findings()).findings.map(({ kind }) => kind);
-}
-
-async function leave(operated: OperatedCluster, how: string, nodeId: string): Promise<void> {
-  const node = operated.cluster.node(nodeId);
-  if (how === "stop") await operated.runUntilDone(node.stop());
+async function leave(cluster: DevNodeCluster, how: string, nodeId: string): Promise<void> {
+  const node = cluster.node(nodeId);
+  if (how === "stop") await cluster.runUntilDone(node.stop());
   else node.crash();
 }
 
 /** The node reports no shards for a while, as if its disk were not mounted. */
-async function restartWithoutShards(operated: OperatedCluster, nodeId: string): Promise<void> {
-  const node = operated.cluster.node(nodeId);
+async function restartWithoutShards(cluster: DevNodeCluster, nodeId: string): Promise<void> {
+  const node = cluster.node(nodeId);
   const handle = node.handle.bind(node);
   const spy = vi.spyOn(node, "handle").mockImplementation(async (method, ...rest) => {
     const answer = await handle(method, ...rest);
     return method === "GetNodeStats" ? { ...answer, shards: [], total_shards: 0 } : answer;
   });
-  await operated.runUntilDone(node.restart());
-  await operated.cluster.clock.advance(5000);
+  await cluster.runUntilDone(node.restart());
+  await cluster.clock.advance(5000);
   spy.mockRestore();
 }
 
-async function cutUnderWrites(
-  operated: OperatedCluster,
-  lostIds: readonly string[],
-): Promise<void> {
-  const { cluster } = operated;
+async function cutUnderWrites(cluster: DevNodeCluster, lostIds: readonly string[]): Promise<void> {
   const others = ["master", "client", ...cluster.nodes.keys()].filter(
     (id) => !lostIds.includes(id),
   );
@@ -63,26 +60,20 @@ describe("a replica that its primary reports as failed", () => {
     ["its node is", ["n1"]],
     ["two nodes are", ["n1", "n2"]],
   ])("gets the unassigned reason node_left if %s partitioned", async (_label, lostIds) => {
-    const operated = await OperatedCluster.start(6);
-    await operated.createIndex("logs", 6, 2);
-    await cutUnderWrites(operated, lostIds);
-    const copies =
-      stateOf(operated)
-        .indices.get("logs")
-        ?.shards.flatMap((shard) => shard.copies) ?? [];
+    const cluster = await DevNodeCluster.upgraded(6);
+    await startIndex(cluster, "logs", 6, 2);
+    await cutUnderWrites(cluster, lostIds);
+    const copies = cluster.state.indices.get("logs")?.shards.flatMap((shard) => shard.copies) ?? [];
     const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
     expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
   });
 
   it("is rebuilt at once if its node still responds to the leader", async () => {
-    const operated = await OperatedCluster.start(3);
-    const { cluster } = operated;
-    await operated.createIndex("logs", 1, 1);
+    const cluster = await DevNodeCluster.upgraded(3);
+    await startIndex(cluster, "logs", 1, 1);
     const [one = "", other = ""] = cluster.shard("logs").copies.map(({ nodeId }) => nodeId);
     cluster.cut(one, other);
-    expect(await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }))).toBe(
-      true,
-    );
+    expect(await cluster.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }))).toBe(true);
     cluster.cuts.clear();
     expect(await cluster.untilComplete("logs", 3000)).toBe(true);
   });
@@ -90,56 +81,55 @@ describe("a replica that its primary reports as failed", () => {
 
 describe.each(["crash", "stop"])("when data nodes %s", (how) => {
   it("earlier, separate node losses do not delay the recovery of an undeleted index", async () => {
-    const operated = await OperatedCluster.start(5);
-    await operated.createIndex("logs", 5, 2);
-    await operated.propose({ kind: "index.delete", name: "logs" });
+    const cluster = await DevNodeCluster.upgraded(5);
+    await startIndex(cluster, "logs", 5, 2);
+    await cluster.propose({ kind: "index.delete", name: "logs" });
     for (const nodeId of ["n1", "n2"]) {
-      await leave(operated, how, nodeId);
-      await operated.cluster.clock.advance(150_000);
+      await leave(cluster, how, nodeId);
+      await cluster.clock.advance(150_000);
     }
-    await operated.call("UndeleteIndex", { index: "logs" });
-    await operated.cluster.clock.advance(70_000);
-    expect(await kindsOf(operated)).not.toContain("copying_delayed");
-    expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
+    await callMaster(cluster, "UndeleteIndex", { index: "logs" });
+    await cluster.clock.advance(70_000);
+    expect(await kindsOf(cluster)).not.toContain("copying_delayed");
+    expect(clusterHealth(cluster.state).status).toBe("GREEN");
   });
 
   it("a new leader keeps postponing the rebuild of replicas that were lost in a multi-node outage", async () => {
-    const operated = await OperatedCluster.start(5);
-    const { cluster } = operated;
-    await operated.createIndex("three", 1, 2);
-    await operated.createIndex("two", 1, 1);
-    await operated.propose({
+    const cluster = await DevNodeCluster.upgraded(5);
+    await startIndex(cluster, "three", 1, 2);
+    await startIndex(cluster, "two", 1, 1);
+    await cluster.propose({
       kind: "cluster.settings",
       changes: { "cluster.routing.rebalance.enable": "none" },
     });
     for (const name of ["three", "two"])
-      await leave(operated, how, cluster.shard(name).copies[0]?.nodeId ?? "");
+      await leave(cluster, how, cluster.shard(name).copies[0]?.nodeId ?? "");
     await cluster.clock.advance(120_000);
     expect(cluster.isComplete("two")).toBe(true);
     cluster.plane.setLeading(false);
     cluster.plane.setLeading(true);
     await cluster.clock.advance(90_000);
-    expect(await kindsOf(operated)).toContain("copying_delayed");
+    expect(await kindsOf(cluster)).toContain("copying_delayed");
     expect(cluster.isComplete("three")).toBe(false);
   });
 
   it.each(["before", "after"])(
     "removing a draining node %s an index purge leaves no stale cluster state entries",
     async (when) => {
-      const operated = await OperatedCluster.start(3);
-      await operated.createIndex("logs", 3, 1);
-      await operated.setIntent("drain", "n1");
-      await leave(operated, how, "n1");
-      await operated.cluster.clock.advance(3000);
-      if (when === "before") await operated.call("RemoveNode", { node_id: "n1" });
-      await operated.cluster.clock.advance(70_000);
-      await operated.propose({ kind: "index.delete", name: "logs" });
-      await operated.call("PurgeIndex", { index: "logs" });
-      if (when === "after") await operated.call("RemoveNode", { node_id: "n1" });
-      await operated.cluster.clock.advance(5000);
-      const { tombstones, intents } = stateOf(operated);
+      const cluster = await DevNodeCluster.upgraded(3);
+      await startIndex(cluster, "logs", 3, 1);
+      await setIntent(cluster, "drain", "n1");
+      await leave(cluster, how, "n1");
+      await cluster.clock.advance(3000);
+      if (when === "before") await callMaster(cluster, "RemoveNode", { node_id: "n1" });
+      await cluster.clock.advance(70_000);
+      await cluster.propose({ kind: "index.delete", name: "logs" });
+      await callMaster(cluster, "PurgeIndex", { index: "logs" });
+      if (when === "after") await callMaster(cluster, "RemoveNode", { node_id: "n1" });
+      await cluster.clock.advance(5000);
+      const { tombstones, intents } = cluster.state;
       expect([tombstones.size, intents.size]).toEqual([0, 0]);
-      await expect(operated.call("RemoveNode", { node_id: "n1" })).rejects.toThrow(
+      await expect(callMaster(cluster, "RemoveNode", { node_id: "n1" })).rejects.toThrow(
         "node not found",
       );
     },
@@ -147,37 +137,36 @@ describe.each(["crash", "stop"])("when data nodes %s", (how) => {
 });
 
 it("the node list drops a stopped node after a delay, unless the node is marked as restarting", async () => {
-  const operated = await OperatedCluster.start(3);
+  const cluster = await DevNodeCluster.upgraded(3);
   const stoppedIds = async (): Promise<string[]> =>
-    (await operated.call<Nodes>("ListDataNodes")).stopped_nodes.map((node) => node.node_id);
-  await operated.createIndex("logs", 3, 1);
-  await leave(operated, "stop", "n1");
+    (await callMaster<Nodes>(cluster, "ListDataNodes")).stopped_nodes.map((node) => node.node_id);
+  await startIndex(cluster, "logs", 3, 1);
+  await leave(cluster, "stop", "n1");
   expect(await stoppedIds()).toEqual(["n1"]);
-  expect(clusterHealth(stateOf(operated)).numberOfDataNodes).toBe(2);
-  await operated.cluster.clock.advance(90_000);
+  expect(clusterHealth(cluster.state).numberOfDataNodes).toBe(2);
+  await cluster.clock.advance(90_000);
   expect(await stoppedIds()).toEqual([]);
-  await operated.setIntent("restart", "n1");
+  await setIntent(cluster, "restart", "n1");
   expect(await stoppedIds()).toEqual(["n1"]);
-  await operated.runUntilDone(operated.cluster.node("n1").start());
-  await operated.cluster.clock.advance(2000);
+  await cluster.runUntilDone(cluster.node("n1").start());
+  await cluster.clock.advance(2000);
   expect(await stoppedIds()).toEqual([]);
 });
 
 it("a shard regains its replica if the replica's node hangs but still sends heartbeats", async () => {
-  const operated = await OperatedCluster.start(3);
-  const { cluster } = operated;
-  await operated.createIndex("logs", 1, 1);
+  const cluster = await DevNodeCluster.upgraded(3);
+  await startIndex(cluster, "logs", 1, 1);
   const replica = cluster.shard("logs").copies.find(({ role }) => role === "replica");
   const never = new Promise<never>(() => undefined);
   vi.spyOn(cluster.node(replica?.nodeId ?? ""), "handle").mockReturnValue(never);
-  await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
+  await cluster.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
   expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
 });
 
 it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
   "the leader does not flood a node with retries after the gRPC status %s",
   async (code) => {
-    const { cluster } = await OperatedCluster.start(3);
+    const cluster = await DevNodeCluster.upgraded(3);
     const calls = vi
       .spyOn(cluster.node("n1"), "handle")
       .mockRejectedValue(new CallError(status[code], "failed"))
@@ -211,40 +200,38 @@ it("the leader detects the loss of a zone although other nodes of that zone stop
 });
 
 it("replicas of a cleanly shut down zone are not rebuilt until its nodes are removed", async () => {
-  const operated = await OperatedCluster.start(0);
-  const { cluster } = operated;
+  const cluster = await DevNodeCluster.upgraded(0);
   const zoneIds = ["a1", "a2"];
-  for (const nodeId of zoneIds) await operated.addNode(nodeId, { labels: { zone: "a" } });
+  for (const nodeId of zoneIds) await joinNode(cluster, nodeId, { labels: { zone: "a" } });
   // Two of twelve nodes are less than a fifth, so only the rule for zones applies.
   for (let at = 0; at < 10; at += 1) {
-    await operated.addNode(`n${String(at)}`, { labels: { zone: `z${String(at % 5)}` } });
+    await joinNode(cluster, `n${String(at)}`, { labels: { zone: `z${String(at % 5)}` } });
   }
-  await operated.createIndex("logs", 8, 2);
-  for (const nodeId of zoneIds) await leave(operated, "stop", nodeId);
+  await startIndex(cluster, "logs", 8, 2);
+  for (const nodeId of zoneIds) await leave(cluster, "stop", nodeId);
   await cluster.clock.advance(300_000);
-  expect(await kindsOf(operated)).toContain("copying_delayed");
+  expect(await kindsOf(cluster)).toContain("copying_delayed");
   expect(cluster.isComplete("logs")).toBe(false);
-  for (const nodeId of zoneIds) await operated.call("RemoveNode", { node_id: nodeId });
+  for (const nodeId of zoneIds) await callMaster(cluster, "RemoveNode", { node_id: nodeId });
   expect(await cluster.untilComplete("logs", 30_000)).toBe(true);
 });
 
 describe("a soft-deleted index", () => {
   it("is reported to have lost a shard if the only copy is wiped", async () => {
-    const operated = await OperatedCluster.start(2);
-    const { cluster } = operated;
-    await operated.createIndex("logs", 2, 0);
-    await operated.propose({ kind: "index.delete", name: "logs" });
+    const cluster = await DevNodeCluster.upgraded(2);
+    await startIndex(cluster, "logs", 2, 0);
+    await cluster.propose({ kind: "index.delete", name: "logs" });
     const listed = async (): Promise<unknown> =>
-      (await operated.call<Deleted>("ListDeletedIndices")).indices;
+      (await callMaster<Deleted>(cluster, "ListDeletedIndices")).indices;
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
     cluster.node("n1").crash();
     await cluster.clock.advance(3000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 0 }]);
     cluster.disks.get("n1")?.wipe();
-    await operated.runUntilDone(cluster.node("n1").start());
+    await cluster.runUntilDone(cluster.node("n1").start());
     await cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 1 }]);
-    const { warnings } = await operated.call<{ warnings: string[] }>("UndeleteIndex", {
+    const { warnings } = await callMaster<{ warnings: string[] }>(cluster, "UndeleteIndex", {
       index: "logs",
     });
     expect(warnings.join()).toContain("1 shard has no copy");
@@ -256,34 +243,33 @@ describe("a soft-deleted index", () => {
     ["replica", "stops"],
     ["replica", "temporarily reports no shards"],
   ])("can be restored without its %s, even if the surviving node %s", async (role, how) => {
-    const operated = await OperatedCluster.start(3);
-    const { cluster } = operated;
-    await operated.createIndex("logs", 1, 1);
-    await operated.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
+    const cluster = await DevNodeCluster.upgraded(3);
+    await startIndex(cluster, "logs", 1, 1);
+    await cluster.runUntilDone(cluster.write("logs", 0, { id: "d", body: "x" }));
     const { copies } = cluster.shard("logs");
     const removedId = copies.find((copy) => copy.role === role)?.nodeId ?? "";
     const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
-    await operated.propose({ kind: "index.delete", name: "logs" });
+    await cluster.propose({ kind: "index.delete", name: "logs" });
     cluster.node(removedId).crash();
     await cluster.clock.advance(3000);
-    await operated.call("RemoveNode", { node_id: removedId });
-    if (how !== "stops") await restartWithoutShards(operated, otherId);
-    await operated.runUntilDone(cluster.node(otherId).stop());
-    await operated.call("UndeleteIndex", { index: "logs" });
-    await operated.runUntilDone(cluster.node(otherId).start());
+    await callMaster(cluster, "RemoveNode", { node_id: removedId });
+    if (how !== "stops") await restartWithoutShards(cluster, otherId);
+    await cluster.runUntilDone(cluster.node(otherId).stop());
+    await callMaster(cluster, "UndeleteIndex", { index: "logs" });
+    await cluster.runUntilDone(cluster.node(otherId).start());
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   });
 
   it("is no longer reported to have lost a shard once the missing copy reappears", async () => {
-    const operated = await OperatedCluster.start(1);
+    const cluster = await DevNodeCluster.upgraded(1);
     const listed = async (): Promise<unknown> =>
-      (await operated.call<Deleted>("ListDeletedIndices")).indices;
-    await operated.createIndex("logs", 1, 0);
-    await operated.propose({ kind: "index.delete", name: "logs" });
-    await restartWithoutShards(operated, "n1");
+      (await callMaster<Deleted>(cluster, "ListDeletedIndices")).indices;
+    await startIndex(cluster, "logs", 1, 0);
+    await cluster.propose({ kind: "index.delete", name: "logs" });
+    await restartWithoutShards(cluster, "n1");
     expect(await listed()).toMatchObject([{ lost_shards_count: 1 }]);
-    await operated.runUntilDone(operated.cluster.node("n1").restart());
-    await operated.cluster.clock.advance(5000);
+    await cluster.runUntilDone(cluster.node("n1").restart());
+    await cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
@@ -302,14 +288,14 @@ describe("a soft-deleted index", () => {
   });
 
   it("cannot be restored after a purge, and the error says when and why it was purged", async () => {
-    const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
-    await operated.createIndex("logs", 1, 0);
-    await operated.propose({ kind: "index.delete", name: "logs" });
-    operated.cluster.node("n1").setFaults({ ballastBytes: 87_000_000 });
-    await operated.cluster.clock.advance(10_000);
-    await expect(operated.call("UndeleteIndex", { index: "logs" })).rejects.toThrow(
+    const cluster = await DevNodeCluster.upgraded(1, { equipment: { diskBytes: 100_000_000 } });
+    await startIndex(cluster, "logs", 1, 0);
+    await cluster.propose({ kind: "index.delete", name: "logs" });
+    cluster.node("n1").setFaults({ ballastBytes: 87_000_000 });
+    await cluster.clock.advance(10_000);
+    await expect(callMaster(cluster, "UndeleteIndex", { index: "logs" })).rejects.toThrow(
       /purged at \S+Z \(the disk of n1 is above the low watermark\)/,
     );
-    expect(await kindsOf(operated)).toContain("index_purged_early");
+    expect(await kindsOf(cluster)).toContain("index_purged_early");
   });
 });

@@ -1,7 +1,8 @@
 /** Recoveries that end before the node reports its disk usage again. */
 import { expect, it } from "vitest";
 
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { joinNode, startIndex } from "../../support/devnode/operator-actions.js";
 
 const gib = 2 ** 30;
 
@@ -14,15 +15,14 @@ it.each([
   "the allocator respects the disk watermark when %i GiB replicas recover in quick succession",
   async (copyGib, count) => {
     const copyBytes = copyGib * gib;
-    const operated = await OperatedCluster.start(1, {
+    const cluster = await DevNodeCluster.upgraded(1, {
       equipment: { diskBytes: 1_000 * gib, copyBytes },
     });
-    const { cluster } = operated;
     const names = ["a", "b", "c", "d", "e"];
-    for (const name of names) await operated.createIndex(name, 1, 0);
+    for (const name of names) await startIndex(cluster, name, 1, 0);
     const changes = { "cluster.routing.rebalance.enable": "none" };
-    await operated.propose({ kind: "cluster.settings", changes });
-    await operated.addNode("n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
+    await cluster.propose({ kind: "cluster.settings", changes });
+    await joinNode(cluster, "n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
     await cluster.clock.advance(60_000);
     for (const name of names) {
       await cluster.setReplicas(name, 1);

@@ -1,10 +1,16 @@
 /** The hour that an operator has after a mistake in a lifecycle policy, in virtual time. */
 import { beforeEach, describe, expect, it } from "vitest";
 
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import {
+  callMaster,
+  findingsOf,
+  requestIndex,
+  runCommand,
+} from "../../support/devnode/operator-actions.js";
 
 const minuteMs = 60_000;
-let operated: OperatedCluster;
+let cluster: DevNodeCluster;
 
 async function keepFor(age: string): Promise<void> {
   const states = [
@@ -12,18 +18,18 @@ async function keepFor(age: string): Promise<void> {
     { name: "old", actions: [{ delete: {} }] },
   ];
   const json = JSON.stringify({ policy: { default_state: "new", states } });
-  await operated.call("PutLifecyclePolicy", { name: "expiry", policy_json: json });
+  await callMaster(cluster, "PutLifecyclePolicy", { name: "expiry", policy_json: json });
 }
 
 async function admin(line: string): Promise<string> {
-  const { exit, output } = await operated.admin(line);
+  const { exit, output } = await runCommand(cluster, line);
   expect(exit, output).toBe(0);
   return output;
 }
 
 async function existsAfter(minutes: number): Promise<boolean> {
-  await operated.cluster.clock.advance(minutes * minuteMs);
-  return operated.state.indices.has("logs");
+  await cluster.clock.advance(minutes * minuteMs);
+  return cluster.state.indices.has("logs");
 }
 
 describe.each([
@@ -39,8 +45,8 @@ describe.each([
   },
 ])("after $mistake", ({ prepare, make }) => {
   beforeEach(async () => {
-    operated = await OperatedCluster.start(0);
-    await operated.requestIndex("logs", 1, 0);
+    cluster = await DevNodeCluster.upgraded(0);
+    await requestIndex(cluster, "logs", 1, 0);
     await prepare();
     expect(await existsAfter(31)).toBe(true);
     await make();
@@ -48,7 +54,7 @@ describe.each([
   });
 
   it("the index is deleted after an hour, as the finding and the plan say", async () => {
-    const { findings } = await operated.findings();
+    const { findings } = await findingsOf(cluster);
     const [time] = /\S+Z(?= +in \d+ s +delete)/.exec(await admin("lifecycle plan")) ?? [];
     const finding = findings.find(({ kind }) => kind === "late_deletion");
     expect(finding?.text).toBe(`Policy expiry will delete 1 index (logs), at ${String(time)}`);

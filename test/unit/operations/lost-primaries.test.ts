@@ -3,15 +3,21 @@ import { expect, it } from "vitest";
 
 import { primaryOf } from "../../../src/state/model/model.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import {
+  joinNode,
+  requestIndex,
+  setIntent,
+  startIndex,
+  startNode,
+} from "../../support/devnode/operator-actions.js";
 
 it.each([2, 3, 4])(
   "all primaries of a new index start even if one of the %i data nodes is unreachable",
   async (nodesCount) => {
-    const operated = await OperatedCluster.start(nodesCount);
-    const { cluster } = operated;
+    const cluster = await DevNodeCluster.upgraded(nodesCount);
     cluster.cut("n1", "master");
-    await operated.requestIndex("books", nodesCount, nodesCount - 1);
+    await requestIndex(cluster, "books", nodesCount, nodesCount - 1);
     await cluster.clock.advance(60_000);
     const { shards } = cluster.plane.fixture.index("books");
     expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
@@ -25,18 +31,17 @@ it.each([2, 3, 4])(
 it.each([200, 500, 1_000])(
   "a stale primary that restarted %i ms into a peer recovery acknowledges no write",
   async (restartMs) => {
-    const operated = await OperatedCluster.start(1);
-    const { cluster } = operated;
-    await operated.createIndex("logs", 1, 0);
-    await operated.addNode("n2", { equipment: { recoveryMs: 3_000 } });
+    const cluster = await DevNodeCluster.upgraded(1);
+    await startIndex(cluster, "logs", 1, 0);
+    await joinNode(cluster, "n2", { equipment: { recoveryMs: 3_000 } });
     await cluster.setReplicas("logs", 1);
     await cluster.clock.advance(restartMs);
     inBackground(cluster.node("n1").restart());
     await cluster.clock.advance(1_500);
     cluster.cut("n1", "master");
     await cluster.clock.advance(25_000);
-    await operated.addNode("n3");
-    await operated.setIntent("drain", "n2");
+    await joinNode(cluster, "n3");
+    await setIntent(cluster, "drain", "n2");
     await cluster.clock.advance(10_000);
     expect(primaryOf(cluster.shard("logs"))?.nodeId).toBe("n3");
     const { uuid } = cluster.plane.fixture.index("logs");
@@ -54,9 +59,8 @@ it.each([200, 500, 1_000])(
 );
 
 it("the leader unassigns a recovering replica if its primary, the only other copy, is lost", async () => {
-  const operated = await OperatedCluster.start(2);
-  const { cluster } = operated;
-  await operated.createIndex("logs", 1, 0);
+  const cluster = await DevNodeCluster.upgraded(2);
+  await startIndex(cluster, "logs", 1, 0);
   const source = cluster.node(cluster.shard("logs").copies[0]?.nodeId ?? "");
   for (const node of cluster.nodes.values()) node.setFaults({ recoveryMs: 600_000 });
   await cluster.setReplicas("logs", 1);
@@ -67,14 +71,13 @@ it("the leader unassigns a recovering replica if its primary, the only other cop
   await cluster.clock.advance(30_000);
   expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
   for (const node of cluster.nodes.values()) if (node !== source) node.setFaults({});
-  await operated.startNode(source.nodeId);
+  await startNode(cluster, source.nodeId);
   expect(await cluster.untilComplete("logs")).toBe(true);
 });
 
 it("the leader unassigns a replica if its primary is lost before the replica's files are created", async () => {
-  const operated = await OperatedCluster.start(2);
-  const { cluster } = operated;
-  await operated.createIndex("logs", 1, 0);
+  const cluster = await DevNodeCluster.upgraded(2);
+  await startIndex(cluster, "logs", 1, 0);
   const sourceId = cluster.shard("logs").copies[0]?.nodeId ?? "";
   const target = cluster.node(sourceId === "n1" ? "n2" : "n1");
   target.setFaults({ failCreate: true });
@@ -86,6 +89,6 @@ it("the leader unassigns a replica if its primary is lost before the replica's f
   await cluster.clock.advance(60_000);
   expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
   target.setFaults({});
-  await operated.startNode(sourceId);
+  await startNode(cluster, sourceId);
   expect(await cluster.untilComplete("logs")).toBe(true);
 });

@@ -2,13 +2,14 @@
 import { expect, it } from "vitest";
 
 import type { TimedFinding } from "../../../src/api/findings-report.js";
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { findingsOf, joinNode, startIndex } from "../../support/devnode/operator-actions.js";
 
 const minuteMs = 60_000;
 
 /** Restarts n1, which reports the copies of the indices in `opening` as initializing. */
-async function restartSlowly(operated: OperatedCluster, opening: Set<string>): Promise<void> {
-  const node = operated.cluster.node("n1");
+async function restartSlowly(cluster: DevNodeCluster, opening: Set<string>): Promise<void> {
+  const node = cluster.node("n1");
   const handle = node.handle.bind(node);
   node.handle = async (method, request) => {
     const response: { readonly shards?: readonly { readonly index_name: string }[] } = await handle(
@@ -22,24 +23,24 @@ async function restartSlowly(operated: OperatedCluster, opening: Set<string>): P
     );
     return { ...response, shards };
   };
-  await operated.runUntilDone(node.restart());
+  await cluster.runUntilDone(node.restart());
 }
 
 async function findingsAfter(
-  operated: OperatedCluster,
+  cluster: DevNodeCluster,
   ms: number,
 ): Promise<readonly TimedFinding[]> {
-  await operated.cluster.clock.advance(ms);
-  return (await operated.findings()).findings;
+  await cluster.clock.advance(ms);
+  return (await findingsOf(cluster)).findings;
 }
 
 it("'status' warns if a restarted node needs more than 10 min to open its shard copies", async () => {
-  const operated = await OperatedCluster.start(2);
-  for (const name of ["logs", "books", "fast"]) await operated.createIndex(name, 2, 1);
+  const cluster = await DevNodeCluster.upgraded(2);
+  for (const name of ["logs", "books", "fast"]) await startIndex(cluster, name, 2, 1);
   const opening = new Set(["logs", "books"]);
-  await restartSlowly(operated, opening);
-  expect(await findingsAfter(operated, 9 * minuteMs)).toEqual([]);
-  expect(await findingsAfter(operated, 2 * minuteMs)).toMatchObject([
+  await restartSlowly(cluster, opening);
+  expect(await findingsAfter(cluster, 9 * minuteMs)).toEqual([]);
+  expect(await findingsAfter(cluster, 2 * minuteMs)).toMatchObject([
     {
       kind: "copies_not_opened",
       severity: "warning",
@@ -47,22 +48,22 @@ it("'status' warns if a restarted node needs more than 10 min to open its shard 
       text: "Data node n1 has not opened 4 copies for a long time",
     },
   ]);
-  await operated.propose({ kind: "index.delete", name: "books" });
-  expect(await findingsAfter(operated, 5_000)).toMatchObject([
+  await cluster.propose({ kind: "index.delete", name: "books" });
+  expect(await findingsAfter(cluster, 5_000)).toMatchObject([
     { text: "Data node n1 has not opened 2 copies for a long time" },
   ]);
   opening.clear();
-  expect(await findingsAfter(operated, minuteMs)).toEqual([]);
+  expect(await findingsAfter(cluster, minuteMs)).toEqual([]);
 });
 
 it("the 'status' command reports a slow peer recovery only as a running recovery", async () => {
-  const operated = await OperatedCluster.start(1);
-  await operated.createIndex("logs", 1, 0);
-  await operated.addNode("n2", { equipment: { recoveryMs: 15 * minuteMs } });
-  await operated.cluster.setReplicas("logs", 1);
-  expect(await findingsAfter(operated, 12 * minuteMs)).toMatchObject([
+  const cluster = await DevNodeCluster.upgraded(1);
+  await startIndex(cluster, "logs", 1, 0);
+  await joinNode(cluster, "n2", { equipment: { recoveryMs: 15 * minuteMs } });
+  await cluster.setReplicas("logs", 1);
+  expect(await findingsAfter(cluster, 12 * minuteMs)).toMatchObject([
     { kind: "copies_recovering" },
   ]);
-  expect(await operated.cluster.untilComplete("logs", 5 * minuteMs)).toBe(true);
-  expect(await findingsAfter(operated, 0)).toEqual([]);
+  expect(await cluster.untilComplete("logs", 5 * minuteMs)).toBe(true);
+  expect(await findingsAfter(cluster, 0)).toEqual([]);
 });

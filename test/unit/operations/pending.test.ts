@@ -2,30 +2,40 @@
 import { expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import {
+  callMaster,
+  findingsOf,
+  setIntent,
+  startIndex,
+} from "../../support/devnode/operator-actions.js";
 
 const key = "cluster.routing.allocation.enable";
 const expiryMs = 120_000;
 
-async function withExpiringSetting(): Promise<OperatedCluster> {
-  const operated = await OperatedCluster.start(3);
-  await operated.createIndex("logs", 1, 0);
+async function withExpiringSetting(): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.upgraded(3);
+  await startIndex(cluster, "logs", 1, 0);
   const changes = [{ key, value: "primaries" }];
-  await operated.call("SetExpiringSettings", { changes, owner: "ann", expires_in_ms: expiryMs });
-  return operated;
+  await callMaster(cluster, "SetExpiringSettings", {
+    changes,
+    owner: "ann",
+    expires_in_ms: expiryMs,
+  });
+  return cluster;
 }
 
 it("'status' lists ongoing drains, restarts and temporary settings, each with a cancel command", async () => {
-  const operated = await withExpiringSetting();
-  const { clock } = operated.cluster;
+  const cluster = await withExpiringSetting();
+  const { clock } = cluster;
   const restartEndMs = clock.wallMs() + expiryMs / 2;
   await clock.advance(1_000);
-  await operated.setIntent("drain", "n3");
+  await setIntent(cluster, "drain", "n3");
   await clock.advance(1_000);
-  await operated.setIntent("restart", "n2", restartEndMs);
+  await setIntent(cluster, "restart", "n2", restartEndMs);
   await clock.advance(1_000);
-  await operated.setIntent("exclude", "n1");
-  const { pending } = await operated.findings();
+  await setIntent(cluster, "exclude", "n1");
+  const { pending } = await findingsOf(cluster);
   expect(pending).toMatchObject([
     { kind: "expiring_setting", owner: "ann", cancel_command: `settings unset ${key}` },
     { kind: "drain", subject: "n3", ends_at_ms: 0, cancel_command: "node undrain n3" },
@@ -36,11 +46,11 @@ it("'status' lists ongoing drains, restarts and temporary settings, each with a 
     expect(parseAdminArguments(line.split(" ")).kind).toBe("command");
   }
   await clock.advance(expiryMs);
-  expect((await operated.findings()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
+  expect((await findingsOf(cluster)).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 
 it("the 'status' command shows when a temporary allocation restriction expires", async () => {
-  const { findings } = await (await withExpiringSetting()).findings();
+  const { findings } = await findingsOf(await withExpiringSetting());
   const finding = findings.find(({ kind }) => kind === "allocation_disabled");
   expect(finding?.advice).toMatch(/^It expires in .*, and is then all$/);
 });

@@ -7,8 +7,8 @@ import { CallError } from "../../../src/node-library/call-error.js";
 import { pause } from "../../../src/host/pause.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import { casesCount } from "../../support/cases.js";
-import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
-import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { startIndex } from "../../support/devnode/operator-actions.js";
 
 function primaryNode(cluster: DevNodeCluster): string {
   return primaryOf(cluster.shard("logs"))?.nodeId ?? "";
@@ -21,11 +21,11 @@ function lossesOf({ plane }: DevNodeCluster): unknown[] {
 }
 
 async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeCluster> {
-  const operated = await OperatedCluster.start(nodesCount);
-  operated.cluster.plane.fixture.isThorough = false;
-  await operated.createIndex("logs", nodesCount, 1);
-  await operated.cluster.clock.advance(ageMs);
-  return operated.cluster;
+  const cluster = await DevNodeCluster.upgraded(nodesCount);
+  cluster.plane.fixture.isThorough = false;
+  await startIndex(cluster, "logs", nodesCount, 1);
+  await cluster.clock.advance(ageMs);
+  return cluster;
 }
 
 describe.each([

@@ -9,11 +9,8 @@ import { writeDocument } from "../../../support/devnode/documents.js";
 import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
 
 /** Lets time pass meanwhile. */
-async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Promise<T> {
-  const seen = { isOver: false };
-  const ended = restoring.finally(() => (seen.isOver = true));
-  await clock.advanceUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
-  return ended;
+function restored<T>(cluster: DevNodeCluster, restoring: Promise<T>): Promise<T> {
+  return cluster.runUntilDone(restoring, 2 * limits.restoreWaitMsMax);
 }
 
 describe("a cluster whose masters are restored twice from the same backup", () => {

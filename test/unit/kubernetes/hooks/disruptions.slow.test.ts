@@ -10,7 +10,15 @@ import { isActive } from "../../../../src/state/model/model.js";
 import { casesCount } from "../../../support/cases.js";
 import { clientOf } from "../../../support/cli/simulated-admin.js";
 import { inBackground } from "../../../support/cli/simulated-rollout.js";
-import { OperatedCluster } from "../../../support/devnode/operated-cluster.js";
+import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
+import {
+  requestIndex,
+  runCommand,
+  setIntent,
+  startIndex,
+  startNode,
+  stopNode,
+} from "../../../support/devnode/operator-actions.js";
 
 let idsCount = 0;
 
@@ -18,7 +26,7 @@ function podOf(name: string, more: Partial<DataPod> = {}): DataPod {
   return { name, nodeId: name, isReady: true, isTerminating: false, ...more };
 }
 
-function webhookOf({ cluster }: OperatedCluster, terminating = new Set<string>()): Disruptions {
+function webhookOf(cluster: DevNodeCluster, terminating = new Set<string>()): Disruptions {
   return new Disruptions({
     clock: cluster.clock,
     restartMs: 1_800_000,
@@ -28,23 +36,23 @@ function webhookOf({ cluster }: OperatedCluster, terminating = new Set<string>()
   });
 }
 
-async function startPair(): Promise<OperatedCluster> {
-  const operated = await OperatedCluster.start(2);
-  await operated.createIndex("books", 1, 1);
-  return operated;
+async function startPair(): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.upgraded(2);
+  await startIndex(cluster, "books", 1, 1);
+  return cluster;
 }
 
 it("the admission webhook allows a dry-run eviction and records nothing in the cluster state", async () => {
-  const operated = await startPair();
-  const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
-  expect(await operated.runUntilDone(review)).toBeUndefined();
-  expect(operated.state.intents.size).toBe(0);
+  const cluster = await startPair();
+  const review = webhookOf(cluster).reviewEviction(podOf("n1"), true);
+  expect(await cluster.runUntilDone(review)).toBeUndefined();
+  expect(cluster.state.intents.size).toBe(0);
 });
 
 it("the admission webhook denies the eviction of a ready pod whose data node is not registered", async () => {
-  const operated = await startPair();
+  const cluster = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
-    operated.runUntilDone(webhookOf(operated).reviewEviction(pod, false));
+    cluster.runUntilDone(webhookOf(cluster).reviewEviction(pod, false));
   expect(await review(podOf("other"))).toContain("quidditch.io/node-id");
   expect(await review(podOf("other", { isReady: false }))).toBeUndefined();
 });
@@ -55,65 +63,65 @@ it.each([
 ])(
   "the admission webhook %s its record of an allowed eviction if the pod %s",
   async (_verb, _why, terminating, count) => {
-    const operated = await startPair();
-    const webhook = webhookOf(operated, new Set(terminating));
-    await operated.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
-    await operated.runUntilDone(webhook.endAnnouncements());
-    expect(await operated.runUntilDone(webhook.reviewEviction(podOf("n2"), false))).toContain(
+    const cluster = await startPair();
+    const webhook = webhookOf(cluster, new Set(terminating));
+    await cluster.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
+    await cluster.runUntilDone(webhook.endAnnouncements());
+    expect(await cluster.runUntilDone(webhook.reviewEviction(podOf("n2"), false))).toContain(
       "[books][0]",
     );
-    await operated.cluster.clock.advance(61_000);
-    await operated.runUntilDone(webhook.endAnnouncements());
-    await operated.cluster.clock.advance(2000);
-    expect(operated.state.intents.size).toBe(count);
+    await cluster.clock.advance(61_000);
+    await cluster.runUntilDone(webhook.endAnnouncements());
+    await cluster.clock.advance(2000);
+    expect(cluster.state.intents.size).toBe(count);
   },
 );
 
 it("the admission webhook protects a shard's last live copy from rolling updates, but not from manual pod deletion", async () => {
-  const operated = await startPair();
-  const webhook = webhookOf(operated);
-  await operated.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
-  await operated.stopNode("n1");
-  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), true))).toContain(
+  const cluster = await startPair();
+  const webhook = webhookOf(cluster);
+  await cluster.runUntilDone(webhook.reviewEviction(podOf("n1"), false));
+  await stopNode(cluster, "n1");
+  expect(await cluster.runUntilDone(webhook.reviewDeletion(podOf("n2"), true))).toContain(
     "[books][0]",
   );
-  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
+  expect(await cluster.runUntilDone(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
 it("the admission webhook blocks a rolling update of a draining node with a shard's last live copy", async () => {
-  const operated = await startPair();
-  await operated.setIntent("drain", "n2");
-  await operated.stopNode("n1");
-  const review = webhookOf(operated).reviewDeletion(podOf("n2"), true);
-  expect(await operated.runUntilDone(review)).toContain("[books][0]");
+  const cluster = await startPair();
+  await setIntent(cluster, "drain", "n2");
+  await stopNode(cluster, "n1");
+  const review = webhookOf(cluster).reviewDeletion(podOf("n2"), true);
+  expect(await cluster.runUntilDone(review)).toContain("[books][0]");
 });
 
 it("the admission webhook lets a rolling update continue as soon as the restarted data pod is back", async () => {
-  const operated = await startPair();
-  const webhook = webhookOf(operated);
-  await operated.runUntilDone(webhook.reviewDeletion(podOf("n2"), true));
-  await operated.stopNode("n2");
-  await operated.startNode("n2");
-  expect(await operated.runUntilDone(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
+  const cluster = await startPair();
+  const webhook = webhookOf(cluster);
+  await cluster.runUntilDone(webhook.reviewDeletion(podOf("n2"), true));
+  await stopNode(cluster, "n2");
+  await startNode(cluster, "n2");
+  expect(await cluster.runUntilDone(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
 it("the admission webhook allows a rolling update of the only data pod despite unassigned replicas", async () => {
-  const operated = await OperatedCluster.start(1);
-  await operated.requestIndex("books", 1, 1);
-  await operated.cluster.clock.advance(5000);
-  const review = webhookOf(operated).reviewDeletion(podOf("n1"), true);
-  expect(await operated.runUntilDone(review)).toBeUndefined();
+  const cluster = await DevNodeCluster.upgraded(1);
+  await requestIndex(cluster, "books", 1, 1);
+  await cluster.clock.advance(5000);
+  const review = webhookOf(cluster).reviewDeletion(podOf("n1"), true);
+  expect(await cluster.runUntilDone(review)).toBeUndefined();
 });
 
 it("the admission webhook's cleanup keeps an administrator's record of a planned node restart", async () => {
-  const operated = await startPair();
-  await operated.admin("node restart n1 --expires 1h");
-  const webhook = webhookOf(operated);
-  await operated.runUntilDone(webhook.reviewDeletion(podOf("n1"), false));
-  await operated.stopNode("n1");
-  await operated.startNode("n1");
-  await operated.runUntilDone(webhook.endAnnouncements());
-  expect(operated.state.intents.sortedValues()).toMatchObject([{ owner: "eve" }]);
+  const cluster = await startPair();
+  await runCommand(cluster, "node restart n1 --expires 1h");
+  const webhook = webhookOf(cluster);
+  await cluster.runUntilDone(webhook.reviewDeletion(podOf("n1"), false));
+  await stopNode(cluster, "n1");
+  await startNode(cluster, "n1");
+  await cluster.runUntilDone(webhook.endAnnouncements());
+  expect(cluster.state.intents.sortedValues()).toMatchObject([{ owner: "eve" }]);
 });
 
 it.each([
@@ -121,7 +129,7 @@ it.each([
   ["allows a pod deletion", {}, { allowed: true }],
 ])("the admission webhook %s if the pod lookup fails", async (_, fields, response) => {
   const deps = {
-    disruptions: webhookOf(await OperatedCluster.start(0)),
+    disruptions: webhookOf(await DevNodeCluster.upgraded(0)),
     findPod: () => Promise.reject(new Error("no response")),
     say: () => undefined,
   };
@@ -130,7 +138,7 @@ it.each([
 
 /** Evicts its pod again and again. An allowed eviction takes effect seconds later. */
 async function evictRepeatedly(
-  { cluster }: OperatedCluster,
+  cluster: DevNodeCluster,
   nodeId: string,
   scene: { random: Random; webhooks: readonly Disruptions[]; terminating: Set<string> },
   onEvicted: () => void,
@@ -166,16 +174,15 @@ it.each(seeds)(
   async (seed) => {
     const random = createRandom(seed);
     const machine = { equipment: { recoveryMs: random.below(8000) } };
-    const operated = await OperatedCluster.start(3 + random.below(3), machine, seed);
-    const { cluster } = operated;
-    await operated.createIndex("books", 1 + random.below(5), 1 + random.below(2));
+    const cluster = await DevNodeCluster.upgraded(3 + random.below(3), machine, seed);
+    await startIndex(cluster, "books", 1 + random.below(5), 1 + random.below(2));
     const terminating = new Set<string>();
     // During an update of the webhook, two processes run.
-    const webhooks = Array.from({ length: 1 + (seed % 2) }, () => webhookOf(operated, terminating));
+    const webhooks = Array.from({ length: 1 + (seed % 2) }, () => webhookOf(cluster, terminating));
     let evictionsCount = 0;
     for (const nodeId of cluster.nodes.keys()) {
       const scene = { random, webhooks, terminating };
-      inBackground(evictRepeatedly(operated, nodeId, scene, () => (evictionsCount += 1)));
+      inBackground(evictRepeatedly(cluster, nodeId, scene, () => (evictionsCount += 1)));
     }
     const isDown = (): boolean =>
       cluster.plane.fixture

@@ -7,7 +7,7 @@ import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { IndexCreate } from "../../../../src/state/commands/indices.js";
 import type { Capability, NodeIntentKind } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
 const recovers = ["fencing", "peer_recovery"] as const;
@@ -19,9 +19,9 @@ function pick<T>(random: Random, values: readonly [T, ...T[]]): T {
 }
 
 /** Nodes and settings of all kinds, and some indices whose copies are placed. */
-function randomWorld(random: Random): PlacementCluster {
-  const world = new PlacementCluster();
-  world.fixture.isThorough = false;
+function randomWorld(random: Random): AllocationDriver {
+  const world = AllocationDriver.withReports();
+  world.cluster.isThorough = false;
   const nodesCount = 2 + random.below(7);
   for (let n = 1; n <= nodesCount; n += 1) {
     const nodeId = `n${String(n)}`;
@@ -32,8 +32,8 @@ function randomWorld(random: Random): PlacementCluster {
     const capabilities = pick<readonly Capability[]>(random, [all, all, all, recovers, []]);
     world.ok(nodeRegister(nodeId, { bindAddr: `h${String(n)}`, attributes, capabilities }));
     const usedBytes = pick(random, [100, 100, 860, 910]);
-    if (random.below(3) === 0) world.disks.set(nodeId, { totalBytes: 1_000, usedBytes });
-    if (random.below(12) === 0) world.unreportedNodes.add(nodeId);
+    if (random.below(3) === 0) world.reports.disks.set(nodeId, { totalBytes: 1_000, usedBytes });
+    if (random.below(12) === 0) world.reports.unreportedNodes.add(nodeId);
   }
   for (let i = random.below(4); i > 0; i -= 1) {
     world.apply(indexCreate(`old${String(i)}`, { numberOfShards: 1 + random.below(4) }));
@@ -42,11 +42,11 @@ function randomWorld(random: Random): PlacementCluster {
   world.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   restrict(world, random, nodesCount);
   // Copies that the settings leave unassigned are parked before the new index is created.
-  while (world.runAllocatorOnce());
+  world.planAndApplyAll();
   return world;
 }
 
-function restrict(world: PlacementCluster, random: Random, nodesCount: number): void {
+function restrict(world: AllocationDriver, random: Random, nodesCount: number): void {
   const routing = "cluster.routing.allocation";
   const changes: Record<string, string> = {};
   const sometimes = (name: string, value: string): void => {
@@ -81,7 +81,7 @@ function randomIndex(random: Random): IndexCreate {
   });
 }
 
-function placesNow(world: PlacementCluster, command: IndexCreate): string[] {
+function placesNow(world: AllocationDriver, command: IndexCreate): string[] {
   const inputs = { leaderStats: world.leaderStats, newId: () => "id", underWay: [] };
   const { places } = placeNewIndex(world.view, command, inputs);
   return places
@@ -101,7 +101,7 @@ describe("the placement of shards as part of index creation", () => {
       // The choice leaves nothing behind.
       expect(placesNow(world, command), `seed ${String(seed)}`).toEqual(atCreation);
       world.ok(command);
-      const newId = (): string => world.fixture.freshId();
+      const newId = (): string => world.cluster.freshId();
       const { batches } = nextDecisions(world.view, { leaderStats: world.leaderStats, newId });
       const afterwards = batches.flatMap(({ assignments }) =>
         assignments
@@ -120,7 +120,7 @@ describe("the placement of shards as part of index creation", () => {
   });
 
   it("counts the copies of other indices that are being created at the same time", () => {
-    const world = new PlacementCluster();
+    const world = AllocationDriver.withReports();
     for (const nodeId of ["n1", "n2", "n3"]) {
       world.ok(nodeRegister(nodeId, { bindAddr: nodeId, capabilities: all }));
     }
@@ -138,7 +138,7 @@ describe("the placement of shards as part of index creation", () => {
   });
 
   it("is left to the background allocator if the index has 201 shards", () => {
-    const world = new PlacementCluster();
+    const world = AllocationDriver.withReports();
     world.ok(nodeRegister("n1", { capabilities: all }));
     expect(placesNow(world, indexCreate("new", { numberOfShards: 201 }))).toEqual([]);
   });

@@ -7,7 +7,8 @@ import { type Advice, adviseInSteps } from "../../../../src/placement/explain/ad
 import type { Change } from "../../../../src/placement/explain/changes.js";
 import { adviseShard } from "../../../support/placement/sync-queries.js";
 import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
+import { applyAdvice } from "../../../support/placement/apply-advice.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
 const situationsCount = 200;
@@ -23,8 +24,8 @@ interface Stuck {
   readonly slot: number;
 }
 
-function unassigned(world: PlacementCluster): Stuck[] {
-  return world.fixture
+function unassigned(world: AllocationDriver): Stuck[] {
+  return world.cluster
     .index(stuckIndex)
     .shards.flatMap((shard) =>
       shard.copies
@@ -33,50 +34,51 @@ function unassigned(world: PlacementCluster): Stuck[] {
     );
 }
 
-function isWaiting(world: PlacementCluster, { shard, slot }: Stuck): boolean {
-  const { copies } = world.fixture.shard(stuckIndex, shard);
+function isWaiting(world: AllocationDriver, { shard, slot }: Stuck): boolean {
+  const { copies } = world.cluster.shard(stuckIndex, shard);
   return copies.find((copy) => copy.slot === slot)?.state === "UNASSIGNED";
 }
 
 /** Follows the advice in the world that it was given for, and returns the outcome as one word. */
 function outcomeOf(
-  world: PlacementCluster,
+  world: AllocationDriver,
   stuck: Stuck,
   advice: Advice,
 ): "placed" | "waits" | "gone" {
   const ref = { indexName: stuckIndex, shard: stuck.shard };
-  for (const nodeId of [...world.unreportedNodes]) world.unreportedNodes.delete(nodeId);
+  for (const nodeId of [...world.reports.unreportedNodes])
+    world.reports.unreportedNodes.delete(nodeId);
   world.view.pending.touchAll();
-  if (advice.kind === "fix") for (const change of advice.changes) world.applyAdvice(change, ref);
+  if (advice.kind === "fix") for (const change of advice.changes) applyAdvice(world, change, ref);
   world.settle();
   if (isWaiting(world, stuck)) return "waits";
-  const { copies } = world.fixture.shard(stuckIndex, stuck.shard);
+  const { copies } = world.cluster.shard(stuckIndex, stuck.shard);
   return copies.some((copy) => copy.slot === stuck.slot) ? "placed" : "gone";
 }
 
 /**
  * Everything possible without losing documents is done: no rule blocks, and no capacity is lacking.
  */
-function doEverything(world: PlacementCluster): void {
-  const { fixture } = world;
-  const { settings, intents } = fixture.state;
+function doEverything(world: AllocationDriver): void {
+  const { cluster } = world;
+  const { settings, intents } = cluster.state;
   const none = (of: Readonly<Record<string, string>>): Record<string, null> =>
     Object.fromEntries(Object.keys(of).map((key) => [key, null]));
   if (Object.keys(settings).length > 0) {
     world.ok({ kind: "cluster.settings", changes: none(settings) });
   }
-  const { custom } = fixture.index(stuckIndex).settings;
+  const { custom } = cluster.index(stuckIndex).settings;
   world.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: none(custom) } });
   for (const { kind: intent, nodeId } of intents.values()) {
     world.ok({ kind: "node.intentClear", nodeId, intent, onlyExpired: false, epoch: 0 });
   }
-  world.disks.clear();
+  world.reports.disks.clear();
   const ref = { indexName: stuckIndex, shard: 0 };
-  for (const { nodeId } of fixture.state.nodes.sortedValues()) {
-    world.applyAdvice({ kind: "raise_max_shards", nodeId, from: 0, to: 0 }, ref);
+  for (const { nodeId } of cluster.state.nodes.sortedValues()) {
+    applyAdvice(world, { kind: "raise_max_shards", nodeId, from: 0, to: 0 }, ref);
   }
-  const tier = fixture.index(stuckIndex).settings.tiering.defaultTier.split(",")[0] ?? "";
-  world.applyAdvice({ kind: "add_node", tier, labels: {}, version: "9.0.0", count: 4 }, ref);
+  const tier = cluster.index(stuckIndex).settings.tiering.defaultTier.split(",")[0] ?? "";
+  applyAdvice(world, { kind: "add_node", tier, labels: {}, version: "9.0.0", count: 4 }, ref);
   world.settle();
 }
 
@@ -98,7 +100,7 @@ describe("the advice for an unassigned shard, in random clusters", () => {
       if (stuck === undefined) continue;
       situations += 1;
       const query = { indexName: stuckIndex, ...stuck };
-      const before = world.fixture.state;
+      const before = world.cluster.state;
       const advice = adviseShard(world.view, world.leaderStats, query);
       expect(world.view.state, `seed ${String(seed)}`).toBe(before);
       if (advice === undefined) throw new Error(`seed ${String(seed)}: no advice`);
@@ -117,13 +119,13 @@ describe("the advice for an unassigned shard, in random clusters", () => {
 });
 
 describe("the advice on how to get a shard assigned", () => {
-  function advise(world: PlacementCluster, slot?: number): Advice | undefined {
+  function advise(world: AllocationDriver, slot?: number): Advice | undefined {
     const query = { indexName: stuckIndex, shard: 0, ...(slot === undefined ? {} : { slot }) };
     return adviseShard(world.view, world.leaderStats, query);
   }
 
-  function worldOf(nodes: number, replicas: number): PlacementCluster {
-    const world = new PlacementCluster();
+  function worldOf(nodes: number, replicas: number): AllocationDriver {
+    const world = AllocationDriver.withReports();
     for (let n = 1; n <= nodes; n += 1) world.ok(nodeRegister(`n${String(n)}`));
     world.ok(indexCreate(stuckIndex, { numberOfReplicas: replicas }));
     world.settle();
@@ -140,7 +142,7 @@ describe("the advice on how to get a shard assigned", () => {
 
   it("suggests waiting if a replica's node was just lost and another node can take over", () => {
     const world = worldOf(3, 1);
-    const { nodeId } = world.fixture.copy(stuckIndex, 1);
+    const { nodeId } = world.cluster.copy(stuckIndex, 1);
     world.ok(nodeOffline(nodeId));
     const advice = advise(world);
     expect(advice).toMatchObject({ kind: "will_be_assigned", why: { code: "delayed" } });
@@ -161,7 +163,7 @@ describe("the advice on how to get a shard assigned", () => {
 
   it("suggests accepting data loss only if no node can bring the copy back", () => {
     const world = worldOf(2, 0);
-    const { nodeId } = world.fixture.copy(stuckIndex, 0);
+    const { nodeId } = world.cluster.copy(stuckIndex, 0);
     world.ok(nodeOffline(nodeId));
     expect(advise(world)).toMatchObject({
       kind: "fix",
@@ -169,8 +171,8 @@ describe("the advice on how to get a shard assigned", () => {
     });
     world.ok({ kind: "node.unregister", nodeId });
     expect(advise(world)).toMatchObject({ kind: "cannot", missingNodes: [nodeId] });
-    const { allocationId } = world.fixture.copy(stuckIndex, 0);
-    const item = { ...world.fixture.ref(stuckIndex), allocationId, detail: "" };
+    const { allocationId } = world.cluster.copy(stuckIndex, 0);
+    const item = { ...world.cluster.ref(stuckIndex), allocationId, detail: "" };
     world.ok({ kind: "shard.failed", epoch: 1, items: [{ ...item, reason: "copy_missing" }] });
     expect(advise(world)).toMatchObject({
       kind: "fix",
@@ -197,7 +199,7 @@ describe("the stepwise computation of allocation advice", () => {
       let count = 0;
       for (let step = steps.next(); step.done !== true; step = steps.next()) {
         const change = count % 2 === 1 ? changes[(count - 1) / 2] : undefined;
-        if (change !== undefined && world.apply(change)) changedCount += 1;
+        if (change !== undefined && world.apply(change).result.ok) changedCount += 1;
         count += 1;
       }
       expect(count).toBeLessThan(2_000);

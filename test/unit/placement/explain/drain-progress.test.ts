@@ -4,10 +4,10 @@ import type { DrainProgress } from "../../../../src/placement/explain/drain-prog
 import { limits } from "../../../../src/placement/limits.js";
 import { intentKey, type NodeIntent } from "../../../../src/state/model/model.js";
 import { drainProgress } from "../../../support/placement/sync-queries.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
-function drain(world: PlacementCluster, nodeId: string): void {
+function drain(world: AllocationDriver, nodeId: string): void {
   world.ok({
     kind: "node.intent",
     nodeId,
@@ -20,22 +20,22 @@ function drain(world: PlacementCluster, nodeId: string): void {
 }
 
 function intentOf(
-  world: PlacementCluster,
+  world: AllocationDriver,
   nodeId: string,
   more: Partial<NodeIntent> = {},
 ): NodeIntent {
-  const intent = world.fixture.state.intents.get(intentKey("drain", nodeId));
+  const intent = world.cluster.state.intents.get(intentKey("drain", nodeId));
   if (intent === undefined) throw new Error("no drain");
   return { ...intent, ...more };
 }
 
-function progress(world: PlacementCluster, more: Partial<NodeIntent> = {}): DrainProgress {
+function progress(world: AllocationDriver, more: Partial<NodeIntent> = {}): DrainProgress {
   return drainProgress(world.view, world.leaderStats, intentOf(world, "n1", more));
 }
 
 /** All copies of an index of `shards` shards on n1, then further nodes, then the drain of n1. */
-function drainedWorld(shards: number, nodes: number): PlacementCluster {
-  const world = new PlacementCluster();
+function drainedWorld(shards: number, nodes: number): AllocationDriver {
+  const world = AllocationDriver.withReports();
   world.ok(nodeRegister("n1"));
   world.ok(indexCreate("logs", { numberOfShards: shards }));
   world.settle();
@@ -44,10 +44,10 @@ function drainedWorld(shards: number, nodes: number): PlacementCluster {
   return world;
 }
 
-function relocate(world: PlacementCluster, shard: number, nodeId: string): void {
-  const allocationId = world.fixture.freshId();
+function relocate(world: AllocationDriver, shard: number, nodeId: string): void {
+  const allocationId = world.cluster.freshId();
   const move = { action: "relocate", slot: 0, nodeId, allocationId } as const;
-  world.ok(world.fixture.assignCommand("logs", move, shard));
+  world.ok(world.cluster.assignCommand("logs", move, shard));
 }
 
 describe("the progress report of a node drain", () => {
@@ -82,14 +82,14 @@ describe("the progress report of a node drain", () => {
     const busy = progress(world, { copiesAtStart: 4 });
     expect(busy).toMatchObject({ copiesLeft: 4, movingNow: 2, waiting: { throttled: 2 } });
     expect(busy).toMatchObject({ stuckCount: 0, stuck: [], fractionDone: 0 });
-    world.startAll();
+    world.completeRecoveries();
     expect(progress(world, { copiesAtStart: 4 })).toMatchObject({
       copiesLeft: 2,
       fractionDone: 0.5,
     });
     relocate(world, 2, "n2");
     relocate(world, 3, "n2");
-    world.startAll();
+    world.completeRecoveries();
     expect(progress(world, { copiesAtStart: 4 })).toMatchObject({
       copiesLeft: 0,
       bytesLeft: 0,
@@ -114,7 +114,7 @@ describe("the progress report of a node drain", () => {
   });
 
   it("does not suggest cancelling the drain to fix a stuck shard", () => {
-    const world = new PlacementCluster();
+    const world = AllocationDriver.withReports();
     world.ok(nodeRegister("n1", { capabilities: [] }));
     world.ok(nodeRegister("n2"));
     world.ok({ kind: "node.unregister", nodeId: "n2" });
@@ -131,15 +131,15 @@ describe("the progress report of a node drain", () => {
 
   it("counts a copy as waiting, not stuck, if the target node has not sent a shard report yet", () => {
     const world = drainedWorld(1, 2);
-    world.unreportedNodes.add("n2");
+    world.reports.unreportedNodes.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 
   it("estimates the remaining time from the bytes or copies that are left to move", () => {
     const world = drainedWorld(3, 2);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
-    world.sizes.set("logs/2", 500);
-    world.sizes.set("logs/1", 200);
+    world.reports.sizes.set("logs/2", 500);
+    world.reports.sizes.set("logs/1", 200);
     world.ok(indexCreate("safe", { numberOfReplicas: 1 }));
     const { leaderStats, view } = world;
     const found = drainProgress(view, leaderStats, intentOf(world, "n1", { bytesAtStart: 1_400 }), {

@@ -11,7 +11,6 @@ import { createRandom } from "../../../../src/base/random.js";
 import { explainShard } from "../../../support/placement/sync-queries.js";
 import { AllocationDriver, settleCopies } from "../../../support/data-nodes/allocation-driver.js";
 import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
-import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
@@ -84,7 +83,7 @@ describe("the allocation explanation of a shard", () => {
     for (let seed = 1; seed <= 150; seed += 1) {
       const world = stuckCluster(seed);
       const explained = explainIndex(world);
-      const newId = (): string => world.fixture.freshId();
+      const newId = (): string => world.cluster.freshId();
       const { leaderStats, view } = world;
       view.pending.touchAll();
       const plan = nextDecisions(view, { leaderStats, newId });
@@ -107,9 +106,9 @@ describe("the allocation explanation of a shard", () => {
 });
 
 function explainIndex(
-  world: PlacementCluster,
+  world: AllocationDriver,
 ): { readonly ref: { readonly shard: number; readonly slot: number }; readonly step: NextStep }[] {
-  return world.fixture.index(stuckIndex).shards.flatMap(({ number: shard }) => {
+  return world.cluster.index(stuckIndex).shards.flatMap(({ number: shard }) => {
     const query = { indexName: stuckIndex, shard };
     const copies = explainShard(world.view, world.leaderStats, query)?.copies ?? [];
     return copies

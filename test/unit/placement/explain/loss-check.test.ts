@@ -9,7 +9,7 @@ import { featureVersionMax } from "../../../../src/state/versions.js";
 import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
-import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
+import { DiskModel, gib } from "../../../support/placement/disk-model.js";
 import { hourMs, LossCheckFixture } from "../../../support/placement/loss-check-fixture.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 
@@ -26,47 +26,55 @@ interface Layout {
   readonly percent: number;
 }
 
-/** Each node has 12 copies and a disk of 100 GiB. */
-function clusterOf(layout: Layout): FillingCluster {
-  const { zones = "abc", perZone = 2, replicas = 1, settings = awareness, percent } = layout;
-  const cluster = new FillingCluster();
-  cluster.configure(settings);
-  cluster.addZones(zones, perZone);
-  const keys = cluster.addIndex("logs", (12 * zones.length * perZone) / (1 + replicas), replicas);
-  for (const key of keys) cluster.sizes.set(key, (percent * gib) / 12);
-  return cluster;
+/** Adds nodes in zones with one-letter names. Two each in "ab" are a0, a1, b0 and b1. */
+function addZones(model: DiskModel, zones: string, countPerZone: number): void {
+  for (const zone of zones) {
+    for (let n = 0; n < countPerZone; n += 1)
+      model.addNode(`${zone}${String(n)}`, { labels: { zone } });
+  }
 }
 
-function fillTo({ sizes }: FillingCluster, percent: number): void {
+/** Each node has 12 copies and a disk of 100 GiB. */
+function modelOf(layout: Layout): DiskModel {
+  const { zones = "abc", perZone = 2, replicas = 1, settings = awareness, percent } = layout;
+  const model = new DiskModel();
+  model.driver.ok({ kind: "cluster.settings", changes: settings });
+  addZones(model, zones, perZone);
+  const keys = model.addIndex("logs", (12 * zones.length * perZone) / (1 + replicas), replicas);
+  for (const key of keys) model.sizes.set(key, (percent * gib) / 12);
+  return model;
+}
+
+function fillTo({ sizes }: DiskModel, percent: number): void {
   for (const key of sizes.keys()) sizes.set(key, (percent * gib) / 12);
 }
 
-function reportOf({ allocator }: FillingCluster, checksCountMax?: number): LossReport {
-  return checkLosses(allocator.view, allocator.leaderStats, [], checksCountMax);
+function reportOf({ driver }: DiskModel, checksCountMax?: number): LossReport {
+  return checkLosses(driver.view, driver.leaderStats, [], checksCountMax);
 }
 
-function linesOf(cluster: FillingCluster, checksCountMax?: number): string[] {
-  const findings = lossFindings({ ...reportOf(cluster, checksCountMax), checkedMs: 0 });
+function linesOf(model: DiskModel, checksCountMax?: number): string[] {
+  const findings = lossFindings({ ...reportOf(model, checksCountMax), checkedMs: 0 });
   return findings.map(({ severity, text }) => `${severity}: ${text}`);
 }
 
-function kindsOf(cluster: FillingCluster, checksCountMax?: number): string[] {
-  const findings = lossFindings({ ...reportOf(cluster, checksCountMax), checkedMs: 0 });
+function kindsOf(model: DiskModel, checksCountMax?: number): string[] {
+  const findings = lossFindings({ ...reportOf(model, checksCountMax), checkedMs: 0 });
   return findings.map(({ kind }) => kind);
 }
 
-function watchOf({ allocator }: FillingCluster): LossCheckFixture {
+function watchOf({ driver }: DiskModel): LossCheckFixture {
   return new LossCheckFixture({
-    view: () => allocator.view,
-    leaderStats: () => allocator.leaderStats,
+    view: () => driver.view,
+    leaderStats: () => driver.leaderStats,
   });
 }
 
 describe("the simulation of node and zone outages", () => {
   it("predicts as many unassigned shards as the real loss of a zone causes", () => {
-    const cluster = clusterOf({ percent: 65 });
-    expect(cluster.unassignedAfterLoss(["a0", "a1"])).toBe(12);
-    expect(lossFindings({ ...reportOf(cluster), checkedMs: 0 })).toEqual([
+    const model = modelOf({ percent: 65 });
+    expect(model.unassignedAfterLoss(["a0", "a1"])).toBe(12);
+    expect(lossFindings({ ...reportOf(model), checkedMs: 0 })).toEqual([
       {
         kind: "zone_loss_risk",
         subjects: ["a", "b", "c"],
@@ -100,94 +108,94 @@ describe("the simulation of node and zone outages", () => {
       },
     ],
   ])("gives no capacity warning for a cluster with %s", (_, layout) => {
-    expect(linesOf(clusterOf(layout))).toEqual([]);
+    expect(linesOf(modelOf(layout))).toEqual([]);
   });
 
   it("reports unassignable replicas at severity 'info' in a two-zone cluster", () => {
-    expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
+    expect(linesOf(modelOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
   });
 
   it("counts unassigned shards correctly for indices with different replica counts", () => {
-    const cluster = clusterOf({ percent: 60 });
-    for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
-    const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
-    expect(linesOf(cluster)[0]).toBe(
-      `warning: If zone a is lost, ${count} shards cannot be placed`,
-    );
+    const model = modelOf({ percent: 60 });
+    for (const key of model.addIndex("wide", 4, 2)) model.sizes.set(key, 6 * gib);
+    const count = String(model.unassignedAfterLoss(["a0", "a1"]));
+    expect(linesOf(model)[0]).toBe(`warning: If zone a is lost, ${count} shards cannot be placed`);
   });
 
   it("warns if the other nodes lack the capacity for a failed node's shards", () => {
     const layout = { zones: "a", perZone: 4, settings: {} };
-    const full = clusterOf({ ...layout, percent: 70 });
-    const limited = clusterOf({ ...layout, percent: 1 });
-    limited.configure({ [`${allocation}.total_shards_per_node`]: "14" });
-    for (const cluster of [full, limited]) {
-      expect(cluster.unassignedAfterLoss(["a0"])).toBe(8);
-      expect(kindsOf(cluster)).toEqual(["node_loss_risk"]);
-      expect(linesOf(cluster)).toEqual([
+    const full = modelOf({ ...layout, percent: 70 });
+    const limited = modelOf({ ...layout, percent: 1 });
+    limited.driver.ok({
+      kind: "cluster.settings",
+      changes: { [`${allocation}.total_shards_per_node`]: "14" },
+    });
+    for (const model of [full, limited]) {
+      expect(model.unassignedAfterLoss(["a0"])).toBe(8);
+      expect(kindsOf(model)).toEqual(["node_loss_risk"]);
+      expect(linesOf(model)).toEqual([
         "warning: If data node a0 is lost, 8 shards cannot be placed",
       ]);
     }
   });
 
   it("warns about shards that have all their copies in one zone", () => {
-    const cluster = clusterOf({ zones: "a", settings: {}, percent: 1 });
-    cluster.addZones("b", 2);
-    expect(linesOf(cluster)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
+    const model = modelOf({ zones: "a", settings: {}, percent: 1 });
+    addZones(model, "b", 2);
+    expect(linesOf(model)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
   });
 
   it("names the soft-deleted indices that an outage would leave incomplete", () => {
-    const cluster = clusterOf({ percent: 65 });
-    cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    cluster.addIndex("single", 6, 0);
-    cluster.addIndex("spread", 6, 1);
-    for (const name of ["single", "spread"])
-      cluster.allocator.apply({ kind: "index.delete", name });
-    const [finding] = lossFindings({ ...reportOf(cluster), checkedMs: 0 });
+    const model = modelOf({ percent: 65 });
+    model.driver.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    model.addIndex("single", 6, 0);
+    model.addIndex("spread", 6, 1);
+    for (const name of ["single", "spread"]) model.driver.apply({ kind: "index.delete", name });
+    const [finding] = lossFindings({ ...reportOf(model), checkedMs: 0 });
     expect(finding?.text).toBe("If zone a is lost, 12 shards cannot be placed");
     expect(finding?.consequences).toContain(
       "Deleted indices that could no longer be restored completely: single",
     );
-    cluster.allocator.apply({
+    model.driver.apply({
       kind: "index.purge",
-      uuids: [...cluster.allocator.view.state.tombstones.keys()],
+      uuids: [...model.driver.view.state.tombstones.keys()],
     });
-    expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
+    expect(reportOf(model).zone?.deletedIndexNames).toEqual([]);
   });
 
   it.each([0, 1])(
     "does not warn about losing the shards of a soft-deleted index with replica count %i",
     (replicas) => {
-      const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
-      cluster.addZones("b", 2);
-      cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-      cluster.allocator.apply({ kind: "index.delete", name: "logs" });
-      expect(linesOf(cluster)).toEqual([]);
+      const model = modelOf({ zones: "a", settings: {}, replicas, percent: 1 });
+      addZones(model, "b", 2);
+      model.driver.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      model.driver.apply({ kind: "index.delete", name: "logs" });
+      expect(linesOf(model)).toEqual([]);
     },
   );
 
   it("treats a restarting node as spare capacity, but not a cordoned node", () => {
-    const cluster = clusterOf({ percent: 50 });
-    cluster.allocator.apply(intentSet("b0", { intent: "restart" }));
-    expect(linesOf(cluster)).toEqual([]);
-    cluster.allocator.apply(intentSet("b0", { intent: "exclude" }));
-    expect(linesOf(cluster)[0]).toMatch(/^warning: If zone a is lost/);
+    const model = modelOf({ percent: 50 });
+    model.driver.apply(intentSet("b0", { intent: "restart" }));
+    expect(linesOf(model)).toEqual([]);
+    model.driver.apply(intentSet("b0", { intent: "exclude" }));
+    expect(linesOf(model)[0]).toMatch(/^warning: If zone a is lost/);
   });
 
   it("reports no risk while a drain moves copies between nodes with enough space", () => {
-    const cluster = clusterOf({ percent: 20 });
-    cluster.allocator.apply(intentSet("a0", { intent: "drain" }));
-    cluster.allocator.computeMoves();
-    cluster.allocator.planAndApplyAll();
-    expect(cluster.allocator.view.relocations).toBeGreaterThan(0);
-    expect(linesOf(cluster)).toEqual([]);
+    const model = modelOf({ percent: 20 });
+    model.driver.apply(intentSet("a0", { intent: "drain" }));
+    model.driver.computeMoves();
+    model.driver.planAndApplyAll();
+    expect(model.driver.view.relocations).toBeGreaterThan(0);
+    expect(linesOf(model)).toEqual([]);
   });
 
   it("reports that it is incomplete if it reaches its work limit", () => {
-    expect(kindsOf(clusterOf({ percent: 50 }), 30)).toEqual(["loss_check_incomplete"]);
-    expect(linesOf(clusterOf({ percent: 50 }), 30)).toEqual([
+    expect(kindsOf(modelOf({ percent: 50 }), 30)).toEqual(["loss_check_incomplete"]);
+    expect(linesOf(modelOf({ percent: 50 }), 30)).toEqual([
       "info: The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
     ]);
   });
@@ -219,7 +227,7 @@ describe("the disk usage forecast", () => {
 
 describe("the leader's periodic simulations of node and zone outages", () => {
   it("start after five minutes, and repeat each hour", async () => {
-    const watch = watchOf(clusterOf({ percent: 50 }));
+    const watch = watchOf(modelOf({ percent: 50 }));
     await watch.findingsAfter(4 * minuteMs);
     expect(watch.checksCount).toBe(0);
     for (let minute = 0; minute < 180; minute += 1) await watch.findingsAfter(minuteMs);
@@ -227,18 +235,18 @@ describe("the leader's periodic simulations of node and zone outages", () => {
   });
 
   it("clear a warning within five minutes after the disk usage has dropped", async () => {
-    const cluster = clusterOf({ percent: 65 });
-    const watch = watchOf(cluster);
+    const model = modelOf({ percent: 65 });
+    const watch = watchOf(model);
     expect(await watch.findingsAfter(5 * minuteMs)).toHaveLength(1);
-    fillTo(cluster, 50);
+    fillTo(model, 50);
     expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
   it("predict when disks will be too full to absorb a zone outage", async () => {
-    const cluster = clusterOf({ percent: 0 });
-    const watch = watchOf(cluster);
+    const model = modelOf({ percent: 0 });
+    const watch = watchOf(model);
     const textAt = async (hour: number): Promise<string | undefined> => {
-      fillTo(cluster, 48 + hour / 24);
+      fillTo(model, 48 + hour / 24);
       return (await watch.findingsAfter(hourMs))[0]?.text;
     };
     for (let hour = 0; hour < 84; hour += 1) expect(await textAt(hour)).toBeUndefined();
@@ -250,9 +258,9 @@ describe("the leader's periodic simulations of node and zone outages", () => {
   });
 
   it("are postponed by at most half an hour while a node is lost", async () => {
-    const cluster = clusterOf({ percent: 30 });
-    const watch = watchOf(cluster);
-    cluster.allocator.apply(nodeOffline("a0"));
+    const model = modelOf({ percent: 30 });
+    const watch = watchOf(model);
+    model.driver.apply(nodeOffline("a0"));
     await watch.findingsAfter(34 * minuteMs);
     expect(watch.checksCount).toBe(0);
     await watch.findingsAfter(minuteMs);
@@ -260,7 +268,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
   });
 
   it("keep their previous warnings if the leader is too busy to run them", async () => {
-    const watch = watchOf(clusterOf({ percent: 65 }));
+    const watch = watchOf(modelOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     watch.checkHook = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
     expect(await watch.findingsAfter(5 * minuteMs)).toHaveLength(1);
@@ -270,7 +278,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
   });
 
   it("are cancelled, with their warnings cleared, when leadership is lost", async () => {
-    const watch = watchOf(clusterOf({ percent: 65 }));
+    const watch = watchOf(modelOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
     watch.checkHook = (_, signal) => new Promise(() => signals.push(signal));
@@ -294,11 +302,11 @@ describe("the metrics of simulated node and zone outages", () => {
 
   it("show how many shards an outage would leave unassigned", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
-    expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
+    expect(await samplesOf(reportOf(modelOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],
       ...['shards{loss="node"} 0', 'shards{loss="zone"} 12'],
     ]);
-    const expected = reportOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }));
+    const expected = reportOf(modelOf({ zones: "ab", perZone: 4, percent: 55 }));
     expect(await samplesOf(expected)).toContain('days{loss="zone"} +Inf');
   });
 });

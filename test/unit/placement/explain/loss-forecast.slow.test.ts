@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { casesCount, runsSlowScenarios } from "../../../support/cases.js";
-import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
+import { DiskModel, gib } from "../../../support/placement/disk-model.js";
 import { hourMs, LossCheckFixture } from "../../../support/placement/loss-check-fixture.js";
 
 const clustersCount = casesCount({ all: 6, long: 20 });
@@ -18,7 +18,7 @@ function between(random: Random, least: number, most: number): number {
 /** Nodes with disks of different sizes, in three zones or in none, and shards of different sizes. */
 class Run {
   readonly random: Random;
-  readonly cluster = new FillingCluster();
+  readonly model = new DiskModel();
   /** Lowest level at which a real loss leaves copies unassigned. */
   readonly harmfulLevel: number;
   readonly #losses: string[][] = [];
@@ -32,19 +32,22 @@ class Run {
     const zones = hasZones ? ["a", "b", "c"] : ["n"];
     const count = hasZones ? 2 + random.below(2) : 4 + random.below(4);
     if (hasZones)
-      this.cluster.configure({ "cluster.routing.allocation.awareness.attributes": "zone" });
+      this.model.driver.ok({
+        kind: "cluster.settings",
+        changes: { "cluster.routing.allocation.awareness.attributes": "zone" },
+      });
     for (const zone of zones) {
       const nodeIds = Array.from({ length: count }, (_, n) => `${zone}${String(n)}`);
       const traits = hasZones ? { labels: { zone } } : {};
-      for (const id of nodeIds) this.cluster.addNode(id, traits, between(random, 90, 110) * gib);
+      for (const id of nodeIds) this.model.addNode(id, traits, between(random, 90, 110) * gib);
       this.#losses.push(...nodeIds.map((nodeId) => [nodeId]));
       if (hasZones) this.#losses.unshift(nodeIds);
     }
-    this.cluster.otherBytes = between(random, 0, 10) * gib;
+    this.model.otherBytes = between(random, 0, 10) * gib;
     for (let index = 0; index < 4; index += 1) {
       const replicas = hasZones ? 1 : 1 + random.below(2);
       const [bytes, pace] = [between(random, 0.5, 1.5) * gib, between(random, 0.7, 1.3)];
-      for (const key of this.cluster.addIndex(`i${String(index)}`, 6 + random.below(6), replicas)) {
+      for (const key of this.model.addIndex(`i${String(index)}`, 6 + random.below(6), replicas)) {
         this.#shards.push({ key, bytes: bytes * between(random, 0.8, 1.2), pace });
       }
     }
@@ -56,7 +59,7 @@ class Run {
   /** Indices grow at different paces. */
   setLevel(level: number): void {
     for (const { key, bytes, pace } of this.#shards)
-      this.cluster.sizes.set(key, bytes * level ** pace);
+      this.model.sizes.set(key, bytes * level ** pace);
   }
 
   /** Returns the factor of the daily cycle and the noise. The cycle peaks at 1. */
@@ -68,14 +71,14 @@ class Run {
 
   isLossHarmful(level: number): boolean {
     this.setLevel(level);
-    return this.#losses.some((nodeIds) => this.cluster.unassignedAfterLoss(nodeIds) > 0);
+    return this.#losses.some((nodeIds) => this.model.unassignedAfterLoss(nodeIds) > 0);
   }
 
   watch(): LossCheckFixture {
-    const { allocator } = this.cluster;
+    const { driver } = this.model;
     return new LossCheckFixture({
-      view: () => allocator.view,
-      leaderStats: () => allocator.leaderStats,
+      view: () => driver.view,
+      leaderStats: () => driver.leaderStats,
     });
   }
 

@@ -7,7 +7,8 @@ import { Planner } from "../../../../src/placement/balancer/planner.js";
 import { applyPlan, planWhatIf } from "../../../../src/placement/explain/what-if.js";
 import type { Hypothetical, WhatIfPlan } from "../../../../src/placement/explain/what-if-types.js";
 import { leavingPlanner } from "../../../support/placement/leaving-planner.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
+import { applyAdvice } from "../../../support/placement/apply-advice.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
 const nothing: Hypothetical = {
@@ -19,8 +20,8 @@ const nothing: Hypothetical = {
 };
 
 /** Four nodes in zones a and b, an index of 6 shards with a replica each, 100 bytes a copy. */
-function settledWorld(settings: Readonly<Record<string, string>> = {}): PlacementCluster {
-  const world = new PlacementCluster();
+function settledWorld(settings: Readonly<Record<string, string>> = {}): AllocationDriver {
+  const world = AllocationDriver.withReports();
   world.ok({ kind: "cluster.settings", changes: { ...settings, seen: "1" } });
   for (let n = 1; n <= 4; n += 1) {
     const nodeId = `n${String(n)}`;
@@ -28,36 +29,36 @@ function settledWorld(settings: Readonly<Record<string, string>> = {}): Placemen
     const labels = { zone: n <= 2 ? "a" : "b" };
     world.ok({ ...base, attributes: { ...base.attributes, labels } });
   }
-  for (let shard = 0; shard < 6; shard += 1) world.sizes.set(`logs/${String(shard)}`, 100);
+  for (let shard = 0; shard < 6; shard += 1) world.reports.sizes.set(`logs/${String(shard)}`, 100);
   world.ok(indexCreate("logs", { numberOfShards: 6, numberOfReplicas: 1 }));
   world.settle();
   for (const { nodeId } of world.view.dataNodes) {
-    world.disks.set(nodeId, { totalBytes: 10_000, usedBytes: 300 });
+    world.reports.disks.set(nodeId, { totalBytes: 10_000, usedBytes: 300 });
   }
   return world;
 }
 
-function ask(world: PlacementCluster, hypothetical: Partial<Hypothetical>): WhatIfPlan {
+function ask(world: AllocationDriver, hypothetical: Partial<Hypothetical>): WhatIfPlan {
   const { view, leaderStats } = world;
   const answer = planWhatIf(view, leaderStats, { ...nothing, ...hypothetical }, leavingPlanner);
   if (!answer.ok) throw new Error(answer.problem);
   return answer.plan;
 }
 
-function heldBy(world: PlacementCluster, nodeId: string): number {
+function heldBy(world: AllocationDriver, nodeId: string): number {
   return world.view.load(nodeId).held.size;
 }
 
 describe("a what-if allocation plan", () => {
   it("is computed without modifying the real cluster state", () => {
     const world = settledWorld();
-    const before = world.fixture.state;
+    const before = world.cluster.state;
     const plan = ask(world, {});
     expect(plan).toMatchObject({ steps: [], rounds: [], bytesTotal: 0, isComplete: true });
     expect(plan.unassigned).toEqual([]);
     expect(plan.nodes.map((node) => node.bytesPeak)).toEqual([300, 300, 300, 300]);
     ask(world, { drain: ["n1"], addNodes: [{ count: 1, tier: "hot", labels: {}, diskBytes: 9 }] });
-    expect(world.fixture.state).toBe(before);
+    expect(world.cluster.state).toBe(before);
     expect(world.view.state).toBe(before);
     expect(world.view.load("n1").held.size).toBe(3);
   });
@@ -111,7 +112,8 @@ describe("a what-if allocation plan", () => {
     const world = settledWorld({ "cluster.routing.allocation.node_concurrent_recoveries": "100" });
     for (const name of ["a", "b", "c"]) {
       world.ok(indexCreate(name, { numberOfShards: 250, numberOfReplicas: 2 }));
-      for (let shard = 0; shard < 250; shard += 1) world.sizes.set(`${name}/${String(shard)}`, 1);
+      for (let shard = 0; shard < 250; shard += 1)
+        world.reports.sizes.set(`${name}/${String(shard)}`, 1);
     }
     const { steps, stepsCount, rounds, bytesTotal } = ask(world, {});
     expect(stepsCount).toBeGreaterThan(steps.length);
@@ -158,7 +160,7 @@ describe("a what-if allocation plan", () => {
     const one = { "cluster.routing.allocation.node_concurrent_recoveries": "1" };
     const world = settledWorld(one);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
-    world.runAllocatorOnce();
+    world.planAndApply();
     expect(world.view.initializing).toBeGreaterThan(0);
     expect(world.view.unassigned.size).toBeGreaterThan(0);
     const addNodes = [{ count: 1, tier: "hot", labels: {}, diskBytes: 0 }];
@@ -200,13 +202,13 @@ describe("applying a what-if allocation plan", () => {
   it("changes the cluster as predicted", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
-    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
+    const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     for (const command of applied.commands) world.ok(command);
     for (const { reason, plan: id, assignments } of applied.batches) {
       expect(id).toBe(plan.id);
       world.ok({ kind: "shard.assign", epoch: 0, reason, plan: id, origin: "plan", assignments });
-      world.startAll();
+      world.completeRecoveries();
     }
     expect(heldBy(world, "n1")).toBe(0);
     for (const { nodeId, copies } of plan.nodes) expect(heldBy(world, nodeId)).toBe(copies);
@@ -219,9 +221,9 @@ describe("applying a what-if allocation plan", () => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
-    world.ok(nodeOffline("n1", { epoch: world.fixture.epoch }));
-    world.applyAdvice({ kind: "return_node", nodeId: "n1" }, { indexName: "logs", shard: 0 });
-    const applied = applyPlan(world.view, ask(world, {}), () => world.fixture.freshId());
+    world.ok(nodeOffline("n1", { epoch: world.cluster.epoch }));
+    applyAdvice(world, { kind: "return_node", nodeId: "n1" }, { indexName: "logs", shard: 0 });
+    const applied = applyPlan(world.view, ask(world, {}), () => world.cluster.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     const assignments = applied.batches.flatMap((batch) => batch.assignments);
     expect(new Set(assignments.map(({ action }) => action))).toEqual(new Set([expected]));
@@ -233,7 +235,7 @@ describe("applying a what-if allocation plan", () => {
       origin: "plan",
       assignments,
     });
-    world.startAll();
+    world.completeRecoveries();
     expect(heldBy(world, "n1")).toBe(heldCount);
   });
 
@@ -251,10 +253,10 @@ describe("applying a what-if allocation plan", () => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });
-    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
+    const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     for (const command of applied.commands) world.ok(command);
-    expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
+    expect(world.cluster.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
     const assignments = applied.batches[0]?.assignments ?? [];
     expect(assignments).not.toEqual([]);
     world.ok({
@@ -274,10 +276,10 @@ describe("applying a what-if allocation plan", () => {
     if (touched === undefined) throw new Error("no step");
     world.ok(indexCreate("other"));
     expect(applyPlan(world.view, plan, () => "x").ok).toBe(true);
-    const { copies } = world.fixture.shard("logs", touched.shard);
+    const { copies } = world.cluster.shard("logs", touched.shard);
     const replica = copies.find((copy) => copy.role === "replica");
     const swap = { action: "swapPrimary", slot: replica?.slot ?? -1 } as const;
-    world.ok(world.fixture.assignCommand("logs", swap, touched.shard));
+    world.ok(world.cluster.assignCommand("logs", swap, touched.shard));
     expect(applyPlan(world.view, plan, () => "x")).toMatchObject({
       ok: false,
       stale: [{ indexName: "logs", shard: touched.shard }],

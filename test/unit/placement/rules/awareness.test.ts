@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideAwareness } from "../../../../src/placement/rules/spread.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import {
   nodeQuestion,
   configure,
@@ -186,8 +186,8 @@ describe("allocation awareness", () => {
 });
 
 describe("a node that lacks one of two awareness labels", () => {
-  function withoutRack(replicasCount: number): PlacementCluster {
-    const world = new PlacementCluster();
+  function withoutRack(replicasCount: number): AllocationDriver {
+    const world = AllocationDriver.withReports();
     for (const [nodeId, zone, rack] of [
       ["n1", "a", "1"],
       ["n2", "a", "2"],
@@ -203,7 +203,7 @@ describe("a node that lacks one of two awareness labels", () => {
   }
 
   it("does not reduce the copies for each zone", () => {
-    const { copies } = withoutRack(2).fixture.shard("logs", 0);
+    const { copies } = withoutRack(2).cluster.shard("logs", 0);
     expect(copies.map(({ nodeId }) => nodeId).sort()).toEqual(["n1", "n2", "n3"]);
   });
 

@@ -10,31 +10,31 @@ import {
   registerCommand,
   decisionText,
 } from "../../../support/placement/rule-inputs.js";
-import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
 
 /** Nodes whose ID starts with "e" have an engine. */
-function worldWith(...nodeIds: string[]): PlacementCluster {
-  const world = new PlacementCluster();
+function worldWith(...nodeIds: string[]): AllocationDriver {
+  const world = AllocationDriver.withReports();
   world.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
   for (const nodeId of nodeIds) add(world, nodeId);
   return world;
 }
 
-function add(world: PlacementCluster, nodeId: string, tier = "hot"): void {
+function add(world: AllocationDriver, nodeId: string, tier = "hot"): void {
   const engine = nodeId.startsWith("e") && { engineKind: "sqlite-1" };
   world.ok({ ...registerCommand(nodeId, { tier }), ...engine });
 }
 
-function nodesOfNewIndex(world: PlacementCluster, settings: Partial<IndexSettings> = {}): string[] {
+function nodesOfNewIndex(world: AllocationDriver, settings: Partial<IndexSettings> = {}): string[] {
   world.ok(indexCreate("logs", { numberOfShards: 4, numberOfReplicas: 1, ...settings }));
   return settledNodes(world);
 }
 
 /** An unassigned copy is listed as "-". */
-function settledNodes(world: PlacementCluster): string[] {
+function settledNodes(world: AllocationDriver): string[] {
   world.settle();
-  const copies = world.fixture.index("logs").shards.flatMap((shard) => shard.copies);
+  const copies = world.cluster.index("logs").shards.flatMap((shard) => shard.copies);
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
 }
 
@@ -79,7 +79,7 @@ describe("placement on a mix of SQLite and legacy data nodes", () => {
   it("the allocator explains why a legacy node cannot take a new index", () => {
     const world = worldWith("n1", "e1");
     world.ok(indexCreate("logs"));
-    expect(decisionText(decideEngineKind(nodeQuestion(world.fixture, "n1")))).toBe(
+    expect(decisionText(decideEngineKind(nodeQuestion(world.cluster, "n1")))).toBe(
       "no engine_kind: n1 has no engine, but the new index logs goes to nodes with engine " +
         "sqlite-1; to choose other nodes, give it an allocation filter",
     );

@@ -1,6 +1,6 @@
 /**
- * For tests of load balancing: a leader and fake data nodes in virtual time. The nodes report each
- * copy's workload with random errors. Tests judge the balance by the true workloads.
+ * Gives the shards of a `LeaderFixture` workloads, for tests of load balancing. The nodes report
+ * each copy's workload with random errors. Tests judge the balance by the true workloads.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
@@ -12,7 +12,7 @@ export const minuteMs = 60_000;
 export const hourMs = 3_600_000;
 const meanShardBytes = 10 * 2 ** 30;
 
-export class BusyCluster {
+export class WorkloadModel {
   readonly leader: LeaderFixture;
   /** True workload of one copy, in milliseconds of work per second, by shard key (`logs/0`). */
   readonly workloads: Map<string, number> = new Map<string, number>();
@@ -31,13 +31,13 @@ export class BusyCluster {
     this.#random = createRandom(seed);
   }
 
-  static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
-    const cluster = new BusyCluster(await LeaderFixture.start({ isUpgraded: true }), seed);
-    const { plane, clock } = cluster.leader;
+  static async withNodes(count: number, seed = 1): Promise<WorkloadModel> {
+    const model = new WorkloadModel(await LeaderFixture.start({ isUpgraded: true }), seed);
+    const { plane, clock } = model.leader;
     plane.fixture.isThorough = false; // Skips slow checks after each command.
     plane.useClock(clock);
-    await cluster.addNodes(count);
-    return cluster;
+    await model.addNodes(count);
+    return model;
   }
 
   /** Adds nodes n1, n2, … with all features. With `isMeasuring`, they report workloads. */
@@ -63,7 +63,7 @@ export class BusyCluster {
       }
       await leader.join(node);
     }
-    await this.advance(200); // Runs the first health checks.
+    await this.leader.clock.advance(200); // Runs the first health checks.
   }
 
   /** Creates an index and returns its shard keys. With `hasData`, each shard has 5 to 15 GiB. */
@@ -78,7 +78,7 @@ export class BusyCluster {
 
   /** Lets the moves of the setup finish, then skips two hours, so that no move counts as recent. */
   async endSetup(): Promise<void> {
-    await this.advance(10_000);
+    await this.leader.clock.advance(10_000);
     this.leader.clock.wallOffsetMs += 2 * hourMs;
     this.#lastSetupMoveSeq = this.leader.plane.fixture.state.lastMoveSeq;
   }
@@ -108,22 +108,6 @@ export class BusyCluster {
   #randomNear(value: number, ratio: number): number {
     const deviation = this.#random.below(2_001) / 1_000 - 1; // From -1 to 1.
     return value * (1 + ratio * deviation);
-  }
-
-  advance(ms: number): Promise<void> {
-    return this.leader.clock.advance(ms);
-  }
-
-  /** Imitates an election: the same master loses the leadership, and regains it 500 ms later. */
-  async changeLeader(): Promise<void> {
-    this.leader.plane.setLeading(false);
-    await this.advance(500);
-    this.leader.plane.setLeading(true);
-  }
-
-  async setSettings(settings: Readonly<Record<string, string | null>>): Promise<void> {
-    const result = await this.leader.propose({ kind: "cluster.settings", changes: settings });
-    if (!result.ok) throw new Error(result.message);
   }
 
   /** Returns the true workload of each node. A moving copy still counts on its old node. */

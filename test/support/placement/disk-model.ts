@@ -1,6 +1,6 @@
 /**
- * A simulated cluster whose disk usage follows from the shard sizes that a test sets. Tests compare
- * the leader's forecast for the loss of a node with the outcome in `unassignedAfterLoss`.
+ * Derives the disk usage in an `AllocationDriver` from the shard sizes that a test sets. Tests
+ * compare the leader's forecast for the loss of a node with `unassignedAfterLoss`.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -12,59 +12,46 @@ import { type RegistrationOptions, registerCommand } from "./rule-inputs.js";
 export const gib: number = 2 ** 30;
 const dayMs = 86_400_000;
 
-export class FillingCluster {
+export class DiskModel {
   /** Size of one copy of each shard in bytes, by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
-  /** Runs the shard allocator, and holds the cluster state. */
-  readonly allocator: AllocationDriver = this.#newAllocator(new StateFixture());
+  readonly driver: AllocationDriver = this.#newDriver(new StateFixture());
   /** Size of the files on each disk that belong to no shard. */
   otherBytes = 0;
   readonly #totalBytesByNode = new Map<string, number>();
 
   addNode(nodeId: string, options: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
     this.#totalBytesByNode.set(nodeId, totalBytes);
-    this.allocator.apply(registerCommand(nodeId, options));
-  }
-
-  /** Adds nodes in zones with one-letter names. `addZones("ab", 2)` adds a0, a1, b0 and b1. */
-  addZones(zones: string, countPerZone: number): void {
-    for (const zone of zones) {
-      for (let n = 0; n < countPerZone; n += 1)
-        this.addNode(`${zone}${String(n)}`, { labels: { zone } });
-    }
-  }
-
-  configure(changes: Readonly<Record<string, string>>): void {
-    this.allocator.apply({ kind: "cluster.settings", changes });
+    this.driver.apply(registerCommand(nodeId, options));
   }
 
   /** Creates an index and places its copies. Returns the keys of its shards. */
   addIndex(name: string, numberOfShards: number, numberOfReplicas: number): string[] {
-    this.allocator.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
-    this.allocator.settle();
+    this.driver.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering: anyTier }));
+    this.driver.settle();
     return Array.from({ length: numberOfShards }, (_, shard) => shardKey(name, shard));
   }
 
   /** Takes nodes offline in a clone of the cluster. Counts shards that lack a copy a day later. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
-    const allocator = this.#newAllocator(StateFixture.from(this.allocator.view.state));
+    const driver = this.#newDriver(StateFixture.from(this.driver.view.state));
     // New allocation IDs must differ from the cloned ones. A real ID has 22 characters.
     let idsCount = 0;
-    allocator.cluster.freshId = () => `new${String((idsCount += 1))}`.padEnd(22, "-");
-    for (const nodeId of nodeIds) allocator.apply(nodeOffline(nodeId));
-    allocator.nowMs += dayMs; // Skips the allocation delay.
-    allocator.settle();
-    return allocator.view.unassigned.size;
+    driver.cluster.freshId = () => `new${String((idsCount += 1))}`.padEnd(22, "-");
+    for (const nodeId of nodeIds) driver.apply(nodeOffline(nodeId));
+    driver.nowMs += dayMs; // Skips the allocation delay.
+    driver.settle();
+    return driver.view.unassigned.size;
   }
 
-  #newAllocator(fixture: StateFixture): AllocationDriver {
+  #newDriver(fixture: StateFixture): AllocationDriver {
     fixture.isThorough = false; // Skips the slow consistency checks after each command.
-    const allocator = new AllocationDriver(fixture);
-    allocator.setLeaderStats({
+    const driver = new AllocationDriver(fixture);
+    driver.setLeaderStats({
       shardBytes: (key) => this.sizes.get(key) ?? 0,
-      disk: (nodeId) => this.#diskOf(allocator.view, nodeId),
+      disk: (nodeId) => this.#diskOf(driver.view, nodeId),
     });
-    return allocator;
+    return driver;
   }
 
   /** A copy uses no disk space while the node is still receiving it. */
