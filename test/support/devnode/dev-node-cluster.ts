@@ -64,7 +64,7 @@ export interface NetworkConditions {
   readonly lostOf1000: number;
 }
 
-export const healthyNetwork: NetworkConditions = { delayMsMax: 2, lostOf1000: 0 };
+const healthyNetwork: NetworkConditions = { delayMsMax: 2, lostOf1000: 0 };
 
 /** Leader epoch (Raft term) and state version with which a restored cluster starts. */
 export interface RestoreCounters {
