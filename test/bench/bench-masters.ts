@@ -6,14 +6,13 @@ import type { ServiceError } from "@grpc/grpc-js";
 
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts } from "../support/processes.js";
+import { eventually } from "../support/processes.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { IndexMetadataResponse__Output } from "../../src/generated/quidditch/master/IndexMetadataResponse.js";
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
 import { manyClientsCount, type Cluster } from "./contest.js";
 import type { Lifetime } from "./lifetime.js";
 import { withoutMemoryReducer } from "./memory-reducer.js";
-import type { HttpNode } from "./opensearch-nodes.js";
 
 const logTailLength = 2000;
 /** A busy machine takes long to compile three programs at once. */
@@ -44,7 +43,6 @@ export class BenchMasters implements Cluster<MasterClient> {
   readonly cluster: ProcessCluster;
   readonly #clients = new Map<number, readonly MasterClient[]>();
   readonly #security: OutgoingSecurity | undefined;
-  readonly #nodes: HttpNode[] = [];
 
   private constructor(cluster: ProcessCluster, security: OutgoingSecurity | undefined) {
     this.cluster = cluster;
@@ -77,7 +75,7 @@ export class BenchMasters implements Cluster<MasterClient> {
       close: () => masters.#close(),
       killNow: () => {
         for (const one of cluster.masters) one.signal("SIGKILL");
-        for (const { process } of masters.#nodes) process.signal("SIGKILL");
+        for (const { process } of cluster.nodes) process.signal("SIGKILL");
         rmSync(cluster.directory, { recursive: true, force: true });
       },
     });
@@ -117,23 +115,6 @@ export class BenchMasters implements Cluster<MasterClient> {
     });
     this.#clients.set(member, made);
     return made;
-  }
-
-  /** Starts quidditch-node as n1, n2, and so on, and waits until all can receive copies. */
-  async startNodes(count: number): Promise<readonly HttpNode[]> {
-    const { cluster } = this;
-    await cluster.ignoreDiskUsage();
-    for (let number = 1; number <= count; number += 1) {
-      const nodeId = `n${String(number)}`;
-      const [grpcPort = 0, httpPort = 0] = await freePorts(2);
-      this.#nodes.push({
-        process: cluster.addNode(nodeId, grpcPort, ["--http-port", String(httpPort)]),
-        url: `http://127.0.0.1:${String(httpPort)}`,
-        dataDir: join(cluster.directory, nodeId),
-      });
-    }
-    await cluster.untilNodesReported(count);
-    return this.#nodes;
   }
 
   /** Creates indices without replicas, many at a time, and waits until all are acknowledged. */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { assert, assertDefined } from "../../src/base/assert.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import type { Run } from "./compare.js";
 import { closeAtEnd, patienceMs } from "./documents/systems.js";
@@ -20,7 +20,7 @@ const ageMs = 3000;
 const settings = { number_of_shards: 1, number_of_replicas: 0 };
 
 interface Leader {
-  readonly cluster: NodeCluster;
+  readonly cluster: ProcessCluster;
   readonly url: string;
   readonly pid: number;
 }
@@ -41,7 +41,7 @@ export async function benchLifecycle(run: Run): Promise<Part> {
     rounds.push(await Promise.all([corePercentOf(control), corePercentOf(leader)]));
   }
   const entriesCount = (await commitIndexOf(leader)) - firstEntry;
-  await control.cluster.masters.master(0).kill();
+  await control.cluster.master(0).kill();
   for (const { process } of control.cluster.nodes) await process.kill();
   run.say("timing steps");
   await putPolicy(leader, "age", [{ min_index_age: `${ageMs}ms` }]);
@@ -82,9 +82,9 @@ function reportOf(rounds: Round[], entriesCount: number, delaysMs: Record<string
 }
 
 async function start(run: Run, count: number, hasPolicy: boolean): Promise<Leader> {
-  const cluster = await NodeCluster.start(1, 2);
+  const cluster = await ProcessCluster.start(1, 2);
   closeAtEnd(run.lifetime, cluster);
-  const leader = { cluster, url: cluster.master().url, pid: cluster.masters.master(0).pid };
+  const leader = { cluster, url: cluster.masterHttp().url, pid: cluster.master(0).pid };
   if (hasPolicy) await putPolicy(leader, "old", [{ min_index_age: "30d" }, { min_size: "50gb" }]);
   await createIndices(leader, count);
   const text = await callHttp("GET", `${leader.url}/_plugins/_ism/explain`);

@@ -1,6 +1,7 @@
 /** Resident memory of one quidditch-node whose copies have all been written and searched. */
 import { bulk } from "../support/node/cluster-requests.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import type { Run } from "./compare.js";
 import { residentOf } from "./memory.js";
@@ -17,12 +18,12 @@ const largeBytes = 2 ** 20;
 /** Needs Linux: reads /proc. */
 export async function benchNodeMemory(run: Run): Promise<Part> {
   const copiesCount = run.isQuick ? 200 : 1000;
-  const cluster = await NodeCluster.start(1, 1);
+  const cluster = await ProcessCluster.start(1, 1);
   const node = cluster.node();
   run.lifetime.add({
     close: () => cluster.close(),
     killNow: () => {
-      for (const one of [...cluster.masters.masters, node.process]) one.signal("SIGKILL");
+      for (const one of [...cluster.masters, node.process]) one.signal("SIGKILL");
     },
   });
   const rows: string[][] = [];
@@ -62,12 +63,12 @@ export async function benchNodeMemory(run: Run): Promise<Part> {
   };
 }
 
-async function isGreen(cluster: NodeCluster): Promise<true | undefined> {
-  const { body } = await send<{ status?: string }>(cluster.master(), "GET /_cluster/health");
+async function isGreen(cluster: ProcessCluster): Promise<true | undefined> {
+  const { body } = await send<{ status?: string }>(cluster.masterHttp(), "GET /_cluster/health");
   return body.status === "green" || undefined;
 }
 
-async function fill(cluster: NodeCluster, index: string): Promise<void> {
+async function fill(cluster: ProcessCluster, index: string): Promise<void> {
   const sourceOf = (at: number): object => {
     const text = listOf(200, (position) => word((at * position) % 50_000)).join(" ");
     return { text, number: at };

@@ -44,7 +44,7 @@ export async function benchSearchReads(run: Run): Promise<Part> {
   run.say("starting the masters");
   const masters = await BenchMasters.start(run);
   const go = await GoMaster.start(run.lifetime);
-  await masters.startNodes(1);
+  await masters.cluster.startNodes(1);
   const clients = [new MasterClient(masters.cluster.grpcAddress(await masters.leader()))];
   if (go !== undefined) {
     // The Go master cannot manage quidditch-node.

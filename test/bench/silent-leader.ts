@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
 import { assertDefined } from "../../src/base/assert.js";
-import { send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
 import { adminProgram, eventually, type ManagedProcess } from "../support/processes.js";
 import { ratio, type Verdict } from "./bars.js";
 import { BenchMasters } from "./bench-masters.js";
@@ -78,7 +78,7 @@ async function clientRows(run: Run): Promise<string[][]> {
   const endpoints = cluster.configs.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
   const admin = (...args: string[]): Promise<unknown> =>
     promisify(execFile)(program, [...args, ...endpoints]);
-  const nodes = await masters.startNodes(2);
+  const nodes = await cluster.startNodes(2);
   const create = async (name: string): Promise<void> => {
     const { status, body } = await send(assertDefined(nodes[0], "there is a node"), `PUT /${name}`);
     if (status !== 200) throw new Error(JSON.stringify(body));

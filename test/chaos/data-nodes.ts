@@ -8,8 +8,13 @@ import { join } from "node:path";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { MasterClient } from "../support/master-client.js";
-import { nodeProgram } from "../support/node/node-cluster.js";
-import { devnodeProgram, eventually, ManagedProcess, type Exit } from "../support/processes.js";
+import {
+  nodeProgram,
+  devnodeProgram,
+  eventually,
+  ManagedProcess,
+  type Exit,
+} from "../support/processes.js";
 import { grpcAddress } from "./cluster.js";
 import { formWithinMs } from "./limits.js";
 import { NodeDisk } from "./node-disk.js";

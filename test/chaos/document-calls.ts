@@ -3,7 +3,7 @@
  * sequence of its field names, so an update appends to it.
  */
 import type { DocumentAnswer, DocumentCall } from "../sim/replication/document-model.js";
-import type { JsonResponse } from "../support/node/node-cluster.js";
+import type { JsonResponse } from "../support/node/http-requests.js";
 import { documentWaitMs, valueLength } from "./limits.js";
 
 export interface DocumentBody {

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest";
 
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { noBrowser, openDashboard, startBrowser } from "./browser.js";
 import { visit } from "./navigation.js";
 import { checkViews } from "./view-checks.js";
@@ -11,11 +11,11 @@ const patience = { timeout: 60_000 };
 
 it("shows the indices and the coming steps of streams", { timeout: 240_000 }, async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
-  const cluster = await NodeCluster.start(1, 1);
+  const cluster = await ProcessCluster.start(1, 1);
   onTestFinished(() => cluster.close());
   const browser = await startBrowser();
   onTestFinished(() => browser.close());
-  const watched = await openDashboard(browser, cluster.masters.config(0).httpPort);
+  const watched = await openDashboard(browser, cluster.config(0).httpPort);
   const { page } = watched;
   const shows = (selector: string, text: RegExp): Promise<void> =>
     expect.poll(() => page.locator(selector).innerText(), patience).toMatch(text);
@@ -29,7 +29,7 @@ it("shows the indices and the coming steps of streams", { timeout: 240_000 }, as
     "stream rollover logs",
     "lifecycle remove .ds-logs-000001",
   ]) {
-    const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+    const endpoint = ["--endpoint", cluster.grpcAddress(0)];
     expect(await runAdminInProcess(...endpoint, ...line.split(" "))).toMatchObject({ code: 0 });
   }
   await shows("#streams", /3 indices.*1 without a policy.*2 hot.*in 7 days.*traces.*no policy/s);

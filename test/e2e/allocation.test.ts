@@ -18,7 +18,7 @@ import { AllocationClient } from "../support/allocation-client.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { MasterClient } from "../support/master-client.js";
 import { idsFrom } from "../support/node/cluster-requests.js";
-import { NodeCluster, untilReady } from "../support/node/node-cluster.js";
+import { untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, type ManagedProcess } from "../support/processes.js";
 import { expectOnEachCopy, writeDocuments } from "../support/written-documents.js";
@@ -39,7 +39,6 @@ interface Started {
   readonly asked: MasterClient;
   readonly admin: AllocationClient;
   readonly nodes: ReadonlyMap<string, ManagedProcess>;
-  readonly withNodes: NodeCluster;
 }
 
 /** One master and a data node n1, n2, ... for each list of arguments, all registered. */
@@ -55,15 +54,14 @@ async function start(argsOfNodes: readonly (readonly string[])[]): Promise<Start
   });
   await eventually("a leader", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
   await cluster.ignoreDiskUsage();
-  const withNodes = new NodeCluster(cluster);
   const nodes = new Map<string, ManagedProcess>();
   for (const [at, args] of argsOfNodes.entries()) {
-    const node = await withNodes.launch(`n${String(at + 1)}`, args);
+    const node = await cluster.launch(`n${String(at + 1)}`, args);
     nodes.set(node.nodeId, node.process);
   }
-  await Promise.all(withNodes.nodes.map(untilReady));
+  await Promise.all(cluster.nodes.map(untilReady));
   await cluster.untilNodesReported(nodes.size);
-  return { cluster, asked, admin, nodes, withNodes };
+  return { cluster, asked, admin, nodes };
 }
 
 function healthyCount(state: ClusterStateResponse__Output): number {
@@ -126,7 +124,7 @@ async function fillEvenly(started: Started, index: string, shardsCount: number):
   const byShard = Map.groupBy(idsFrom(0, 50 * shardsCount), (id) => shardOf(id, shardsCount));
   const ids = [...byShard.values()].flatMap((ofShard) => ofShard.slice(0, 10));
   const padding = " ".repeat(100_000);
-  await writeDocuments(started.withNodes.node(), index, ids, () => ({ padding }));
+  await writeDocuments(started.cluster.node(), index, ids, () => ({ padding }));
   return ids;
 }
 
@@ -152,7 +150,7 @@ describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
     await asked.createIndex("docs", { shards: 10, replicas: 1 });
     // Otherwise, moves for the first balance would count as results of the restarts.
     const before = await even(started);
-    const written = { docs: await writeDocuments(started.withNodes.node(), "docs") };
+    const written = { docs: await writeDocuments(started.cluster.node(), "docs") };
     for (const [at, nodeId] of [...started.nodes.keys()].entries()) {
       const node = nodeOf(started, nodeId);
       // Alternates between a crash and a graceful stop.
@@ -174,7 +172,7 @@ describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
     for (const { event, index_name: index, shard_id: shard, to_node: to } of moves) {
       if (event === "assigned") expect(places[`${index}/${String(shard)}`]).toContain(to);
     }
-    await expectOnEachCopy(started.withNodes, written);
+    await expectOnEachCopy(started.cluster, written);
   }, 180_000);
 });
 
@@ -282,7 +280,7 @@ describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
       left.filter((move) => move.index_name === index).map((move) => move.cluster_version);
     expect(Math.max(...versionsOf("solos"))).toBeLessThanOrEqual(Math.min(...versionsOf("pairs")));
     expect(moves.filter(({ event }) => event === "relocating")).toEqual(left);
-    await expectOnEachCopy(started.withNodes, written);
+    await expectOnEachCopy(started.cluster, written);
   }, 240_000);
 });
 
@@ -298,7 +296,7 @@ describe("forced allocation awareness with three zones", () => {
     });
     await asked.createIndex("docs", { shards: 6, replicas: 2, delayedTimeoutMs: 500 });
     const before = await even(started);
-    const written = { docs: await writeDocuments(started.withNodes.node(), "docs") };
+    const written = { docs: await writeDocuments(started.cluster.node(), "docs") };
 
     await Promise.all(["n3", "n6"].map((nodeId) => nodeOf(started, nodeId).kill()));
     const lost = await eventually("the zone is gone and its copies are given up", async () => {
@@ -324,7 +322,7 @@ describe("forced allocation awareness with three zones", () => {
       expect({ key, zonesOf }).toEqual({ key, zonesOf: ["a", "b", "c"] });
     }
     expect(before.version).toBeLessThan(baseline);
-    await expectOnEachCopy(started.withNodes, written);
+    await expectOnEachCopy(started.cluster, written);
   }, 240_000);
 });
 

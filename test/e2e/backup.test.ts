@@ -16,16 +16,15 @@ import type { NodeRecord } from "../../src/state/model/model.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { NodeCluster, send, type StartedNode } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
 import { runBlock, type BlockOutput, type BlockOptions } from "../support/page-commands.js";
-import type { ProcessCluster } from "../support/process-cluster.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 import { expectOnEachCopy, searchIds, writeDocuments } from "../support/written-documents.js";
 
 const page = "docs/backup.md";
 
 let cluster: ProcessCluster;
-let nodes: NodeCluster;
 let load: MixedLoad | undefined;
 let backups = "";
 let name = "";
@@ -46,7 +45,7 @@ class MixedLoad {
 
   constructor(urlOfMaster: string) {
     this.#over = Promise.all([
-      ...nodes.nodes.map((node) => this.#write(node)),
+      ...cluster.nodes.map((node) => this.#write(node)),
       this.#changeState(urlOfMaster),
     ]);
   }
@@ -133,8 +132,7 @@ async function hashOf(file: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  nodes = await NodeCluster.start(3, 2);
-  cluster = nodes.masters;
+  cluster = await ProcessCluster.start(3, 2);
   const make = ["index", "create", "books", "--shards", "2", "--replicas", "1"] as const;
   await eventually(
     "an index is there",
@@ -147,7 +145,7 @@ beforeAll(async () => {
   );
   await untilGreen();
   // The mapping must not change after the backup, because a test compares both states.
-  await writeDocuments(nodes.node(), "books");
+  await writeDocuments(cluster.node(), "books");
   load = new MixedLoad(`http://localhost:${String(cluster.config(0).httpPort)}`);
   backups = join(cluster.directory, "backups");
   mkdirSync(backups);
@@ -202,7 +200,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     expect(await hashOf(again)).toBe(await hashOf(join(backups, name)));
     const written = load?.written ?? [];
     expect(written.length).toBeGreaterThan(40);
-    for (const node of nodes.nodes) {
+    for (const node of cluster.nodes) {
       expect(await searchIds(node, "books")).toEqual(expect.arrayContaining(written));
     }
   });
@@ -216,8 +214,8 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
       const record = { ...stored.record, allocationId: `late-${folder.slice(-1)}` };
       writeFileSync(file, JSON.stringify({ record, checksum: crc32(JSON.stringify(record)) }));
     }
-    const ids = await searchIds(nodes.node(), "books");
-    await nodes.launch("data-3");
+    const ids = await searchIds(cluster.node(), "books");
+    await cluster.launch("data-3");
     const endpoint = cluster.grpcAddress(0);
     await eventually(
       "somebody tells of it",
@@ -237,7 +235,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     await untilGreen();
     const { stdout: shown } = await runAdmin("index", "show", "books", "--endpoint", endpoint);
     expect(shown).toMatch(/^ +0 +primary +started +data-3/m);
-    await expectOnEachCopy(nodes, { books: ids });
+    await expectOnEachCopy(cluster, { books: ids });
   });
 });
 

@@ -13,8 +13,7 @@ import { assertDefined } from "../../src/base/assert.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
-import { NodeCluster, type StartedNode } from "../support/node/node-cluster.js";
-import { ProcessCluster } from "../support/process-cluster.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import {
   adminProgram,
   eventually,
@@ -217,15 +216,14 @@ it.skipIf(apiServerSkipReason !== undefined)(
       client.close();
     });
     await eventually("a leader", () => client.state("CONSISTENCY_LINEARIZABLE", 2000), patienceMs);
-    const nodes = new NodeCluster(cluster);
     const masters = ["--master", [old, ...addresses].join(",")];
-    for (const nodeId of ["n0", "n1"]) await nodes.launch(nodeId, masters);
+    for (const nodeId of ["n0", "n1"]) await cluster.launch(nodeId, masters);
     await eventually(
       "both nodes are there",
       async () => ((await client.state()).nodes.length === 2 ? true : undefined),
       patienceMs,
     );
-    const documents = new MovedDataNodes(nodes.node());
+    const documents = new MovedDataNodes(cluster.node());
     await documents.write(client, "books");
     const load = new MoveLoad([old, ...addresses]);
     closing.push(() => load.stop());

@@ -35,9 +35,7 @@ async function startMasters(count: number): Promise<ProcessCluster> {
   const cluster = await prepareMasters(count);
   cluster.startAll();
   await waitForLeader(cluster);
-  // Whatever else fills the disk of this machine must not affect the placement.
-  const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
-  await ask(cluster, "PUT /_cluster/settings", { persistent });
+  await cluster.ignoreDiskUsage();
   return cluster;
 }
 

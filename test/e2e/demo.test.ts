@@ -7,7 +7,7 @@ import { documentPortsOf } from "../../src/tooling/demo/plan.js";
 import { isLongRun } from "../support/cases.js";
 import { type DebianPackage, debianPackages } from "../support/debian-packages.js";
 import { loadWithJavaScript, loadWithPython } from "../support/node/client-loads.js";
-import { send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
 import { skipWithoutClients } from "../support/opensearch-clients.js";
 import { eventually } from "../support/processes.js";
 import { planWithFreePorts, RunningDemo } from "../support/running-demo.js";

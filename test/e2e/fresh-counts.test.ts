@@ -2,13 +2,14 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { freshShardsCountMax } from "../../src/api/limits.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let writtenCount = 0;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(3, 2);
+  cluster = await ProcessCluster.start(3, 2);
   const settings = { number_of_shards: 2, number_of_replicas: 0 };
   await cluster.createIndex("logs-1", { settings, aliases: { logs: {} } });
 });
@@ -26,7 +27,7 @@ async function countOn(server: { readonly url: string }): Promise<number> {
 it("each master counts a document right after its write", async () => {
   for (const position of [0, 1, 2, 0, 1, 2]) {
     await write();
-    const url = `http://127.0.0.1:${cluster.masters.config(position).httpPort}`;
+    const url = `http://127.0.0.1:${cluster.config(position).httpPort}`;
     expect(await countOn({ url })).toBe(writtenCount);
   }
 });
@@ -44,7 +45,7 @@ it("_refresh on a node or a master updates the counts of many shards", async () 
   const settings = { number_of_shards: freshShardsCountMax, "routing.allocation.enable": "none" };
   const created = await send(cluster.node(), "PUT /wide?wait_for_active_shards=0", { settings });
   expect(created.status).toBe(200);
-  for (const server of [cluster.master(), cluster.node()]) {
+  for (const server of [cluster.masterHttp(), cluster.node()]) {
     await countOn(server);
     await write();
     await send(server, "POST /logs-*/_refresh");
@@ -54,7 +55,7 @@ it("_refresh on a node or a master updates the counts of many shards", async () 
 
 it("_refresh succeeds while a node or all masters hang", async () => {
   cluster.node(1).process.signal("SIGSTOP");
-  expect((await send(cluster.master(), "POST /logs-*/_refresh")).status).toBe(200);
-  for (const position of [0, 1, 2]) cluster.masters.master(position).signal("SIGSTOP");
+  expect((await send(cluster.masterHttp(), "POST /logs-*/_refresh")).status).toBe(200);
+  for (const position of [0, 1, 2]) cluster.master(position).signal("SIGSTOP");
   expect((await send(cluster.node(), "POST /logs-*/_refresh")).status).toBe(200);
 });

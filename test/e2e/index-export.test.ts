@@ -11,8 +11,9 @@ import { exitCode } from "../../src/base/errors.js";
 import { batchDocumentsCountMax } from "../../src/cli/transfer/limits.js";
 import { type AdminRun, startAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
-import { SecuredCluster } from "../support/node/secured-cluster.js";
+import { jsonLines, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { addSecuredNode, startSecured } from "../support/node/credentials.js";
 import { runBlock } from "../support/page-commands.js";
 
 const exact =
@@ -27,10 +28,10 @@ const small = jsonLines([
   { create: {} },
   { title: "Brot" },
 ]);
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 1);
+  cluster = await ProcessCluster.start(1, 1);
   await cluster.createIndex("books", {
     settings: { number_of_shards: 3, number_of_replicas: 0, max_result_window: 900 },
     mappings: { properties: { serial: { type: "long" }, title: { type: "keyword" } } },
@@ -50,7 +51,7 @@ async function call(route: string, body?: unknown): Promise<unknown> {
 }
 
 function pathOf(file: string): string {
-  return join(cluster.masters.directory, file);
+  return join(cluster.directory, file);
 }
 
 /** `line` has the form `export INDEX FILE`. */
@@ -87,7 +88,7 @@ it("the commands in docs/backup.md copy the mapping, the settings and the exact 
   const { url } = cluster.node();
   await call("PUT /books/_settings", { "index.blocks.write": true });
   const { stdout } = await runBlock("docs/backup.md", "index export books", {
-    directory: cluster.masters.directory,
+    directory: cluster.directory,
     replaced: { "http://localhost:9200": url },
   });
   expect(stdout).toContain(`imported ${booksCount} documents into books-copy`);
@@ -215,11 +216,11 @@ it("an import reports omitted settings and rejected documents", async () => {
 });
 
 it("both commands work with TLS, certificates and tokens", async () => {
-  const secured = await SecuredCluster.start("required");
+  const secured = await startSecured("required");
   onTestFinished(() => secured.cluster.close());
-  const url = (await secured.addNode("n1", true)).url.replace("http:", "https:");
-  const { ca, cert, key } = secured.issue("admin", "importer");
-  const reader = secured.tokenClients(true).find(({ role }) => role === "reader");
+  const url = (await addSecuredNode(secured, "n1", true)).url.replace("http:", "https:");
+  const { ca, cert, key } = secured.credentials.issue("admin", "importer");
+  const reader = secured.credentials.tokenClients(true).find(({ role }) => role === "reader");
   const secret = reader?.headers["authorization"]?.replace("Bearer ", "") ?? "";
   writeFileSync(pathOf("token"), secret, { mode: 0o600 });
   writeFileSync(pathOf("small"), small);
@@ -230,7 +231,7 @@ it("both commands work with TLS, certificates and tokens", async () => {
   expect((await runWith("export logs logs")).stderr).toContain("check --ca");
   expect((await runWith("export logs logs", "--ca", ca)).stderr).toContain("status 401");
   const { stdout } = await runBlock("docs/backup.md", "index export logs", {
-    directory: cluster.masters.directory,
+    directory: cluster.directory,
     replaced: {
       "https://opensearch:9200": url,
       "root-ca.pem --user admin --password-file password.txt": `${ca} --token-file token`,

@@ -8,15 +8,16 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { assertDefined } from "../../src/base/assert.js";
 import { runAdmin } from "../support/admin-program.js";
 import { bulk, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
-import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { adminProgram, eventually, systemPath } from "../support/processes.js";
 
 const count = 2000;
 const patienceMs = 60_000;
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   await cluster.createIndex("books", { settings: { number_of_shards: 1, number_of_replicas: 1 } });
   await bulk(
     cluster.node(),
@@ -30,17 +31,13 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 async function call<Body>(route: string, body?: object): Promise<Body> {
-  const response = await send<Body>(cluster.master(), route, body);
+  const response = await send<Body>(cluster.masterHttp(), route, body);
   expect(response.status, JSON.stringify(response.body)).toBe(200);
   return response.body;
 }
 
 async function admin(...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runAdmin(
-    "--endpoint",
-    cluster.masters.grpcAddress(0),
-    ...words,
-  );
+  const { code, stdout, stderr } = await runAdmin("--endpoint", cluster.grpcAddress(0), ...words);
   expect(code, stderr).toBe(0);
   return stdout;
 }
@@ -97,7 +94,7 @@ async function expectCount(name: string, expected: number): Promise<void> {
 
 it("continues on another node after a crash", async () => {
   const node = await slowRestore("crashed");
-  const { body } = await send(cluster.master(), "DELETE /_snapshot/backups/first");
+  const { body } = await send(cluster.masterHttp(), "DELETE /_snapshot/backups/first");
   expect(JSON.stringify(body)).toContain("[crashed] is being restored");
   await node.process.kill();
   await call("GET /_cluster/health/crashed?wait_for_active_shards=1&timeout=60s");
@@ -132,14 +129,13 @@ it("ends if an operator forces an empty primary", async () => {
 
 it("continues after the masters are restored from a backup", async () => {
   await slowRestore("revived");
-  const { masters } = cluster;
-  const { dataDir, nodeId } = masters.config(0);
-  const file = join(masters.directory, "masters.backup");
+  const { dataDir, nodeId } = cluster.config(0);
+  const file = join(cluster.directory, "masters.backup");
   await admin("backup", "create", file);
-  await masters.master(0).kill();
+  await cluster.master(0).kill();
   rmSync(dataDir, { recursive: true });
   const env = { PATH: systemPath, QUIDDITCH_DATA_DIR: dataDir, QUIDDITCH_NODE_ID: nodeId };
   execFileSync(adminProgram, ["backup", "restore", file], { env });
-  masters.master(0).start();
+  cluster.master(0).start();
   await expectCount("revived", count);
 }, 180_000);

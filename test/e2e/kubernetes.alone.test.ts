@@ -13,7 +13,7 @@ import { customPath } from "../../src/kubernetes/client/paths.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
-import { NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
@@ -73,7 +73,7 @@ function describeDaemons(): void {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const root = scratchDirectory();
-    const cluster = new NodeCluster(await startedOn(server));
+    const cluster = await startedOn(server);
     const node = await cluster.launch("n1", ["--path-repo", root]);
     await untilReady(node);
     const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
@@ -98,7 +98,7 @@ function describeDaemons(): void {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const masters = await startedOn(server);
-    const node = await new NodeCluster(masters).launch("n1", ["--path-repo", scratchDirectory()]);
+    const node = await masters.launch("n1", ["--path-repo", scratchDirectory()]);
     await untilReady(node);
     await masters.ignoreDiskUsage();
     const call = async (route: string, body?: object): Promise<string> => {

@@ -6,15 +6,16 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { exitCode } from "../../src/base/errors.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { type BlockOptions, runBlock } from "../support/page-commands.js";
 
 const patience = { timeout: 45_000, interval: 250 };
 const first = ".ds-logs-000001";
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   await admin(`snapshot register ${pathOf("repositories")}`);
   await cluster.createIndex("audit-1", {});
 });
@@ -22,20 +23,20 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 function pathOf(name: string): string {
-  return join(cluster.masters.directory, name);
+  return join(cluster.directory, name);
 }
 
 /** Checks the exit status, and returns all output. */
 async function admin(line: string, exit = 0): Promise<string> {
-  const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+  const endpoint = ["--endpoint", cluster.grpcAddress(0)];
   const { code, stdout, stderr } = await runAdminInProcess(...endpoint, ...line.split(" "));
   expect(code, `${line}\n${stdout}\n${stderr}`).toBe(exit);
   return `${stdout}\n${stderr}`;
 }
 
 function shell(replaced: Record<string, string> = {}): BlockOptions {
-  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.masters.grpcAddress(0) };
-  return { replaced, variables, directory: cluster.masters.directory, timeoutMs: 60_000 };
+  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.grpcAddress(0) };
+  return { replaced, variables, directory: cluster.directory, timeoutMs: 60_000 };
 }
 
 /** Runs `change`, and returns the output of `status` once it announces a deletion in an hour. */
@@ -137,7 +138,7 @@ it("adds a policy to a stream without one, but leaves a detached index alone", a
 
 it("deletes a stream, and resumes an undeleted index only on request", async () => {
   expect(await admin("stream delete logs")).toContain("with 2 indices");
-  expect((await send(cluster.master(), "GET /_data_stream/logs")).status).toBe(404);
+  expect((await send(cluster.masterHttp(), "GET /_data_stream/logs")).status).toBe(404);
   expect(await admin("stream show logs", 1)).not.toContain("index list");
   await admin(`index undelete ${first}`);
   expect(await admin("stream show logs")).toContain("paused");
@@ -197,5 +198,5 @@ it.each([
   "none/_stats",
 ])("as in release 0.6, a node responds like a master to /_data_stream/%s", async (path) => {
   const request = `GET /_data_stream/${path}`;
-  expect(await send(cluster.node(), request)).toEqual(await send(cluster.master(), request));
+  expect(await send(cluster.node(), request)).toEqual(await send(cluster.masterHttp(), request));
 });

@@ -6,7 +6,8 @@ import { Client } from "@opensearch-project/opensearch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { copiesOf, untilGreen } from "../support/node/cluster-requests.js";
-import { NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 const patienceMs = 90_000;
@@ -38,7 +39,7 @@ const settings = {
   "index.routing.allocation.require._tier": "hot",
 };
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let client: Client;
 
 async function call<Body>(route: string, body?: object): Promise<Body> {
@@ -48,13 +49,13 @@ async function call<Body>(route: string, body?: object): Promise<Body> {
 }
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(3, 0);
-  const repositories = join(cluster.masters.directory, "repositories");
+  cluster = await ProcessCluster.start(3, 0);
+  const repositories = join(cluster.directory, "repositories");
   for (const nodeId of ["hot1", "hot2", "warm1", "warm2"]) {
     await cluster.launch(nodeId, ["--tier", nodeId.slice(0, -1), "--path-repo", repositories]);
   }
   await Promise.all(cluster.nodes.map(untilReady));
-  await cluster.masters.untilNodesReported(cluster.nodes.length);
+  await cluster.untilNodesReported(cluster.nodes.length);
   client = new Client({ nodes: cluster.nodes.map(({ url }) => url), maxRetries: 0 });
   await call("PUT /_snapshot/archive", { type: "fs", settings: { location: "archive" } });
   await call("PUT /_plugins/_ism/policies/logs", { policy });
@@ -101,14 +102,14 @@ class Shipper {
 function leaderOtherThan(name: string): Promise<string> {
   const find = async (): Promise<string | undefined> => {
     const [row] = await call<{ node: string }[]>("GET /_cat/cluster_manager?format=json");
-    return cluster.masters.masters.find((one) => one.name !== name && one.name === row?.node)?.name;
+    return cluster.masters.find((one) => one.name !== name && one.name === row?.node)?.name;
   };
   return eventually("there is a leader", find, patienceMs);
 }
 
 async function killLeader(): Promise<void> {
   const name = await leaderOtherThan("");
-  const leader = cluster.masters.masters.find((one) => one.name === name) ?? expect.fail();
+  const leader = cluster.masters.find((one) => one.name === name) ?? expect.fail();
   await leader.kill();
   await leaderOtherThan(name);
   leader.start();

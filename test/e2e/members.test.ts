@@ -13,7 +13,7 @@ import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import { send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
 import { ProcessCluster, type MasterProcessConfig } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
@@ -352,7 +352,7 @@ describe("the lists of nodes in REST", () => {
     const untilListed = async (positions: readonly number[]): Promise<void> => {
       const expected = positions.map((at) => made.config(at).nodeId).sort();
       for (const at of [leader, follower]) {
-        const master = { url: `http://127.0.0.1:${made.config(at).httpPort}` };
+        const master = made.masterHttp(at);
         for (const path of ["/_nodes", "/_cluster/state/nodes"]) {
           const ids = async (): Promise<string[]> =>
             Object.keys((await send<{ nodes: object }>(master, `GET ${path}`)).body.nodes).sort();

@@ -13,8 +13,14 @@ import {
 } from "../../src/node-library/replication/messages.js";
 import { type Role, roles } from "../../src/security/tls/identity.js";
 import { routes } from "../../src/sqlite-node/http/routes.js";
-import type { StartedNode } from "../support/node/node-cluster.js";
-import { sendAs, SecuredCluster, type TestClient } from "../support/node/secured-cluster.js";
+import type { StartedNode } from "../support/process-cluster.js";
+import {
+  sendAs,
+  addSecuredNode,
+  startSecured,
+  type SecuritySetup,
+  type TestClient,
+} from "../support/node/credentials.js";
 import { eventually } from "../support/processes.js";
 
 /** The table in docs/security.md. */
@@ -112,21 +118,25 @@ function having(role: Role | undefined, rolesOf: (name: string) => readonly Role
   return (name: string): boolean => role !== undefined && rolesOf(name).includes(role);
 }
 
-function auditLinesOf(secured: SecuredCluster): object[] {
+function auditLinesOf(secured: SecuritySetup): object[] {
   const texts = readFileSync(secured.auditFile, "utf8").trim().split("\n");
   return texts.map((text) => JSON.parse(text) as object);
 }
 
 describe("data nodes with TLS", () => {
-  let secured: SecuredCluster;
+  let secured: SecuritySetup;
   let node: StartedNode;
   let clients: TestClient[];
 
   beforeAll(async () => {
-    secured = await SecuredCluster.start("required");
-    node = await secured.addNode("n1", true);
-    const certified = roles.map((role) => secured.client(`a-${role}`, true, role));
-    clients = [...certified, ...secured.tokenClients(true), secured.client("nobody", true)];
+    secured = await startSecured("required");
+    node = await addSecuredNode(secured, "n1", true);
+    const certified = roles.map((role) => secured.credentials.client(`a-${role}`, true, role));
+    clients = [
+      ...certified,
+      ...secured.credentials.tokenClients(true),
+      secured.credentials.client("nobody", true),
+    ];
   });
 
   afterAll(() => secured.cluster.close());
@@ -150,7 +160,7 @@ describe("data nodes with TLS", () => {
   });
 
   it("a master authorizes a forwarded client request with that client's role", async () => {
-    const master = secured.cluster.master();
+    const master = secured.cluster.masterHttp();
     for (const client of clients) {
       for (const line of forwardedLines.filter((one) => !/livez|health|ready|metrics/.test(one))) {
         const isAllowed = isPassedOn(client) && (await isAllowedRoute(client, master, line));
@@ -160,18 +170,21 @@ describe("data nodes with TLS", () => {
   });
 
   it("a client cannot impersonate an admin with forged forwarding headers", async () => {
-    const admin = secured.issue("admin", "victim");
+    const admin = secured.credentials.issue("admin", "victim");
     const chain = readFileSync(admin.cert, "utf8").replaceAll(/-----[^-]+-----|\s/g, "");
     const headers = { "quidditch-client": "1.2.3.4:5", "quidditch-client-certificates": chain };
-    const reader = { ...secured.client("curious", true, "reader"), headers };
-    for (const target of [node, secured.cluster.master()]) {
+    const reader = { ...secured.credentials.client("curious", true, "reader"), headers };
+    for (const target of [node, secured.cluster.masterHttp()]) {
       expect((await sendAs(reader, target, "PUT /forged")).status).toBe(403);
     }
   });
 
   it("the audit log names the client whose write creates an index automatically", async () => {
-    const token = secured.tokenClients(true).find(({ role }) => role === "operator");
-    for (const client of [secured.client("ann", true, "coordination"), token ?? expect.fail()]) {
+    const token = secured.credentials.tokenClients(true).find(({ role }) => role === "operator");
+    for (const client of [
+      secured.credentials.client("ann", true, "coordination"),
+      token ?? expect.fail(),
+    ]) {
       expect((await sendAs(client, node, `PUT /of-${client.name}/_doc/1`, {})).status).toBe(201);
       const line = {
         ...{ caller: client.name, call: "PUT /:index", outcome: "allowed" },
@@ -184,10 +197,10 @@ describe("data nodes with TLS", () => {
   });
 
   it("a request forwarded to a master gets 401 if the client certificate is revoked", async () => {
-    const client = secured.client("leaver", true, "admin");
+    const client = secured.credentials.client("leaver", true, "admin");
     expect((await sendAs(client, node, "GET /_cat/indices")).status).toBe(200);
-    secured.revoke("leaver");
-    secured.cluster.masters.master(0).signal("SIGHUP");
+    secured.credentials.revoke("leaver");
+    secured.cluster.master(0).signal("SIGHUP");
     await eventually("the master rejects it", async () => {
       return (await sendAs(client, node, "GET /_cat/indices")).status === 401 || undefined;
     });
@@ -203,17 +216,17 @@ describe("data nodes with TLS", () => {
   });
 
   it("neither the HTTP port nor the gRPC port accepts plain text", async () => {
-    const plain = secured.client("plain", false);
+    const plain = secured.credentials.client("plain", false);
     expect(await allowedMethods(plain, node)).toEqual([]);
     await expect(sendAs(plain, node, "GET /ready")).rejects.toThrow();
   });
 });
 
 describe("a cluster in which TLS is optional", () => {
-  let secured: SecuredCluster;
+  let secured: SecuritySetup;
 
   beforeAll(async () => {
-    secured = await SecuredCluster.start("optional", {
+    secured = await startSecured("optional", {
       security: { plain_text_roles: ["node", "reader"] },
     });
   });
@@ -231,14 +244,16 @@ describe("a cluster in which TLS is optional", () => {
     "a data node limits plain-text clients to the configured permissions (permission set '%s')",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
-      const node = await secured.addNode(`for-${role}`, true, flags);
-      expect(await allowedMethods(secured.client("plain", false), node)).toEqual(expected);
+      const node = await addSecuredNode(secured, `for-${role}`, true, flags);
+      expect(await allowedMethods(secured.credentials.client("plain", false), node)).toEqual(
+        expected,
+      );
     },
   );
 
   it("a data node without TLS limits anonymous clients to the roles that the masters' configuration grants them", async () => {
-    const node = await secured.addNode("plain-node", false);
-    const client = secured.client("plain", false);
+    const node = await addSecuredNode(secured, "plain-node", false);
+    const client = secured.credentials.client("plain", false);
     expect(await allowedRoutes(client, node)).toEqual(lines.filter(having("reader", rolesOfRoute)));
     const allowed = (await allowedMethods(client, node)).filter((name) => name in documentRoles);
     expect(allowed).toEqual(["GetDocument", "Search", "Count"]);
@@ -247,19 +262,19 @@ describe("a cluster in which TLS is optional", () => {
 });
 
 describe("data nodes without TLS", () => {
-  let secured: SecuredCluster;
+  let secured: SecuritySetup;
   let node: StartedNode;
 
   beforeAll(async () => {
-    secured = await SecuredCluster.start("off");
-    node = await secured.addNode("n1", false);
+    secured = await startSecured("off");
+    node = await addSecuredNode(secured, "n1", false);
   });
 
   afterAll(() => secured.cluster.close());
 
   it("an anonymous client has full access to documents, but a client with a token is limited to its role", async () => {
-    const anonymous = { ...secured.client("anonymous", false), role: "admin" } as const;
-    for (const client of [anonymous, ...secured.tokenClients(false)]) {
+    const anonymous = { ...secured.credentials.client("anonymous", false), role: "admin" } as const;
+    for (const client of [anonymous, ...secured.credentials.tokenClients(false)]) {
       const expected = lines.filter(having(client.role, rolesOfRoute));
       expect(await allowedRoutes(client, node), client.name).toEqual(expected);
       const hasRole = having(client.role, rolesOfMethod);
@@ -275,7 +290,7 @@ describe("data nodes without TLS", () => {
 
   it.each(remoteHeaders)("a request with %s cannot create an index", async (_, headers) => {
     const client = { agent: undefined, headers };
-    expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
+    expect((await sendAs(client, secured.cluster.masterHttp(), "PUT /remote")).status).toBe(403);
     for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {
       const response = await sendAs(client, node, line, {});
       expect(response).toEqual({

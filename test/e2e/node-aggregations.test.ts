@@ -1,17 +1,18 @@
 /** Aggregations over HTTP, together with the other options of a search. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
 type Body = Record<string, unknown>;
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 const call = async (route: string, body?: unknown): Promise<Body> =>
   (await send<Body>(cluster.node(0), route, body)).body;
 const aggs = { sum: { sum: { field: "n" } } };
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   const settings = { number_of_shards: 3, number_of_replicas: 0 };
   const aliases = { late: { filter: { range: { n: { gte: 3 } } } } };
   await cluster.createIndex("lines", { settings, aliases });

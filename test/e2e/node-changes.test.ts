@@ -4,14 +4,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runningTasksCountMax } from "../../src/sqlite-node/changes/limits.js";
 import type { ChangeResponse } from "../../src/sqlite-node/changes/query-change.js";
 import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
-import {
-  type JsonResponse,
-  NodeCluster,
-  send,
-  type StartedNode,
-  untilReady,
-} from "../support/node/node-cluster.js";
-import { SecuredCluster, sendAs } from "../support/node/secured-cluster.js";
+import { type JsonResponse, send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
+import { addSecuredNode, startSecured, sendAs } from "../support/node/credentials.js";
 import { eventually } from "../support/processes.js";
 
 interface Page {
@@ -23,12 +18,12 @@ const ids = idsFrom(0, 30);
 const all = { query: { match_all: {} } };
 /** Pauses for 100 s after the first document. */
 const slowly = "scroll_size=1&requests_per_second=0.01";
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   const persistent = { "cluster.routing.rebalance.enable": "none" };
-  await send(cluster.master(), "PUT /_cluster/settings", { persistent });
+  await send(cluster.masterHttp(), "PUT /_cluster/settings", { persistent });
 });
 
 afterAll(() => cluster.close());
@@ -241,14 +236,17 @@ describe("tasks", () => {
     "POST /_tasks/nope:1/_cancel",
     "DELETE /_tasks/n1:1",
   ])("without tasks, %s has the response of a master", async (line) => {
-    expect(await call(line)).toEqual(await send(cluster.master(), line));
+    expect(await call(line)).toEqual(await send(cluster.masterHttp(), line));
   });
 
   it("only a reader sees a task, and only a writer cancels it", async ({ onTestFinished }) => {
-    const secured = await SecuredCluster.start("required");
+    const secured = await startSecured("required");
     onTestFinished(() => secured.cluster.close());
-    const [first, second] = [await secured.addNode("n1", true), await secured.addNode("n2", true)];
-    const writer = secured.client("writer", true, "coordination");
+    const [first, second] = [
+      await addSecuredNode(secured, "n1", true),
+      await addSecuredNode(secured, "n2", true),
+    ];
+    const writer = secured.credentials.client("writer", true, "coordination");
     await sendAs(writer, first, "PUT /a/_doc/1", {});
     const start = "POST /_reindex?wait_for_completion=false&requests_per_second=0.01";
     const request = { source: { index: "a", size: 1 }, dest: { index: "b" } };
@@ -268,7 +266,7 @@ describe("tasks", () => {
       ["reader", [200, 200, 403, 403]],
       ["coordination", [200, 200, 200, 200]],
     ] as const) {
-      const client = secured.client(`a-${role}`, true, role);
+      const client = secured.credentials.client(`a-${role}`, true, role);
       const responses = await Promise.all(lines.map((line) => sendAs(client, second, line)));
       expect(
         responses.map(({ status }) => status),

@@ -16,7 +16,8 @@ import { databaseNameOf } from "../../src/sqlite-node/database/files.js";
 import { readState, RowReader } from "../../src/sqlite-node/format-2/rows.js";
 import { runAdmin } from "../support/admin-program.js";
 import { isLongRun } from "../support/cases.js";
-import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { copiesIn, storedContents } from "../support/node/stored-contents.js";
 import { skipOptional } from "../support/optional-skips.js";
@@ -26,15 +27,15 @@ const patience = { timeout: 300_000 };
 const walName = `store/${databaseNameOf(2)}-wal`;
 const ids = idsFrom(0, 20);
 const sourceOf = (id: string): object => ({ text: `Text of ${id}` });
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   const persistent = {
     "cluster.indices.keep_deleted_for": "0",
     "cluster.routing.rebalance.enable": "none",
   };
-  await send(cluster.master(), "PUT /_cluster/settings", { persistent });
+  await send(cluster.masterHttp(), "PUT /_cluster/settings", { persistent });
 });
 
 afterAll(() => cluster.close());
@@ -102,12 +103,16 @@ async function untilLogged({ process }: StartedNode, text: string): Promise<void
 
 async function explanationOf(index: string): Promise<string> {
   const request = { index, shard: 0, primary: true };
-  return JSON.stringify(await send(cluster.master(), "POST /_cluster/allocation/explain", request));
+  return JSON.stringify(
+    await send(cluster.masterHttp(), "POST /_cluster/allocation/explain", request),
+  );
 }
 
 async function reroute(command: object): Promise<void> {
   const attempt = async (): Promise<Awaited<ReturnType<typeof send>> | undefined> => {
-    const sent = await send(cluster.master(), "POST /_cluster/reroute", { commands: [command] });
+    const sent = await send(cluster.masterHttp(), "POST /_cluster/reroute", {
+      commands: [command],
+    });
     return JSON.stringify(sent.body).includes("has not reported its shards") ? undefined : sent;
   };
   const response = await eventually("a restarted node has reported its shards", attempt);
@@ -217,7 +222,7 @@ describe("bit flips in a data node's files", patience, () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
     const node = await holderOf(cluster, "wal", "p");
     // Without a master, the copies keep their roles and stay in-sync.
-    const master = cluster.masters.master(0);
+    const master = cluster.master(0);
     for (const process of [master, node.process]) await process.kill();
     flip(await fileOf(node, "wal", walName), `Text of ${ids[10]}`);
     flip(await fileOf(node, "record", "shard.json"), 'record",');
@@ -257,7 +262,7 @@ describe("bit flips in a data node's files", patience, () => {
     await restart(node);
     await untilGreen(cluster, "lone,paired");
     if ((await holderOf(cluster, "paired", "p")) !== node) {
-      const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+      const endpoint = ["--endpoint", cluster.grpcAddress(0)];
       const swap = await runAdmin(...endpoint, "shard", "swap-primary", "paired", "0");
       expect(swap.code, swap.stderr).toBe(0);
     }
@@ -271,7 +276,7 @@ describe("bit flips in a data node's files", patience, () => {
     const { body } = await send(node, "GET /lone/_search?size=20&timeout=100ms");
     expect(body).toMatchObject({ status: 503 });
     await expect.poll(() => explanationOf("lone"), patience).toContain("wrong checksum");
-    await send(cluster.master(), "DELETE /lone");
+    await send(cluster.masterHttp(), "DELETE /lone");
   });
 
   it("a damaged node metadata file makes the node exit and name the file", async () => {
@@ -292,7 +297,7 @@ describe("bit flips in a data node's files", patience, () => {
 
 describe("a data node's full disk", patience, () => {
   it("does not stop writes to a shard that has copies on other nodes", async (context) => {
-    const disk = join(cluster.masters.directory, "n3");
+    const disk = join(cluster.directory, "n3");
     mkdirSync(disk);
     if (spawnSync("/bin/mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
       return skipOptional(context, "needs a user who may mount a tmpfs");
@@ -325,7 +330,7 @@ describe("a data node's full disk", patience, () => {
     if (!isLongRun) await node.process.kill().then(() => restart(node));
     await untilGreen(cluster, "single,triple");
     await requireAll("single");
-    await send(cluster.master(), "DELETE /single,triple");
+    await send(cluster.masterHttp(), "DELETE /single,triple");
   });
 });
 
@@ -334,7 +339,7 @@ it(
   patience,
   async () => {
     await untilGreen(cluster, "*");
-    await cluster.masters.master(0).kill();
+    await cluster.master(0).kill();
     await Promise.all(cluster.nodes.map(({ process }) => process.stop()));
     const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
     // A node may not have removed the files of these deleted indices yet.

@@ -5,13 +5,14 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { unaryCall } from "../../src/net/protocol/grpc-client.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { shardOf } from "../../src/node-library/routing/routing.js";
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { plainStructOf } from "../support/node/structs.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   await cluster.createIndex("books", { settings: { number_of_shards: 2 } });
 });
 

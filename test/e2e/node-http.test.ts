@@ -6,13 +6,14 @@ import { deflateSync, gzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { jsonLines, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { jsonLines, send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { blockText } from "../support/page-commands.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 3);
+  cluster = await ProcessCluster.start(1, 3);
 });
 
 afterAll(() => cluster.close());
@@ -288,7 +289,7 @@ it("every data node serves document requests while the only master is down", asy
   await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
   // Each node fetches the mappings of its copies once a second.
   await new Promise((resolve) => setTimeout(resolve, 2500));
-  await cluster.masters.master(0).kill();
+  await cluster.master(0).kill();
   for (const node of cluster.nodes) {
     expect((await send(node, "POST /alone/_doc", { word: "yes" })).status).toBe(201);
     expect((await send(node, "GET /ready")).status).toBe(200);

@@ -1,12 +1,13 @@
 /** Requests that quidditch-node rejects although OpenSearch does not, and large requests. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 1);
+  cluster = await ProcessCluster.start(1, 1);
   const settings = { number_of_shards: 1, number_of_replicas: 0 };
   await cluster.createIndex("a", { settings });
   await cluster.createIndex("piped", { settings: { ...settings, "search.default_pipeline": "p" } });

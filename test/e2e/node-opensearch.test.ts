@@ -5,12 +5,12 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { differencesOf, allRecordedParts } from "../opensearch/documents/transcript.js";
 import { recordingUrl, transcriptOf } from "../opensearch/documents/transcript.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
 });
 
 afterAll(() => cluster.close());

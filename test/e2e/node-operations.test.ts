@@ -9,7 +9,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { runAdmin } from "../support/admin-program.js";
 import { casesCount } from "../support/cases.js";
 import { JsonClient } from "../support/node/json-client.js";
-import { type JsonResponse, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { type JsonResponse, send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { bulk, copiesOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { eventually } from "../support/processes.js";
 
@@ -20,19 +21,19 @@ interface Found {
 
 const patienceMs = 300_000;
 const searchAll = "POST /books/_search?track_total_hits=true";
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let writesCount = 0;
 let acknowledgedCount = 0;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 3);
+  cluster = await ProcessCluster.start(1, 3);
   await cluster.createIndex("books", { settings: { number_of_shards: 6, number_of_replicas: 1 } });
 });
 
 afterAll(() => cluster.close());
 
 async function admin(...args: readonly string[]): Promise<void> {
-  const run = await runAdmin("--endpoint", cluster.masters.grpcAddress(0), ...args);
+  const run = await runAdmin("--endpoint", cluster.grpcAddress(0), ...args);
   expect(run.code, run.stderr).toBe(0);
 }
 

@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { copyPointsCountMax } from "../../src/sqlite-node/limits.js";
-import { jsonLines, type JsonResponse, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, type JsonResponse, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
 interface Page {
   readonly _scroll_id: string;
@@ -10,7 +11,7 @@ interface Page {
   readonly hits: { total: unknown; hits: { _id: string; _score: number; sort: unknown }[] };
 }
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let callsCount = 0;
 const ids = Array.from({ length: 10 }, (_, at) => String(at));
 
@@ -26,7 +27,7 @@ async function create(name: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
   await create("lines");
 }, 60_000);
 

@@ -7,12 +7,12 @@ import { logAgeMsMin, trimIntervalMs } from "../../src/node-library/replication/
 import { limitedProgram } from "../bench/cgroups.js";
 import { Lifetime } from "../bench/lifetime.js";
 import { casesCount, isLongRun } from "../support/cases.js";
-import { NodeCluster, nodeProgram, send, untilReady } from "../support/node/node-cluster.js";
-import type { StartedNode } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { bulk, holderOf, idsFrom, ioBytesOf } from "../support/node/cluster-requests.js";
 import { metricOf, untilGreen } from "../support/node/cluster-requests.js";
 import { skipOptional } from "../support/optional-skips.js";
-import { eventually } from "../support/processes.js";
+import { nodeProgram, eventually } from "../support/processes.js";
 
 const mebibyte = 2 ** 20;
 const patienceMs = 900_000;
@@ -21,13 +21,13 @@ const logBytes = 128 * mebibyte;
 const mappings = { properties: { padding: { type: "binary" } } };
 const largeBytes = mebibyte / 4;
 
-async function startCluster(context: TestContext, nodesCount: number): Promise<NodeCluster> {
-  const cluster = await NodeCluster.start(1, nodesCount);
+async function startCluster(context: TestContext, nodesCount: number): Promise<ProcessCluster> {
+  const cluster = await ProcessCluster.start(1, nodesCount);
   context.onTestFinished(() => cluster.close(), patienceMs);
   return cluster;
 }
 
-function createBooks(cluster: NodeCluster, replicasCount: number): Promise<void> {
+function createBooks(cluster: ProcessCluster, replicasCount: number): Promise<void> {
   const settings = { number_of_shards: 1, number_of_replicas: replicasCount };
   return cluster.createIndex("books", { settings, mappings });
 }
@@ -57,7 +57,7 @@ function diskBytesMax(storedBytes: number): number {
 /** Adds a replica, and kills its node when it has half of the documents. */
 async function recoverWithCrash(
   context: TestContext,
-  cluster: NodeCluster,
+  cluster: ProcessCluster,
   { count, bytesPerSec }: { readonly count: number; readonly bytesPerSec: number },
 ): Promise<void> {
   const primary = cluster.node();
@@ -65,7 +65,7 @@ async function recoverWithCrash(
   await untilReady(replica);
   const bytesBefore = ioBytesOf(primary, "wchar");
   const startMs = performance.now();
-  await send(cluster.master(), "PUT /books/_settings", { number_of_replicas: 1 });
+  await send(cluster.masterHttp(), "PUT /books/_settings", { number_of_replicas: 1 });
   const hasHalf = async (): Promise<number | undefined> => {
     const present = await metricOf(replica, "documents");
     return present >= count / 2 ? present : undefined;
@@ -132,7 +132,7 @@ describe("a data node", { concurrent: isLongRun, timeout: patienceMs }, () => {
     const lifetime = new Lifetime();
     context.onTestFinished(() => lifetime.close());
     const cluster = await startCluster(context, 0);
-    cluster.masters.nodeProgram = limitedProgram(lifetime, limitMib, nodeProgram);
+    cluster.nodeProgram = limitedProgram(lifetime, limitMib, nodeProgram);
     const node = await cluster.launch("n1");
     await untilReady(node);
     await createBooks(cluster, 0);

@@ -10,6 +10,7 @@ import { fieldHead } from "../../src/net/protocol/field-heads.js";
 import { dataMessages } from "../../src/net/protocol/load.js";
 import { structTags } from "../../src/sqlite-node/grpc/struct-format.js";
 import { bulkItemsMax, unreadMsMax } from "../../src/sqlite-node/limits.js";
+import { Lifetime } from "../bench/lifetime.js";
 import type { HttpRequest, Input } from "../bench/stalls/input.js";
 import { titleOf } from "../bench/stalls/inputs.js";
 import { largeIndex } from "../bench/stalls/large-state.js";
@@ -18,25 +19,36 @@ import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
 import { casesCount, isLongRun } from "../support/cases.js";
 import { metricOf } from "../support/node/cluster-requests.js";
 import { explodingDocuments, explodingSearches } from "../support/node/exploding-searches.js";
-import { type Response, sendTo, sendWithoutReading } from "../support/node/strained-cluster.js";
-import { callWithBytes, StrainedCluster } from "../support/node/strained-cluster.js";
+import {
+  type Response,
+  sendTo,
+  sendWithoutReading,
+  callWithBytes,
+  historyOf,
+  nodeProblemsOf,
+  startWithMemoryCap,
+} from "../support/node/strain.js";
+import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 const patienceMs = 1_800_000;
 /** Undefined selects the number at the limit. */
 const largeCount = isLongRun ? undefined : 3;
 
-let cluster: StrainedCluster;
+const lifetime = new Lifetime();
+let cluster: ProcessCluster;
+let history: string;
 
 beforeAll(async () => {
-  cluster = await StrainedCluster.start();
+  cluster = await startWithMemoryCap(lifetime);
+  history = await historyOf(cluster);
 }, patienceMs);
 
 afterEach(async () => {
-  expect(await cluster.problems()).toEqual([]);
+  expect(await nodeProblemsOf(cluster, history)).toEqual([]);
 });
 
-afterAll(() => cluster.close());
+afterAll(() => lifetime.close());
 
 const requestsOf = (input: Input): readonly HttpRequest[] => input.requests() as HttpRequest[];
 
@@ -68,14 +80,12 @@ describe("a data node", { timeout: patienceMs }, () => {
 describe("a data node with a search that explodes", { timeout: patienceMs }, () => {
   beforeAll(async () => {
     for (const request of explodingDocuments) {
-      expect(problemOf(await sendTo(cluster.nodes[0] ?? expect.unreachable(), request))).toEqual(
-        [],
-      );
+      expect(problemOf(await sendTo(cluster.node(0), request))).toEqual([]);
     }
   }, patienceMs);
 
   it.each(explodingSearches)("responds to %s, and to another search", async (_, text, body) => {
-    const node = cluster.nodes[1] ?? expect.unreachable();
+    const node = cluster.node(1);
     const [response, other] = await Promise.all([
       sendTo(node, { method: "POST", path: "/exploding/_search?size=0", body }),
       sendTo(node, { method: "GET", path: "/exploding/_search" }),
@@ -87,10 +97,7 @@ describe("a data node with a search that explodes", { timeout: patienceMs }, () 
 
 describe("a data node with documents of the maximum size", { timeout: patienceMs }, () => {
   beforeAll(async () => {
-    const response = await sendTo(
-      cluster.nodes[0] ?? expect.unreachable(),
-      largeDocuments(largeCount),
-    );
+    const response = await sendTo(cluster.node(0), largeDocuments(largeCount));
     expect(problemOf(response)).toEqual([]);
   }, patienceMs);
 
@@ -164,7 +171,7 @@ describe("the gRPC port of a data node", { timeout: patienceMs }, () => {
   ];
 
   beforeAll(async () => {
-    const node = cluster.nodes[0] ?? expect.unreachable();
+    const node = cluster.node(0);
     const index = { settings: { number_of_replicas: 0 }, mappings: { dynamic: false } };
     const source = { a: Array(2_000_000).fill(0) };
     for (const path of ["", "/_doc/0", "/_doc/1", "/_doc/2"]) {

@@ -12,10 +12,11 @@ import { serverHeldBytesMax } from "../../src/node-library/limits.js";
 import { batchesName } from "../../src/sqlite-node/database/notes.js";
 import { bulk, holderOf, idsFrom } from "../support/node/cluster-requests.js";
 import { JsonClient } from "../support/node/json-client.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
-async function startCluster(context: TestContext, nodesCount: number): Promise<NodeCluster> {
-  const cluster = await NodeCluster.start(1, nodesCount);
+async function startCluster(context: TestContext, nodesCount: number): Promise<ProcessCluster> {
+  const cluster = await ProcessCluster.start(1, nodesCount);
   context.onTestFinished(() => cluster.close());
   const settings = { number_of_shards: 1, number_of_replicas: nodesCount - 1 };
   await cluster.createIndex("books", { settings });
@@ -41,7 +42,7 @@ describe("a data node", { timeout: 120_000 }, () => {
     const cluster = await startCluster(context, 1);
     const waiting = send(cluster.node(), "GET /_cluster/health?wait_for_nodes=9&timeout=500s");
     await send(cluster.node(), "GET /_cluster/health");
-    cluster.masters.master(0).signal("SIGSTOP");
+    cluster.master(0).signal("SIGSTOP");
     expect(await waiting).toMatchObject({ status: 503 });
   });
 

@@ -5,16 +5,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin } from "../support/admin-program.js";
-import { jsonLines, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { jsonLines, send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { type BlockOptions, runBlock } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 afterEach(() => cluster.close());
 
 function admin(line: string): Promise<AdminRun> {
-  return runAdmin(...line.split(" "), "--endpoint", cluster.masters.grpcAddress(0));
+  return runAdmin(...line.split(" "), "--endpoint", cluster.grpcAddress(0));
 }
 
 async function succeed(line: string): Promise<string> {
@@ -25,9 +26,9 @@ async function succeed(line: string): Promise<string> {
 
 /** Runs the commands of the manual against the first master. */
 function manualOptions(replaced: Readonly<Record<string, string>> = {}): BlockOptions {
-  const { dataDir, nodeId } = cluster.masters.config(0);
+  const { dataDir, nodeId } = cluster.config(0);
   const before = `
-quidditch-admin() { command quidditch-admin "$@" --endpoint ${cluster.masters.grpcAddress(0)}; }
+quidditch-admin() { command quidditch-admin "$@" --endpoint ${cluster.grpcAddress(0)}; }
 runuser() { shift 3; "$@"; }`;
   return {
     before,
@@ -43,8 +44,8 @@ async function ok<Body>(route: string, body?: unknown, nodeNumber = 0): Promise<
 }
 
 async function eraseMasters(): Promise<void> {
-  await Promise.all(cluster.masters.masters.map((master) => master.kill()));
-  for (const { dataDir } of cluster.masters.configs) rmSync(dataDir, { recursive: true });
+  await Promise.all(cluster.masters.map((master) => master.kill()));
+  for (const { dataDir } of cluster.configs) rmSync(dataDir, { recursive: true });
 }
 
 function untilStatusHas(text: RegExp): Promise<string> {
@@ -57,7 +58,10 @@ function untilStatusHas(text: RegExp): Promise<string> {
 
 async function untilHealth(color: string, nodesCount = cluster.nodes.length): Promise<void> {
   const check = async (): Promise<true | undefined> => {
-    const { body } = await send<Record<string, unknown>>(cluster.master(), "GET /_cluster/health");
+    const { body } = await send<Record<string, unknown>>(
+      cluster.masterHttp(),
+      "GET /_cluster/health",
+    );
     return (body["status"] === color && body["number_of_data_nodes"] === nodesCount) || undefined;
   };
   await eventually(`the cluster is ${color}`, check, 120_000);
@@ -135,7 +139,7 @@ describe("index adopt --all", () => {
   }
 
   it("restores 50 indices under writes after all three masters were erased", async () => {
-    cluster = await NodeCluster.start(3, 3);
+    cluster = await ProcessCluster.start(3, 3);
     await createIndices();
     await cluster.createIndex("deleted", {});
     await ok("DELETE /deleted");
@@ -146,7 +150,7 @@ describe("index adopt --all", () => {
     await sleep(1000);
 
     await eraseMasters();
-    cluster.masters.startAll();
+    cluster.startAll();
     // A replacement for a lost machine joins the new masters first.
     await untilReady(await cluster.launch("n4"));
     await untilStatusHas(/n1, n2 and n3 .*wrong_cluster[^]*index adopt --all/);
@@ -170,14 +174,14 @@ describe("index adopt --all", () => {
   }, 300_000);
 
   it("is refused by masters that have an index, and works again after a later restore", async () => {
-    cluster = await NodeCluster.start(1, 2);
+    cluster = await ProcessCluster.start(1, 2);
     await ok("PUT /books/_doc/1", {});
     await untilHealth("green");
     await eraseMasters();
-    cluster.masters.startAll();
+    cluster.startAll();
     await untilStatusHas(/n1 and n2 .*wrong_cluster/);
     for (let count = 0; count < 30; count += 1) {
-      await send(cluster.master(), `PUT /_index_template/t${count}`, {
+      await send(cluster.masterHttp(), `PUT /_index_template/t${count}`, {
         index_patterns: [`t${count}`],
       });
     }
@@ -191,12 +195,12 @@ describe("index adopt --all", () => {
     await succeed("index adopt --all");
     await untilHealth("green");
 
-    const backup = join(cluster.masters.directory, "backup");
+    const backup = join(cluster.directory, "backup");
     await succeed(`backup create ${backup}`);
     await ok("PUT /books/_doc/2", {});
     await eraseMasters();
-    await succeed(`backup restore ${backup} ${cluster.masters.config(0).dataDir}`);
-    cluster.masters.startAll();
+    await succeed(`backup restore ${backup} ${cluster.config(0).dataDir}`);
+    cluster.startAll();
     await untilHealth("green");
     await ok("PUT /books/_doc/3", {});
     expect(await idsOf("books")).toEqual(["books/1", "books/2", "books/3"]);
@@ -205,11 +209,11 @@ describe("index adopt --all", () => {
 
 describe("a restore from an older backup", () => {
   it("keeps newer mappings, lists lost changes, and does not wait for a lost node", async () => {
-    cluster = await NodeCluster.start(1, 3);
+    cluster = await ProcessCluster.start(1, 3);
     await cluster.createIndex("books", {
       settings: { number_of_shards: 3, number_of_replicas: 2 },
     });
-    const backup = join(cluster.masters.directory, "backup");
+    const backup = join(cluster.directory, "backup");
     await succeed(`backup create ${backup}`);
     await ok("PUT /books/_mapping", mappings);
     await ok("PUT /books/_alias/library");
@@ -225,7 +229,7 @@ describe("a restore from an older backup", () => {
     await cluster.nodes.pop()?.process.kill();
     const names = { "/var/lib/quidditch/backups/NAME.backup": backup, "data-2,data-3": "n3" };
     await runBlock("docs/backup.md", "--lost-node", manualOptions(names));
-    cluster.masters.startAll();
+    cluster.startAll();
     await untilStatusHas(/index books had the alias library/);
     await untilStatusHas(/index adopt late/);
     expect(await succeed("shard explain books")).toContain("shard promote-remaining n3 --dry-run");
@@ -252,7 +256,7 @@ describe("a restore from an older backup", () => {
 
 describe("index undelete --as", () => {
   it("restores a deleted index beside a new one with its name", async () => {
-    cluster = await NodeCluster.start(1, 2);
+    cluster = await ProcessCluster.start(1, 2);
     await cluster.createIndex("books", { mappings, settings: { number_of_shards: 2 } });
     await ok("PUT /books/_doc/old", { tag: "Deep Red" });
     await ok("DELETE /books");

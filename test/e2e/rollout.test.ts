@@ -13,7 +13,6 @@ import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js
 import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { idsFrom } from "../support/node/cluster-requests.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
 import { runBlock } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually, type ManagedProcess } from "../support/processes.js";
@@ -24,7 +23,6 @@ const zones = { n1: "a", n2: "b", n3: "c", n4: "a", n5: "b" };
 const nodeIds = Object.keys(zones);
 const nodes = new Map<string, ManagedProcess>();
 let cluster: ProcessCluster;
-let withNodes: NodeCluster;
 const written: string[] = [];
 let endpoints: string[];
 /** Restarts the node in the path of a request, like a service manager. */
@@ -68,9 +66,8 @@ beforeAll(async () => {
   cluster.startAll();
   endpoints = [0, 1, 2].flatMap((at) => ["--endpoint", cluster.grpcAddress(at)]);
   await cluster.ignoreDiskUsage();
-  withNodes = new NodeCluster(cluster);
   for (const [nodeId, zone] of Object.entries(zones)) {
-    nodes.set(nodeId, (await withNodes.launch(nodeId, ["--zone", zone])).process);
+    nodes.set(nodeId, (await cluster.launch(nodeId, ["--zone", zone])).process);
   }
   manager = createServer((request, response) => {
     restartNode(request.url?.slice(1) ?? "").then(
@@ -89,7 +86,7 @@ beforeAll(async () => {
   await admin("settings", "set", "cluster.routing.allocation.awareness.attributes=zone");
   await admin("index", "create", "logs", "--shards", "5", "--replicas", "1");
   await says("green");
-  written.push(...(await writeDocuments(withNodes.node(), "logs")));
+  written.push(...(await writeDocuments(cluster.node(), "logs")));
   // Without an announcement, copies would be rebuilt at once.
   const delay = "index.unassigned.node_left.delayed_timeout=0s";
   expect(await admin("index", "settings", "logs", delay)).toMatchObject({ code: 0 });
@@ -206,7 +203,7 @@ it(
   async () => {
     // Each restarted node must catch up with documents that were written in its absence.
     beforeStart = async (nodeId) => {
-      const other = withNodes.node(zones[nodeId as keyof typeof zones] === "c" ? 0 : 2);
+      const other = cluster.node(zones[nodeId as keyof typeof zones] === "c" ? 0 : 2);
       const ids = idsFrom(0, 10).map((id) => `${written.length}-${nodeId}-${id}`);
       written.push(...(await writeDocuments(other, "logs", ids)));
     };
@@ -222,7 +219,7 @@ it(
     const before = `ansible-playbook() { ${restart} \${3//,/ }; }`;
     await runBlock("docs/rollout.md", "ansible-playbook", { ...how, before });
     expect(restarted).toEqual(["n1", "n4", "n2", "n5", "n3"]);
-    await expectOnEachCopy(withNodes, { logs: written });
+    await expectOnEachCopy(cluster, { logs: written });
   },
   patienceMs,
 );

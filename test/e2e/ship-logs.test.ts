@@ -4,27 +4,28 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { type BlockOptions, outputPatternsOf, runBlock } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 import type { Found } from "./programs/target.js";
 
 const patienceMs = 120_000;
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 2);
+  cluster = await ProcessCluster.start(1, 2);
 }, patienceMs);
 
 afterAll(() => cluster.close());
 
 function replacing(replaced: Record<string, string>): BlockOptions {
-  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.masters.grpcAddress(0) };
+  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.grpcAddress(0) };
   return { replaced, variables, timeoutMs: patienceMs };
 }
 
 async function admin(line: string): Promise<void> {
-  const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+  const endpoint = ["--endpoint", cluster.grpcAddress(0)];
   const { code, stderr } = await runAdminInProcess(...endpoint, ...line.split(" "));
   expect(code, `${line}\n${stderr}`).toBe(0);
 }
@@ -32,7 +33,7 @@ async function admin(line: string): Promise<void> {
 it(
   "a shipped line is in a stream with a policy, and a snapshot restores it",
   async () => {
-    const folder = join(cluster.masters.directory, "repositories");
+    const folder = join(cluster.directory, "repositories");
     const repository = replacing({ "/mnt/quidditch-snapshots": folder });
     const node = replacing({ "localhost:9200": cluster.node().url });
     const [sent = expect.fail(), checked = expect.fail()] = outputPatternsOf("docs/ship-logs.md");

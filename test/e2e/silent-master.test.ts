@@ -5,14 +5,14 @@ import { promisify } from "node:util";
 
 import { expect, it, onTestFinished } from "vitest";
 
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
 
 it("a data node and the CLI continue with another master", { timeout: 180_000 }, async () => {
-  const cluster = await NodeCluster.start(3, 1);
+  const cluster = await ProcessCluster.start(3, 1);
   onTestFinished(() => cluster.close());
-  const { masters } = cluster;
-  const endpoints = masters.configs.flatMap((_, at) => ["--endpoint", masters.grpcAddress(at)]);
+  const endpoints = cluster.configs.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
   // A command that waits for its share of this timeout fails the test.
   const run = (...args: string[]): PromiseWithChild<{ stdout: string }> =>
     promisify(execFile)(adminProgram, [...args, ...endpoints, "--timeout", "1h"]);
@@ -29,7 +29,7 @@ it("a data node and the CLI continue with another master", { timeout: 180_000 },
     return events.includes("early") || undefined;
   });
 
-  masters.master(0).signal("SIGSTOP");
+  cluster.master(0).signal("SIGSTOP");
   await run("index", "create", "books", "--replicas", "0");
   expect((await waiting).status).toBe(200);
   expect((await send(cluster.node(), "PUT /films/_doc/1", { title: "x" })).status).toBe(201);
@@ -42,17 +42,16 @@ it.each([1, 2])(
   "a deleted index does not return when a master thaws that froze after %i responses",
   { timeout: 180_000 },
   async (responsesCount) => {
-    const cluster = await NodeCluster.start(3, 0);
+    const cluster = await ProcessCluster.start(3, 0);
     onTestFinished(() => cluster.close());
-    const { masters } = cluster;
     // Only a follower can pass a late change on at once.
-    const transfer = ["member", "transfer", masters.config(1).nodeId];
-    await promisify(execFile)(adminProgram, [...transfer, "--endpoint", masters.grpcAddress(1)]);
+    const transfer = ["member", "transfer", cluster.config(1).nodeId];
+    await promisify(execFile)(adminProgram, [...transfer, "--endpoint", cluster.grpcAddress(1)]);
     const node = await cluster.launch("n1");
-    await masters.untilNodesReported(1);
+    await cluster.untilNodesReported(1);
     expect((await send(node, "PUT /books/_doc/1", {})).status).toBe(201);
 
-    const master = masters.master(0);
+    const master = cluster.master(0);
     master.signal("SIGSTOP");
     const writing = send(node, "PUT /films/_doc/1", {});
     for (let step = 0; step < 2 * responsesCount; step += 1) {
@@ -66,7 +65,7 @@ it.each([1, 2])(
     expect((await writing).status).toBe(201);
     expect((await send(node, "DELETE /films")).status).toBe(200);
     master.signal("SIGCONT");
-    expect((await send(cluster.master(), "DELETE /books")).status).toBe(200);
-    expect((await send(cluster.master(), "GET /films")).status).toBe(404);
+    expect((await send(cluster.masterHttp(), "DELETE /books")).status).toBe(200);
+    expect((await send(cluster.masterHttp(), "GET /films")).status).toBe(404);
   },
 );

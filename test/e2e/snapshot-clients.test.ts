@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { Client } from "@opensearch-project/opensearch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { clientPrograms, skipWithoutClients, tools } from "../support/opensearch-clients.js";
 import { eventually } from "../support/processes.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let urls: string[];
 
 async function call<Body = unknown>(route: string, body?: unknown): Promise<Body> {
@@ -23,7 +24,7 @@ async function register(name: string, settings: object = {}): Promise<void> {
 }
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(3, 2);
+  cluster = await ProcessCluster.start(3, 2);
   urls = cluster.nodes.map(({ url }) => url);
   await cluster.createIndex("books", { settings: { number_of_shards: 2, number_of_replicas: 1 } });
   const lines = Array.from({ length: 50 }, (_, page) => [{ index: {} }, { page }]).flat();
@@ -51,7 +52,7 @@ it("the Python client creates, lists, restores and deletes a snapshot", async (c
 it("both Java clients create, list, restore and delete a snapshot", async (context) => {
   skipWithoutClients(context, "java");
   const mainClasses = ["JavaSnapshots", "HighLevelSnapshots"];
-  const classFolder = join(cluster.masters.directory, "classes");
+  const classFolder = join(cluster.directory, "classes");
   expect(await clientPrograms.java(urls, classFolder, mainClasses)).toEqual(
     mainClasses.map((main) => ({ main, lines: steps })),
   );
@@ -60,7 +61,7 @@ it("both Java clients create, list, restore and delete a snapshot", async (conte
 it("Curator creates, lists, restores and deletes snapshots", async (context) => {
   skipWithoutClients(context, "curator");
   await register("curator");
-  const config = join(cluster.masters.directory, "curator.yml");
+  const config = join(cluster.directory, "curator.yml");
   writeFileSync(config, JSON.stringify({ client: { hosts: urls }, logging: { loglevel: "INFO" } }));
   const log = await tools.curator(["--config", config, "curator-snapshots.yml"]);
   expect(log.filter((line) => line.includes(" ERROR "))).toEqual([]);
@@ -119,11 +120,10 @@ it("wait_for_completion returns the result of a snapshot after the leader is kil
   await register("slow", { max_snapshot_bytes_per_sec: "1b" });
   await call("PUT /_snapshot/slow/blocking");
   const leader = (await call<string>("GET /_cat/cluster_manager?h=node")).trim();
-  const { masters } = cluster;
-  const leaderAt = masters.masters.findIndex(({ name }) => name === leader);
-  const follower = { url: `http://127.0.0.1:${masters.config((leaderAt + 1) % 3).httpPort}` };
+  const leaderAt = cluster.masters.findIndex(({ name }) => name === leader);
+  const follower = cluster.masterHttp((leaderAt + 1) % 3);
   const pollMetrics = async (): Promise<string> => {
-    const url = `http://127.0.0.1:${masters.config(leaderAt).httpPort}`;
+    const url = `http://127.0.0.1:${cluster.config(leaderAt).httpPort}`;
     const { body } = await send<string>({ url }, "GET /metrics");
     return String(body.match(/grpc_requests_total.*ListSnapshots.*/g));
   };
@@ -138,7 +138,7 @@ it("wait_for_completion returns the result of a snapshot after the leader is kil
   expect(await call("GET /_snapshot/_status")).toMatchObject({
     snapshots: [{ snapshot: "blocking", state: "STARTED" }, { snapshot: "queued" }],
   });
-  await masters.master(leaderAt).kill();
+  await cluster.master(leaderAt).kill();
   const cancel = async (): Promise<true | undefined> =>
     (await send(follower, "DELETE /_snapshot/slow/block*")).status === 200 || undefined;
   await eventually("the first snapshot is cancelled", cancel, 60_000);

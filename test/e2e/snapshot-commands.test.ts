@@ -6,16 +6,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { jsonLines, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { jsonLines, send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { type BlockOptions, runBlock } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 
 const folder = mkdtempSync(join(tmpdir(), "snapshot-commands-"));
 const settings = { number_of_shards: 2, number_of_replicas: 0 };
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 async function startCluster(): Promise<void> {
-  cluster = await NodeCluster.start(1, 0);
+  cluster = await ProcessCluster.start(1, 0);
   await untilReady(await cluster.launch("n1", ["--path-repo", folder]));
 }
 
@@ -49,14 +50,14 @@ async function idsOf(index: string): Promise<string> {
 
 /** Checks the exit status, and returns all output. */
 async function admin(line: string, exit = 0): Promise<string> {
-  const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+  const endpoint = ["--endpoint", cluster.grpcAddress(0)];
   const { code, stdout, stderr } = await runAdminInProcess(...endpoint, ...line.split(" "));
   expect(code, `${line}\n${stderr}`).toBe(exit);
   return `${stdout}\n${stderr}`;
 }
 
 function replacing(replaced: Record<string, string>): BlockOptions {
-  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.masters.grpcAddress(0) };
+  const variables = { QUIDDITCH_ADMIN_ENDPOINT: cluster.grpcAddress(0) };
   return { replaced, variables, timeoutMs: 60_000 };
 }
 
@@ -74,7 +75,7 @@ it("protects a cluster, and shows the age of its restorable state", async () => 
   const { stdout } = await runBlock("docs/snapshots.md", "protect /mnt", options);
   expect(stdout).toMatch(/created snapshot .* 3 documents.*can be restored.*restorable to +\d/s);
   await untilStatus((text) => text.includes("snapshot backups: restorable to"));
-  const { body } = await send(cluster.master(), "GET /metrics");
+  const { body } = await send(cluster.masterHttp(), "GET /metrics");
   expect(body).toMatch(/restorable_age_seconds\{repository="backups",policy="backups"\} \d/);
 });
 

@@ -1,10 +1,11 @@
 /** A restore to a later moment has documents with fields that the snapshot's mapping lacks. */
 import { expect, it, onTestFinished } from "vitest";
 
-import { NodeCluster, send } from "../support/node/node-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 
 it("guesses the fields that are newer than the snapshot again", async () => {
-  const cluster = await NodeCluster.start(1, 1);
+  const cluster = await ProcessCluster.start(1, 1);
   onTestFinished(() => cluster.close());
   const call = async (route: string, body?: object): Promise<unknown> => {
     const response = await send(cluster.node(), route, body);

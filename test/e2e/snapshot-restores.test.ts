@@ -10,7 +10,7 @@ import { casesCount, isLongRun, runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { holderOf, untilGreen } from "../support/node/cluster-requests.js";
 import { DocumentHistory } from "../support/node/document-history.js";
-import { NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import {
@@ -36,15 +36,12 @@ const damages = [
 ];
 
 let storage: BreakableStorage;
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 
 async function startCluster(mastersCount: number): Promise<void> {
-  cluster = new NodeCluster(await ProcessCluster.create(mastersCount));
-  cluster.masters.startAll();
-  for (const nodeId of ["n1", "n2"]) await cluster.launch(nodeId, storage.nodeFlags);
-  await cluster.masters.ignoreDiskUsage();
-  await Promise.all(cluster.nodes.map(untilReady));
-  await cluster.masters.untilNodesReported(cluster.nodes.length);
+  cluster = await ProcessCluster.create(mastersCount);
+  cluster.startAll();
+  await cluster.startNodes(2, storage.nodeFlags);
   // The move of a primary would end the scroll that compares its documents.
   const transient = { "cluster.routing.rebalance.enable": "none" };
   await call("PUT /_cluster/settings", { transient });
@@ -57,7 +54,7 @@ async function call<Body>(route: string, body?: object, url = cluster.node().url
 }
 
 function admin(line: string): Promise<AdminRun> {
-  return runAdminInProcess("--endpoint", cluster.masters.grpcAddress(0), ...line.split(" "));
+  return runAdminInProcess("--endpoint", cluster.grpcAddress(0), ...line.split(" "));
 }
 
 async function adminOk(line: string): Promise<string> {
@@ -230,7 +227,7 @@ describe.each([
       const primary = await holderOf(cluster, name, "p");
       const replica = await holderOf(cluster, name, "r");
       const repair = storage.fail(name, fault);
-      const waiting = takeSnapshot(name, "delayed", cluster.master().url);
+      const waiting = takeSnapshot(name, "delayed", cluster.masterHttp().url);
       const disturb = async (): Promise<void> => {
         await untilFinding("repository_unreachable");
         await history.change(primary);

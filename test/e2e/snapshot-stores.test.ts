@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
+import { send, untilReady } from "../support/node/http-requests.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import {
   hasSeaweed,
@@ -17,15 +18,15 @@ import {
 import { keysOf, openStores, signal } from "../support/repository/store-contract.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
-let cluster: NodeCluster;
+let cluster: ProcessCluster;
 let seaweed: Seaweed | undefined;
 let allowed: string;
 const responses: string[] = [];
 
 beforeAll(async () => {
-  cluster = await NodeCluster.start(1, 0);
+  cluster = await ProcessCluster.start(1, 0);
   seaweed = hasSeaweed ? await startSeaweed() : undefined;
-  allowed = join(cluster.masters.directory, "allowed");
+  allowed = join(cluster.directory, "allowed");
   fs.mkdirSync(allowed);
   const flags = [`--path-repo=${allowed}`, "--log-level=debug", ...(seaweed?.nodeFlags ?? [])];
   await untilReady(await cluster.launch("n1", flags));
@@ -89,8 +90,8 @@ it("no key for S3 appears in a response, a log, the state, a backup or a snapsho
   for (const path of ["_snapshot", "_snapshot/s3/_all", "_cluster/state", "_nodes", "metrics"]) {
     expect(await call(`GET /${path}`)).toMatch(/^200/);
   }
-  const { directory } = cluster.masters;
-  const master = `--endpoint=${cluster.masters.grpcAddress(0)}`;
+  const { directory } = cluster;
+  const master = `--endpoint=${cluster.grpcAddress(0)}`;
   const backup = await runAdminInProcess("backup", "create", join(directory, "backup"), master);
   expect(backup).toMatchObject({ code: 0 });
 

@@ -12,7 +12,7 @@ import {
   prepareMasters,
 } from "../support/masters.js";
 import { idsFrom } from "../support/node/cluster-requests.js";
-import { NodeCluster, untilReady } from "../support/node/node-cluster.js";
+import { untilReady } from "../support/node/http-requests.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 import { expectOnEachCopy, searchIds, writeDocuments } from "../support/written-documents.js";
@@ -51,16 +51,15 @@ describe("a deleted index", () => {
   it("can be restored with its documents and settings after all masters restart", async () => {
     const cluster = await start();
     await cluster.ignoreDiskUsage();
-    const nodes = new NodeCluster(cluster);
-    for (const nodeId of ["n1", "n2"]) await nodes.launch(nodeId);
-    await Promise.all(nodes.nodes.map(untilReady));
+    for (const nodeId of ["n1", "n2"]) await cluster.launch(nodeId);
+    await Promise.all(cluster.nodes.map(untilReady));
     await cluster.untilNodesReported(2);
     await http(cluster, "PUT /logs?wait_for_active_shards=all", {
       settings: { number_of_shards: 2, refresh_interval: "7s", "blocks.delete": true },
       mappings: { properties: { title: { type: "text" } } },
       aliases: { errors: { filter: { term: { level: "error" } }, is_write_index: true } },
     });
-    const ids = await writeDocuments(nodes.node(), "logs");
+    const ids = await writeDocuments(cluster.node(), "logs");
     expect((await http(cluster, "DELETE /logs")).status).toBe(403);
     expect(await admin(cluster, "index delete logs")).toMatch(/^status 1: .*protected from/);
     await admin(cluster, "index settings logs blocks.delete=false");
@@ -76,15 +75,15 @@ describe("a deleted index", () => {
     });
     expect(await admin(cluster, "index undelete logs")).toMatch(/^restored index logs, deleted at/);
     expect(await http(cluster, "GET /logs")).toEqual(before);
-    expect(await searchIds(nodes.node(1), "logs")).toEqual(ids);
-    const laterIds = await writeDocuments(nodes.node(), "logs", idsFrom(ids.length, 10));
+    expect(await searchIds(cluster.node(1), "logs")).toEqual(ids);
+    const laterIds = await writeDocuments(cluster.node(), "logs", idsFrom(ids.length, 10));
     await http(cluster, "DELETE /logs");
     expect((await http(cluster, "POST /logs/_undelete")).body).toMatchObject({
       acknowledged: true,
     });
     expect((await http(cluster, "POST /logs/_undelete")).status).toBe(404);
     await waitUntilConverged(cluster, all);
-    await expectOnEachCopy(nodes, { logs: [...ids, ...laterIds] });
+    await expectOnEachCopy(cluster, { logs: [...ids, ...laterIds] });
   });
 
   // Faster: unit/data-nodes/deleted-indices

@@ -1,12 +1,13 @@
 /**
- * Masters as real processes on free loopback ports, with their data in a temporary folder. A test
- * can add data nodes. `close` ends all processes and removes the folder.
+ * Masters and data nodes as real processes on free loopback ports, with their data in a temporary
+ * folder. `close` ends all processes and removes the folder.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assertDefined } from "../../src/base/assert.js";
 import { AllocationClient } from "./allocation-client.js";
+import { send, untilReady } from "./node/http-requests.js";
 import {
   devnodeProgram,
   freePorts,
@@ -26,12 +27,23 @@ export interface MasterProcessConfig {
   readonly dataDir: string;
 }
 
+export interface StartedNode {
+  readonly nodeId: string;
+  readonly process: ManagedProcess;
+  readonly grpcAddress: string;
+  /** Base URL of the HTTP API, without a trailing slash. */
+  readonly url: string;
+  readonly dataDir: string;
+}
+
 export class ProcessCluster {
   readonly directory: string;
   readonly configs: readonly MasterProcessConfig[];
   readonly masters: readonly ManagedProcess[];
+  /** Data nodes from `launch`. Omits those from `addNode` and `addDevnode`. */
+  readonly nodes: StartedNode[] = [];
   readonly #addedProcesses: ManagedProcess[] = [];
-  /** Path of the executable that `addNode` starts. */
+  /** Path of the executable that `launch` and `addNode` start. */
   nodeProgram: string = nodeProgram;
 
   private constructor(
@@ -92,6 +104,30 @@ export class ProcessCluster {
     return new ProcessCluster(directory, configs, discoveryFlags);
   }
 
+  /** Starts the masters and the data nodes n1, n2, …, and waits until the nodes are ready. */
+  static async start(mastersCount: number, nodesCount: number): Promise<ProcessCluster> {
+    const cluster = await ProcessCluster.create(mastersCount);
+    try {
+      cluster.startAll();
+      const repositories = join(cluster.directory, "repositories");
+      mkdirSync(repositories);
+      await cluster.startNodes(nodesCount, ["--path-repo", repositories]);
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+    return cluster;
+  }
+
+  /** Starts the data nodes n1, n2, … without disk limits. Waits until all can receive copies. */
+  async startNodes(count: number, flags: readonly string[] = []): Promise<readonly StartedNode[]> {
+    for (let number = 1; number <= count; number += 1) await this.launch(`n${number}`, flags);
+    await this.ignoreDiskUsage();
+    await Promise.all(this.nodes.map(untilReady));
+    await this.untilNodesReported(count);
+    return this.nodes;
+  }
+
   startAll(extraArgs: readonly string[] = []): void {
     for (const master of this.masters) master.start(extraArgs);
   }
@@ -108,6 +144,35 @@ export class ProcessCluster {
     return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
+  /** Returns the HTTP address of a master, which need not be the leader. */
+  masterHttp(i = 0): Pick<StartedNode, "url"> {
+    return { url: `http://127.0.0.1:${this.config(i).httpPort}` };
+  }
+
+  node(position = 0): StartedNode {
+    return assertDefined(this.nodes[position], `there is a node ${position}`);
+  }
+
+  /** Starts a data node and adds it to `nodes`, without waiting until it is ready. */
+  async launch(nodeId: string, flags: readonly string[] = []): Promise<StartedNode> {
+    const [grpcPort = 0, httpPort = 0] = await freePorts(2);
+    const node = {
+      nodeId,
+      process: this.addNode(nodeId, grpcPort, ["--http-port", String(httpPort), ...flags]),
+      grpcAddress: `127.0.0.1:${grpcPort}`,
+      url: `http://127.0.0.1:${httpPort}`,
+      dataDir: join(this.directory, nodeId),
+    };
+    this.nodes.push(node);
+    return node;
+  }
+
+  /** Creates an index, and waits until all its copies are started. */
+  async createIndex(name: string, body: object): Promise<void> {
+    const response = await send(this.node(), `PUT /${name}?wait_for_active_shards=all`, body);
+    if (response.status !== 200) throw new Error(JSON.stringify(response.body));
+  }
+
   /** Starts a data node. By default, that is quidditch-node, with any free HTTP port. */
   addNode(nodeId: string, grpcPort: number, extraArgs: readonly string[] = []): ManagedProcess {
     const needsPort = this.nodeProgram === nodeProgram && !extraArgs.includes("--http-port");
@@ -122,17 +187,10 @@ export class ProcessCluster {
 
   /** Turns off the disk limits, because quidditch-node reports the disk of the test machine. */
   async ignoreDiskUsage(): Promise<void> {
-    const url = `http://127.0.0.1:${String(this.config(0).httpPort)}/_cluster/settings`;
     const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
-    const headers = { "content-type": "application/json" };
     const put = async (): Promise<true> => {
-      const response = await fetch(url, {
-        method: "PUT",
-        headers,
-        body: JSON.stringify({ persistent }),
-      });
-      const text = await response.text();
-      if (!response.ok) throw new Error(text);
+      const response = await send(this.masterHttp(), "PUT /_cluster/settings", { persistent });
+      if (response.status !== 200) throw new Error(JSON.stringify(response.body));
       return true;
     };
     await eventually("the leader accepts the settings", put, 60_000);

@@ -2,7 +2,8 @@
 import { expect } from "vitest";
 
 import { bulk, idsFrom, untilGreen } from "./node/cluster-requests.js";
-import { type NodeCluster, send, type StartedNode } from "./node/node-cluster.js";
+import { send } from "./node/http-requests.js";
+import type { ProcessCluster, StartedNode } from "./process-cluster.js";
 import { storedContents } from "./node/stored-contents.js";
 import { eventually } from "./processes.js";
 
@@ -38,7 +39,7 @@ export function searchIds(node: StartedNode, index: string): Promise<string[]> {
  * Kills the nodes to read their disks.
  */
 export async function expectOnEachCopy(
-  cluster: NodeCluster,
+  cluster: ProcessCluster,
   idsByIndex: Readonly<Record<string, readonly string[]>>,
 ): Promise<void> {
   for (const [index, ids] of Object.entries(idsByIndex)) {
@@ -47,7 +48,7 @@ export async function expectOnEachCopy(
   }
   type Row = Readonly<Record<"index" | "shard" | "node", string>>;
   const route = `GET /_cat/shards/${Object.keys(idsByIndex).join()}?format=json`;
-  const { body: rows } = await send<Row[]>(cluster.master(), route);
+  const { body: rows } = await send<Row[]>(cluster.masterHttp(), route);
   // A paused node cannot delete or change a copy in reaction to the end of another one.
   for (const node of cluster.nodes) node.process.signal("SIGSTOP");
   await Promise.all(cluster.nodes.map((node) => node.process.kill()));

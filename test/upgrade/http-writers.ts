@@ -5,7 +5,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 
 import { JsonClient } from "../support/node/json-client.js";
-import type { JsonResponse, StartedNode } from "../support/node/node-cluster.js";
+import type { JsonResponse } from "../support/node/http-requests.js";
+import type { StartedNode } from "../support/process-cluster.js";
 import { storedContents } from "../support/node/stored-contents.js";
 import { eventually } from "../support/processes.js";
 import type { Writers } from "./writers.js";

@@ -1,6 +1,6 @@
 /** Checks that new features name the missing step of an upgrade, and work after the last step. */
-import { send, type StartedNode } from "../support/node/node-cluster.js";
-import type { ProcessCluster } from "../support/process-cluster.js";
+import { send } from "../support/node/http-requests.js";
+import type { StartedNode, ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 type Server = Pick<StartedNode, "url">;
@@ -22,28 +22,24 @@ const putRepository: Request = [
 /** @param at A master of this build. The others, including the leader, can run the old one. */
 export async function requireUpgradeHints(cluster: ProcessCluster, at: number): Promise<void> {
   // Loggers store such a template even if they use no stream, and older releases accept it.
-  await requireResponse(masterOf(cluster, at), putTemplate, [200], "acknowledged");
+  await requireResponse(cluster.masterHttp(at), putTemplate, [200], "acknowledged");
   for (const request of [putRepository, putStream, putPolicy]) {
     // The status is 501 if the leader does not know the call.
-    await requireResponse(masterOf(cluster, at), request, [400, 501], "upgrade finish");
+    await requireResponse(cluster.masterHttp(at), request, [400, 501], "upgrade finish");
   }
 }
 
 /** After `upgrade finish`, a node of the old build would still take a stream for an alias. */
 export async function requireNodeHint(cluster: ProcessCluster, oldNodeId: string): Promise<void> {
-  await requireResponse(masterOf(cluster, 0), putStream, [400], oldNodeId);
+  await requireResponse(cluster.masterHttp(0), putStream, [400], oldNodeId);
 }
 
 /** Needs the template from {@link requireUpgradeHints}. Leaves no index. */
 export async function requireNewFeatures(cluster: ProcessCluster): Promise<void> {
-  const master = masterOf(cluster, 0);
+  const master = cluster.masterHttp(0);
   await requireResponse(master, putPolicy, [201], "kept");
   await requireResponse(master, putStream, [200], "acknowledged");
   await requireResponse(master, ["DELETE /_data_stream/events"], [200], "acknowledged");
-}
-
-function masterOf(cluster: ProcessCluster, at: number): Server {
-  return { url: `http://127.0.0.1:${String(cluster.config(at).httpPort)}` };
 }
 
 async function requireResponse(

@@ -15,10 +15,8 @@ import { markedFormat } from "../../src/node-library/data-directory.js";
 import { diskFiles } from "../../src/node-library/files.js";
 import { MasterClient } from "../support/master-client.js";
 import { finishUpgrade, untilFormat2 } from "../support/node/cluster-requests.js";
-import { NodeCluster } from "../support/node/node-cluster.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts, masterProgram } from "../support/processes.js";
-import type { ManagedProcess } from "../support/processes.js";
+import { eventually, freePorts, masterProgram, type ManagedProcess } from "../support/processes.js";
 import { DocumentWriters } from "./document-writers.js";
 import { HttpWriters } from "./http-writers.js";
 import { requireNewFeatures, requireNodeHint, requireUpgradeHints } from "./new-features.js";
@@ -41,9 +39,8 @@ interface Started {
 type Start = (cluster: ProcessCluster, program: string) => Promise<Started>;
 
 const startByProgram: Readonly<Record<string, Start>> = {
-  "quidditch-node": async (masters, program) => {
-    const cluster = new NodeCluster(masters);
-    masters.nodeProgram = program;
+  "quidditch-node": async (cluster, program) => {
+    cluster.nodeProgram = program;
     for (const nodeId of nodeIds) await cluster.launch(nodeId);
     const nodes = cluster.nodes.map((node) => node.process);
     return { nodes, clients: new HttpWriters(cluster.nodes) };

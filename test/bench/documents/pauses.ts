@@ -1,5 +1,7 @@
 /** Measures the longest pause of a node's main thread during each of the largest requests. */
-import { NodeCluster, nodeProgram, untilReady } from "../../support/node/node-cluster.js";
+import { untilReady } from "../../support/node/http-requests.js";
+import { ProcessCluster } from "../../support/process-cluster.js";
+import { nodeProgram } from "../../support/processes.js";
 import type { Run } from "../compare.js";
 import { callHttp } from "../ready/http-calls.js";
 import { formatTable, type Part } from "../report.js";
@@ -13,9 +15,9 @@ const pauseMsMax = 100;
 
 export async function benchPauses({ lifetime, say }: Run): Promise<Part> {
   const meter = new PauseMeter(lifetime, nodeProgram);
-  const cluster = await NodeCluster.start(1, 0);
+  const cluster = await ProcessCluster.start(1, 0);
   closeAtEnd(lifetime, cluster);
-  cluster.masters.nodeProgram = meter.program;
+  cluster.nodeProgram = meter.program;
   const node = await cluster.launch("n1");
   await untilReady(node);
   const mappings = { properties: { [numberField]: { type: "long" } } };

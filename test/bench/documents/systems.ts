@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { NodeCluster } from "../../support/node/node-cluster.js";
+import { ProcessCluster } from "../../support/process-cluster.js";
 import { eventually, type ManagedProcess } from "../../support/processes.js";
 import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";
@@ -31,9 +31,9 @@ export async function startSystems(
   nodesCount: 2 | 3,
 ): Promise<System[]> {
   say("starting the clusters");
-  const cluster = await NodeCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
+  const cluster = await ProcessCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
   closeAtEnd(lifetime, cluster);
-  const own = { name: "quidditch", nodes: cluster.nodes, masters: cluster.masters.masters };
+  const own = { name: "quidditch", nodes: cluster.nodes, masters: cluster.masters };
   const peer = only === undefined ? await startOpenSearch(lifetime, nodesCount) : undefined;
   return peer === undefined ? [own] : [own, peer];
 }
@@ -51,14 +51,14 @@ export async function startOpenSearch(
   return peer;
 }
 
-export function closeAtEnd(lifetime: Lifetime, cluster: NodeCluster): void {
+export function closeAtEnd(lifetime: Lifetime, cluster: ProcessCluster): void {
   const { nodes, masters } = cluster;
   lifetime.add({
     close: () => cluster.close(),
     killNow: () => {
-      for (const one of masters.masters) one.signal("SIGKILL");
+      for (const one of masters) one.signal("SIGKILL");
       for (const { process } of nodes) process.signal("SIGKILL");
-      rmSync(masters.directory, { recursive: true, force: true });
+      rmSync(cluster.directory, { recursive: true, force: true });
     },
   });
 }

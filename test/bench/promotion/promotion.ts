@@ -58,7 +58,7 @@ export async function benchPromotion({ rounds, lifetime, say }: Run): Promise<Pa
 async function startOwn(lifetime: Lifetime): Promise<Pair> {
   const masters = await BenchMasters.start({ lifetime });
   const { cluster } = masters;
-  const nodes = (await masters.startNodes(2)).map(({ process }) => process);
+  const nodes = (await masters.cluster.startNodes(2)).map(({ process }) => process);
   killAtEnd(lifetime, nodes);
   const pair = new Pair(`http://127.0.0.1:${String(cluster.config(0).httpPort)}`, nodes);
   await pair.createIndex();

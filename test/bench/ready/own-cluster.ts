@@ -8,7 +8,7 @@ import { nodesCount, type Site } from "./site.js";
 export async function startOwnCluster(start: Start): Promise<Site> {
   const masters = await BenchMasters.start(start);
   const { cluster, pids: mastersPids } = masters;
-  const nodes = await masters.startNodes(nodesCount);
+  const nodes = await cluster.startNodes(nodesCount);
   const allocation = new AllocationClient(cluster.grpcAddress(0));
   start.lifetime.add({
     close: () => {

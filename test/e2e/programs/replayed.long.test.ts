@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 
 import { beforeAll, describe, expect, it } from "vitest";
 
-import { jsonLines, send } from "../../support/node/node-cluster.js";
+import { jsonLines, send } from "../../support/node/http-requests.js";
 import { useTarget } from "./target.js";
 
 const { url, call } = useTarget();

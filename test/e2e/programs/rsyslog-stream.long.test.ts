@@ -7,7 +7,8 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 
 import { runAdmin } from "../../support/admin-program.js";
-import { NodeCluster, send } from "../../support/node/node-cluster.js";
+import { send } from "../../support/node/http-requests.js";
+import { ProcessCluster } from "../../support/process-cluster.js";
 import { cacheFolder, skipWithoutClients } from "../../support/opensearch-clients.js";
 import { runBlock } from "../../support/page-commands.js";
 import { eventually } from "../../support/processes.js";
@@ -22,10 +23,10 @@ function pathsOf(pattern: string): string {
 
 it("rsyslog stores each line in the stream", { timeout: 180_000 }, async (context) => {
   skipWithoutClients(context, "syslog");
-  const cluster = await NodeCluster.start(1, 2);
+  const cluster = await ProcessCluster.start(1, 2);
   onTestFinished(() => cluster.close());
-  const { directory } = cluster.masters;
-  await runAdmin("stream", "create", "logs", "--endpoint", cluster.masters.grpcAddress(0));
+  const { directory } = cluster;
+  await runAdmin("stream", "create", "logs", "--endpoint", cluster.grpcAddress(0));
   await runBlock("docs/ship-logs.md", "systemctl restart rsyslog", {
     before: "systemctl() { :; }",
     replaced: {

@@ -4,7 +4,8 @@
  */
 import { afterAll, beforeAll, expect } from "vitest";
 
-import { NodeCluster, send } from "../../support/node/node-cluster.js";
+import { send } from "../../support/node/http-requests.js";
+import { ProcessCluster } from "../../support/process-cluster.js";
 
 export interface Target {
   readonly url: () => string;
@@ -24,9 +25,9 @@ export interface Found {
 /** Runs the cluster during the tests of the calling file. */
 export function useTarget(): Target {
   const realUrl = globalThis.process.env["OPENSEARCH"];
-  let cluster: NodeCluster | undefined;
+  let cluster: ProcessCluster | undefined;
   beforeAll(async () => {
-    if (realUrl === undefined) cluster = await NodeCluster.start(1, 2);
+    if (realUrl === undefined) cluster = await ProcessCluster.start(1, 2);
   });
   afterAll(() => cluster?.close());
 

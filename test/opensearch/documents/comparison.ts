@@ -1,7 +1,7 @@
 /** `npm run compare -- documents`: compares quidditch-node with a real OpenSearch. */
 import { writeFileSync } from "node:fs";
 
-import { NodeCluster } from "../../support/node/node-cluster.js";
+import { ProcessCluster } from "../../support/process-cluster.js";
 import { differencesOf, type Part, allRecordedParts, recordingUrl } from "./transcript.js";
 import { transcriptOf } from "./transcript.js";
 
@@ -12,7 +12,7 @@ export async function compareDocuments(
   isRecorded: boolean,
   print: (line: string) => void,
 ): Promise<number> {
-  const cluster = await NodeCluster.start(1, 2);
+  const cluster = await ProcessCluster.start(1, 2);
   const urls = cluster.nodes.map(({ url }) => url);
   let [requestsCount, differencesCount] = [0, 0];
   try {

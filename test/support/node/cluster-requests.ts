@@ -1,11 +1,11 @@
-/** Helpers that find shard copies, write documents and read metrics in a {@link NodeCluster}. */
+/** Helpers that find shard copies, write documents and read metrics in a {@link ProcessCluster}. */
 import { readFileSync } from "node:fs";
 
 import { runAdmin } from "../admin-program.js";
 import { MasterClient } from "../master-client.js";
-import type { ProcessCluster } from "../process-cluster.js";
+import type { ProcessCluster, StartedNode } from "../process-cluster.js";
 import { eventually } from "../processes.js";
-import { jsonLines, type NodeCluster, send, type StartedNode } from "./node-cluster.js";
+import { jsonLines, send } from "./http-requests.js";
 
 /** A row of `_cat/shards`. */
 export interface CopyRow {
@@ -15,13 +15,14 @@ export interface CopyRow {
   readonly node: string | null;
 }
 
-export async function copiesOf(cluster: NodeCluster, index: string): Promise<CopyRow[]> {
-  return (await send<CopyRow[]>(cluster.master(), `GET /_cat/shards/${index}?format=json`)).body;
+export async function copiesOf(cluster: ProcessCluster, index: string): Promise<CopyRow[]> {
+  return (await send<CopyRow[]>(cluster.masterHttp(), `GET /_cat/shards/${index}?format=json`))
+    .body;
 }
 
 /** Returns the node of the first primary ("p") or replica ("r") that `_cat/shards` lists. */
 export async function holderOf(
-  cluster: NodeCluster,
+  cluster: ProcessCluster,
   index: string,
   role: CopyRow["prirep"],
 ): Promise<StartedNode> {
@@ -30,7 +31,7 @@ export async function holderOf(
 }
 
 export async function untilGreen(
-  cluster: NodeCluster,
+  cluster: ProcessCluster,
   index: string,
   timeoutMs = 60_000,
 ): Promise<void> {
@@ -43,16 +44,16 @@ export async function untilGreen(
 }
 
 /** A master from a fixture has a new port, and refuses the upgrade while it records it. */
-export async function finishUpgrade(masters: ProcessCluster): Promise<void> {
+export async function finishUpgrade(cluster: ProcessCluster): Promise<void> {
   const { code, stderr } = await eventually("the members do not change", async () => {
-    const result = await runAdmin("--endpoint", masters.grpcAddress(0), "upgrade", "finish");
+    const result = await runAdmin("--endpoint", cluster.grpcAddress(0), "upgrade", "finish");
     return result.stderr.includes("the members are changing") ? undefined : result;
   });
   if (code !== 0) throw new Error(`the upgrade was not finished: ${stderr}`);
 }
 
-export async function untilFormat2(masters: ProcessCluster): Promise<void> {
-  const client = new MasterClient(masters.grpcAddress(0));
+export async function untilFormat2(cluster: ProcessCluster): Promise<void> {
+  const client = new MasterClient(cluster.grpcAddress(0));
   const check = async (): Promise<true> => {
     const { indices } = await client.state("CONSISTENCY_LINEARIZABLE", 3000);
     const names = indices.filter((one) => one.disk_format !== 2).map((one) => one.index_name);

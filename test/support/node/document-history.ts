@@ -1,6 +1,7 @@
 /** Writes documents to one index, and compares restored indices with the acknowledged writes. */
 import { idsFrom } from "./cluster-requests.js";
-import { jsonLines, send, type StartedNode } from "./node-cluster.js";
+import { jsonLines, send } from "./http-requests.js";
+import type { StartedNode } from "../process-cluster.js";
 
 interface Stored {
   readonly _id: string;

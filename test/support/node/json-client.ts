@@ -2,7 +2,7 @@
 import { Agent, request } from "node:http";
 import { text } from "node:stream/consumers";
 
-import type { JsonResponse } from "./node-cluster.js";
+import type { JsonResponse } from "./http-requests.js";
 
 export class JsonClient {
   readonly #agent = new Agent({ keepAlive: true });

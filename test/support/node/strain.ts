@@ -9,13 +9,15 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 
 import { mediaTypes } from "../../../src/api/rest/response-format.js";
 import { limitedProgram } from "../../bench/cgroups.js";
-import { Lifetime } from "../../bench/lifetime.js";
+import type { Lifetime } from "../../bench/lifetime.js";
 import { residentOf } from "../../bench/memory.js";
 import { EncodedBody, type HttpRequest } from "../../bench/stalls/input.js";
 import { largeIndex, scratch } from "../../bench/stalls/large-state.js";
 import { largeIndexShardsCount, numberField } from "../../bench/stalls/node-inputs.js";
 import { untilGreen } from "./cluster-requests.js";
-import { NodeCluster, nodeProgram, send, type StartedNode, untilReady } from "./node-cluster.js";
+import { send, untilReady } from "./http-requests.js";
+import { ProcessCluster, type StartedNode } from "../process-cluster.js";
+import { nodeProgram } from "../processes.js";
 
 const capMib = 1024;
 const responseMsMax = 600_000;
@@ -28,75 +30,50 @@ export interface Response {
   readonly hasFailedPart: boolean;
 }
 
-export class StrainedCluster {
-  readonly nodes: readonly StartedNode[];
-  readonly #cluster: NodeCluster;
-  readonly #lifetime: Lifetime;
-  readonly #history: string;
-
-  /** Only root can enforce the cap. {@link problems} also compares the peak memory with it. */
-  static async start(): Promise<StrainedCluster> {
-    const lifetime = new Lifetime();
-    try {
-      const isRoot = process.getuid?.() === 0;
-      const program = isRoot ? limitedProgram(lifetime, capMib, nodeProgram) : nodeProgram;
-      const cluster = await NodeCluster.start(1, 0);
-      lifetime.add({ close: () => cluster.close() });
-      cluster.masters.nodeProgram = program;
-      await untilReady(await cluster.launch("n1"));
-      const persistent = { "cluster.routing.rebalance.enable": "none" };
-      await send(cluster.master(), "PUT /_cluster/settings", { persistent });
-      for (const name of [largeIndex, scratch]) {
-        const settings = { number_of_shards: largeIndexShardsCount, number_of_replicas: 0 };
-        const mappings = { properties: { [numberField]: { type: "long" } } };
-        await cluster.createIndex(name, { settings, mappings });
-      }
-      await untilReady(await cluster.launch("n2"));
-      await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: 1 });
-      for (const name of [largeIndex, scratch]) await untilGreen(cluster, name);
-      return new StrainedCluster(cluster, lifetime, await historyOf(cluster));
-    } catch (error) {
-      await lifetime.close();
-      throw error;
-    }
+/** Only root can enforce the cap. {@link nodeProblemsOf} also compares the peak memory with it. */
+export async function startWithMemoryCap(lifetime: Lifetime): Promise<ProcessCluster> {
+  const isRoot = process.getuid?.() === 0;
+  const program = isRoot ? limitedProgram(lifetime, capMib, nodeProgram) : nodeProgram;
+  const cluster = await ProcessCluster.start(1, 0);
+  lifetime.add({ close: () => cluster.close() });
+  cluster.nodeProgram = program;
+  await untilReady(await cluster.launch("n1"));
+  const persistent = { "cluster.routing.rebalance.enable": "none" };
+  await send(cluster.masterHttp(), "PUT /_cluster/settings", { persistent });
+  for (const name of [largeIndex, scratch]) {
+    const settings = { number_of_shards: largeIndexShardsCount, number_of_replicas: 0 };
+    const mappings = { properties: { [numberField]: { type: "long" } } };
+    await cluster.createIndex(name, { settings, mappings });
   }
+  await untilReady(await cluster.launch("n2"));
+  await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: 1 });
+  for (const name of [largeIndex, scratch]) await untilGreen(cluster, name);
+  return cluster;
+}
 
-  private constructor(cluster: NodeCluster, lifetime: Lifetime, history: string) {
-    this.nodes = cluster.nodes;
-    this.#cluster = cluster;
-    this.#lifetime = lifetime;
-    this.#history = history;
-  }
-
-  get peaksMib(): number[] {
-    return this.nodes.map(({ process }) => Math.round(residentOf(process.pid).peakMib));
-  }
-
-  /** Lists the nodes that have exited, turned offline, lost a copy, or exceeded the cap. */
-  async problems(): Promise<string[]> {
-    const exited = this.nodes.filter(({ process }) => !process.isRunning);
-    if (exited.length > 0) return exited.map((node) => `exited: ${node.process.log().slice(-900)}`);
-    const failures = /^.*(replica-unreachable|shard-failed|request-failed|call-failed).*$/gm;
-    const isSame = (await historyOf(this.#cluster)) === this.#history;
-    return [
-      ...this.nodes.flatMap(({ process }) => process.log().match(failures) ?? []),
-      ...this.peaksMib.filter((mib) => mib >= capMib).map((mib) => `a node has used ${mib} MiB`),
-      ...(isSame
-        ? []
-        : [`copies have changed: ${this.#cluster.masters.master(0).log().slice(-2000)}`]),
-    ];
-  }
-
-  close(): Promise<void> {
-    return this.#lifetime.close();
-  }
+/**
+ * Lists the nodes that have exited, turned offline, lost a copy, or exceeded the cap.
+ * @param history Result of {@link historyOf} before the first request.
+ */
+export async function nodeProblemsOf(cluster: ProcessCluster, history: string): Promise<string[]> {
+  const { nodes } = cluster;
+  const exited = nodes.filter(({ process }) => !process.isRunning);
+  if (exited.length > 0) return exited.map((node) => `exited: ${node.process.log().slice(-900)}`);
+  const failures = /^.*(replica-unreachable|shard-failed|request-failed|call-failed).*$/gm;
+  const isSame = (await historyOf(cluster)) === history;
+  const peaksMib = nodes.map(({ process }) => Math.round(residentOf(process.pid).peakMib));
+  return [
+    ...nodes.flatMap(({ process }) => process.log().match(failures) ?? []),
+    ...peaksMib.filter((mib) => mib >= capMib).map((mib) => `a node has used ${mib} MiB`),
+    ...(isSame ? [] : [`copies have changed: ${cluster.master(0).log().slice(-2000)}`]),
+  ];
 }
 
 /** Changes if a node was offline, or a copy was replaced, even if all copies have started again. */
-async function historyOf(cluster: NodeCluster): Promise<string> {
+export async function historyOf(cluster: ProcessCluster): Promise<string> {
   const filter = "filter_path=**.primary_terms,**.in_sync_allocations,routing_table";
   const route = `GET /_cluster/state/metadata,routing_table/${largeIndex},${scratch}?${filter}`;
-  return JSON.stringify((await send(cluster.master(), route)).body);
+  return JSON.stringify((await send(cluster.masterHttp(), route)).body);
 }
 
 function encodedBodyOf({ body }: HttpRequest): EncodedBody | undefined {
