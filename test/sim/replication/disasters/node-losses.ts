@@ -1,8 +1,10 @@
 /** The steps of a disaster in which data nodes leave, change their name, or get another disk. */
 import { logAgeMsMin } from "../../../../src/node-library/replication/limits.js";
+import { isActive, primaryOf } from "../../../../src/state/model/model.js";
 import type { LibraryNode } from "../../../support/node-library/library-node.js";
 import { chance, pick } from "../../seeded.js";
 import type { Scene } from "../scene.js";
+import { idsOf, onlyIn } from "./ledger.js";
 import { settle, type Stage } from "./stage.js";
 
 export async function stopNode(stage: Stage): Promise<void> {
@@ -71,11 +73,30 @@ export async function oldDisk(stage: Stage): Promise<void> {
     const node = resetDisk(stage);
     if (chance(random, 0.5)) await promoteReplicasOn(stage, node);
     await settle(stage);
+    checkReplicasOn(stage, node);
     const other = pick(random, scene.nodes);
     other.crash("process");
     await settle(stage);
     scene.start(other);
   });
+}
+
+/** Any started replica can be promoted, so it must catch up even without a write. */
+function checkReplicasOn({ scene, disks, ledger }: Stage, { nodeId }: LibraryNode): void {
+  const { copies } = disks;
+  for (const { uuid, shards } of scene.state.indices.sortedValues()) {
+    for (const shard of shards) {
+      if (!shard.copies.some((copy) => copy.nodeId === nodeId && isActive(copy))) continue;
+      const [primary, replica] = [primaryOf(shard)?.nodeId, nodeId].map((id) =>
+        copies.find(
+          (one) => one.indexUuid === uuid && one.shard === shard.number && one.node.nodeId === id,
+        ),
+      );
+      const stored = ledger.of(uuid, shard.number).filter(({ text }) => text !== undefined);
+      const lost = onlyIn(primary, replica, stored);
+      scene.findings.expect(lost.length === 0, "lost", () => `${nodeId} lacks ${idsOf(lost)}`);
+    }
+  }
 }
 
 /** Returns the node. No write may be in progress. */
