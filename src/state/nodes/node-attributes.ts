@@ -41,7 +41,7 @@ function matchesAny({ attribute, values }: NodeFilter, node: NodeRecord): boolea
   const value = attributeOf(node, attribute);
   if (value === undefined) return false;
   if (values.length > shortListCountMax) return matchesLongList(values, value);
-  for (const pattern of values) if (matchesPattern(pattern, value)) return true;
+  for (const matches of globsOf(values)) if (matches(value)) return true;
   return false;
 }
 
@@ -80,13 +80,20 @@ function matchesAll(filter: NodeFilter, node: NodeRecord): boolean {
   if (addressAttributes.includes(attribute)) return matchesAny(filter, node);
   const value = attributeOf(node, attribute);
   if (value === undefined) return false;
-  for (const pattern of values) if (!matchesPattern(pattern, value)) return false;
+  for (const matches of globsOf(values)) if (!matches(value)) return false;
   return true;
 }
 
-/** Placement calls this for each node, so a plain name must not allocate. */
-function matchesPattern(pattern: string, text: string): boolean {
-  return pattern === text || (pattern.includes("*") && globOf(pattern)(text));
+const compiledLists = new WeakMap<readonly string[], readonly ((text: string) => boolean)[]>();
+
+/** Placement compares each node with a filter many times, so its patterns are compiled once. */
+function globsOf(patterns: readonly string[]): readonly ((text: string) => boolean)[] {
+  let globs = compiledLists.get(patterns);
+  if (globs === undefined) {
+    globs = patterns.map(globOf);
+    compiledLists.set(patterns, globs);
+  }
+  return globs;
 }
 
 function filterText({ key, values }: NodeFilter): string {
