@@ -154,8 +154,13 @@ export class ProcessCluster {
   }
 
   /** Starts a data node and adds it to `nodes`, without waiting until it is ready. */
-  async launch(nodeId: string, flags: readonly string[] = []): Promise<StartedNode> {
-    const [grpcPort = 0, httpPort = 0] = await freePorts(2);
+  async launch(
+    nodeId: string,
+    flags: readonly string[] = [],
+    fixedGrpcPort?: number,
+  ): Promise<StartedNode> {
+    const [freePort = 0, httpPort = 0] = await freePorts(2);
+    const grpcPort = fixedGrpcPort ?? freePort;
     const node = {
       nodeId,
       process: this.addNode(nodeId, grpcPort, ["--http-port", String(httpPort), ...flags]),

@@ -25,16 +25,22 @@ export function documentIdsOn(
   return documents.map(({ id }) => id).sort();
 }
 
-/** Writes a new document to shard 0 every 20 ms. Returns a function that stops the writes. */
-export function keepWriting(cluster: DevNodeCluster, indexName: string): () => void {
+/**
+ * Writes a new document to shard 0 every 20 ms. The returned function stops the writes, and lists
+ * the duplicate primaries that existed at any of them.
+ */
+export function keepWriting(cluster: DevNodeCluster, indexName: string): () => string[] {
+  const duplicates: string[] = [];
   let count = 0;
   const write = (): void => {
     count += 1;
+    for (const text of cluster.duplicatePrimaries()) duplicates.push(text);
     inBackground(cluster.write(indexName, 0, { id: `d${String(count)}`, body: "text" }));
     timer = cluster.clock.after(20, write);
   };
   let timer = cluster.clock.after(0, write);
   return () => {
     timer.cancel();
+    return duplicates;
   };
 }

@@ -27,6 +27,14 @@ describe("the selection of benchmarks", () => {
       expect.arrayContaining(exported),
     );
   });
+
+  it("lets a missed bar fail only a benchmark that was named", () => {
+    const failing = (wanted: string): string[] =>
+      selectedBy(wanted, defaults).flatMap(({ name, benchmark }) =>
+        benchmark.failsBelowBars === true ? name : [],
+      );
+    expect([failing("stalls"), failing("all")]).toEqual([["stalls"], []]);
+  });
 });
 
 describe("a run of several benchmarks", () => {

@@ -28,7 +28,7 @@ it.each(cases)(
     for (const node of nodes) if (!node.isUp) inBackground(node.start());
     await cluster.setReplicas("books", 2);
     await cluster.clock.advance(2_000);
-    stopWriting();
+    expect(stopWriting()).toEqual([]);
     await cluster.clock.advance(30_000);
     expect(await cluster.untilComplete("books")).toBe(true);
     expect(cluster.acknowledgedWrites.size).toBeGreaterThan(40);

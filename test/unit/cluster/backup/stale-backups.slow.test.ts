@@ -14,7 +14,7 @@ import { settledProbe } from "../../../support/virtual-clock.js";
 const index = "books";
 let cluster: DevNodeCluster;
 let backup: ClusterState;
-let stopWriting: () => void;
+let stopWriting: () => string[];
 
 /** The backup has one replica, and the cluster has three. */
 beforeEach(async () => {
@@ -50,7 +50,7 @@ async function restore(): Promise<void> {
   for (const node of cluster.nodes.values()) if (!node.isUp) inBackground(node.start());
   await until(settledProbe(restoring));
   await restoring;
-  stopWriting();
+  expect(stopWriting()).toEqual([]);
   await cluster.clock.advance(30_000);
 }
 
