@@ -146,3 +146,17 @@ export const stallReopening: Drill = {
     ];
   },
 };
+
+/** The leader that accepted a move leads again after its cancellation, before any new request. */
+export const reelectAfterCancellation: Drill = {
+  name: "reelectAfterCancellation",
+  lastsMs: 20_000,
+  suits: stallReopening.suits,
+  draw: (random) =>
+    [
+      drawStep(random, "move", 3000, 0),
+      drawStep(random, "cancel", 4000, 0),
+      drawStep(random, "transfers", 5000, 5000),
+      drawStep(random, "prepare", 7000, 0),
+    ].map((step) => ({ ...step, who: -1 })),
+};

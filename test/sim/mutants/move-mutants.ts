@@ -105,6 +105,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "old-leader-repeats-a-cancelled-move",
     mode: "move",
+    needs: "reelectAfterCancellation",
     file: "kubernetes/moving/move-to-kubernetes.ts",
     find: "      this.#runner.wake();\n      this.#wakeRegularly();\n",
     replace:

@@ -50,8 +50,8 @@ export interface Part {
   /** Events that a large batch must contain. */
   readonly required: readonly string[];
   readonly draw: (random: Random, config: SiteConfig) => readonly Omit<Step, "no">[];
-  /** Opens one of ten runs that suit it. The steps of all parts wait until its end. */
-  readonly drill?: Drill;
+  /** Each opens one of ten runs that suit it. The steps of all parts wait until its end. */
+  readonly drills?: readonly Drill[];
   /** Called before any master starts. */
   readonly open: (site: Site) => ActivePart;
 }

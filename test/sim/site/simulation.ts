@@ -59,7 +59,9 @@ function draw(
 ): { config: SiteConfig & Drawn["config"]; plan: SitePlan } {
   const { requests } = drawPlan(seed, { ...config, faults: [] });
   const random = streamOf(seed, "drill");
-  const drill = parts.find((part) => part.drill?.suits(config) && chance(random, 0.1))?.drill;
+  const drill = parts
+    .flatMap((part) => part.drills ?? [])
+    .find((one) => one.suits(config) && chance(random, 0.1));
   const steps = parts
     .flatMap((part) => part.draw(streamOf(seed, part.name), config))
     .map((step) => ({ ...step, atMs: step.atMs + (drill?.lastsMs ?? 0) }));
