@@ -19,7 +19,7 @@ it("each gRPC method is called by name in a unit or contract test", () => {
   const untested = methodNames.filter((name) => {
     const call = methodDefinitions[name].responseStream
       ? new RegExp(`\\.${name}\\(`, "i")
-      : new RegExp(`\\b(ok|call)(<\\w+>)?\\(\\s*"${name}"`);
+      : new RegExp(`\\b(ok|call|callMaster)(<\\w+>)?\\(\\s*(cluster,\\s*)?"${name}"`);
     return !call.test(text);
   });
   const advice =
