@@ -144,4 +144,12 @@ export const coreMutants: readonly Mutant[] = [
     replace: "if ((this.termAt(prevLogIndex) ?? -1) < 0 * prevLogTerm) return undefined;",
     seedsMax,
   },
+  {
+    // A member with a higher term ignores the leader, and can never rejoin.
+    name: "old-leader-learns-no-term",
+    file: "raft/step.ts",
+    find: '(kind === "heartbeat" || kind === "append") && (checkQuorum || preVote)',
+    replace: '(kind === "heartbeat" || kind === "append") && (checkQuorum && !checkQuorum)',
+    seedsMax,
+  },
 ];

@@ -170,14 +170,6 @@ export const raftMutants: readonly Mutant[] = [
     seedsMax: seldomSeeds,
   },
   {
-    // A member with a higher term ignores the leader, and can never rejoin.
-    name: "old-leader-learns-no-term",
-    file: "raft/step.ts",
-    find: '(kind === "heartbeat" || kind === "append") && (checkQuorum || preVote)',
-    replace: '(kind === "heartbeat" || kind === "append") && (checkQuorum && !checkQuorum)',
-    seedsMax: rareSeeds,
-  },
-  {
     // A pre-vote is not recorded, so two candidates can win the same term.
     name: "pre-votes-count-as-votes",
     file: "raft/elections.ts",
