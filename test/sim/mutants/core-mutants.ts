@@ -150,6 +150,6 @@ export const coreMutants: readonly Mutant[] = [
     file: "raft/step.ts",
     find: '(kind === "heartbeat" || kind === "append") && (checkQuorum || preVote)',
     replace: '(kind === "heartbeat" || kind === "append") && (checkQuorum && !checkQuorum)',
-    seedsMax,
+    seedsMax: 500,
   },
 ];

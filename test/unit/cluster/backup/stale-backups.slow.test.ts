@@ -9,7 +9,6 @@ import { type ClusterState, primaryOf } from "../../../../src/state/model/model.
 import { inBackground } from "../../../support/cli/simulated-rollout.js";
 import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
 import { keepWriting } from "../../../support/devnode/documents.js";
-import { settledProbe } from "../../../support/virtual-clock.js";
 
 const index = "books";
 let cluster: DevNodeCluster;
@@ -48,8 +47,7 @@ async function restore(): Promise<void> {
   await cluster.clock.advance(100);
   cluster.cuts.clear();
   for (const node of cluster.nodes.values()) if (!node.isUp) inBackground(node.start());
-  await until(settledProbe(restoring));
-  await restoring;
+  await cluster.runUntilDone(restoring, 400_000);
   expect(stopWriting()).toEqual([]);
   await cluster.clock.advance(30_000);
 }
