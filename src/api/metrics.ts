@@ -76,10 +76,23 @@ function countOpenFiles(registry: Registry): void {
   });
 }
 
+let processRegistry: Registry | undefined;
+
+/**
+ * Creates the metrics of the process only once. Their timer and observer cannot be stopped, and
+ * keep their registry in memory, with everything that its other metrics refer to.
+ */
+function processMetrics(): Registry {
+  if (processRegistry === undefined) {
+    processRegistry = new Registry();
+    collectDefaultMetrics({ register: processRegistry });
+    countOpenFiles(processRegistry);
+  }
+  return processRegistry;
+}
+
 export function createMetrics(logLinesDropped: () => number = () => 0): ClusterMetrics {
-  const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
-  countOpenFiles(registry);
+  const registry = Registry.merge([processMetrics()]);
   new Counter({
     name: "quidditch_master_log_lines_dropped_total",
     help: "Log lines that could not be written",

@@ -1,4 +1,4 @@
-/** Metrics for tests that ignore them. Shared, because each instance starts real timers. */
+/** Metrics for tests that ignore them. Shared, because registering metrics is slow. */
 import { type ClusterMetrics, createMetrics } from "../../../src/api/metrics.js";
 
 export const unreadMetrics: ClusterMetrics = createMetrics();
