@@ -3,15 +3,17 @@
  *
  * The suffix of a file decides, as in `revival.slow.test.ts`:
  *
- * - `slow`: `npm test` omits the file, because shorter tests cover the same code.
+ * - `slow`: `npm test` omits the file, to stay under five minutes on two slow cores.
  * - `long`: `npm test -- --all` omits it, too. Its first comment names the faster tests.
- * - `fast`: `npm test` runs the file, although it omits the rest of the `clusterFolders`. Each
- *   important claim has one such file.
+ * - `fast`: `npm test` runs the file, although it omits the rest of the `clusterFolders`.
  * - `alone`: these files run one by one at the end, and `npm test` omits them. One counts work,
  *   which depends on the load of the machine. Another needs the default ports for the demo.
  * - `isolated`: the file gets a new process. A write that an earlier test left pending slows down
  *   long responses. All files in `test/unit/sim` get one, too: a simulation fails if a real timer
  *   is set, and grpc-js sets some even after a client has closed.
+ *
+ * `npm test` also skips each test or group with `[slow]` in its title: use this for a test that
+ * takes about a second or more, in a file whose other tests are fast.
  *
  * `--long` and `npm test -- FILE` omit nothing. One file runs for each core: first the files that
  * start clusters, then the others.
@@ -74,6 +76,7 @@ const common = { ...native, ...timeouts, taskTitleValueFormatTruncate: 120 };
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
+    testNamePattern: part === "fast" ? /^(?!.*\[slow\])/s : undefined,
     projects: [
       {
         test: {

@@ -146,7 +146,7 @@ describe("commands in messages", () => {
   /** Numbers, quoted words, and variables that hold several words of a command. */
   const safeValue = /^String\(|\bshellWord\b|^(args|command)$|^content === /;
 
-  it("quote each value for the shell", () => {
+  it("quote each value for the shell [slow]", () => {
     expect(adminVerbs).toContain("index show");
     const unquoted: string[] = [];
     const sources = filesBelow("src").filter((file) => /^src\/(?!tooling).*\.tsx?$/.test(file));

@@ -56,7 +56,7 @@ describe("a cluster of three masters", () => {
     }
   });
 
-  it("comes back with the same state after all members are killed at once", async () => {
+  it("comes back with the same state after all members are killed at once [slow]", async () => {
     const made = await prepareMasters();
     made.startAll();
     await waitForLeader(made);

@@ -64,14 +64,14 @@ async function lostLines(made: ProcessCluster): Promise<number> {
 }
 
 describe("a master that cannot write to stderr", () => {
-  it("keeps serving and counts dropped log lines if stderr is on a full disk", async () => {
+  it("keeps serving and counts dropped log lines if stderr is on a full disk [slow]", async () => {
     const made = await serving(opened("/dev/full", "w"));
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   });
 
-  it("keeps serving and counts dropped log lines if stderr is a broken pipe", async () => {
+  it("keeps serving and counts dropped log lines if stderr is a broken pipe [slow]", async () => {
     const made = await serving();
     made.master(0).closeStderr();
     const operator = new AllocationClient(made.grpcAddress(0));
@@ -84,7 +84,7 @@ describe("a master that cannot write to stderr", () => {
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   });
 
-  it("keeps serving and counts dropped log lines if stderr is a full pipe", async () => {
+  it("keeps serving and counts dropped log lines if stderr is a full pipe [slow]", async () => {
     const path = join(scratchDirectory(), "pipe");
     expect(spawnSync("mkfifo", [path]).status).toBe(0);
     // Opened for reading and writing, so the pipe has a reader that reads nothing.

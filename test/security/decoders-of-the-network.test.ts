@@ -268,7 +268,7 @@ describe("decoders of messages between masters", () => {
     await fuzzDecoder({ inputs, read, isExpectedError: isInvalid, runsCount: 600 });
   });
 
-  it("decode or cleanly reject fuzzed binary frames of Raft messages", async () => {
+  it("decode or cleanly reject fuzzed binary frames of Raft messages [slow]", async () => {
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(

@@ -315,9 +315,12 @@ describe("authorization of API calls", () => {
     expect(await wrongCells("gRPC", mode, grpcPermissions)).toEqual([]);
   });
 
-  it.each(modes)("HTTP callers get only their roles' permissions (TLS mode '%s')", async (mode) => {
-    expect(await wrongCells("HTTP", mode, httpPermissions)).toEqual([]);
-  });
+  it.each(modes)(
+    "HTTP callers get only their roles' permissions (TLS mode '%s') [slow]",
+    async (mode) => {
+      expect(await wrongCells("HTTP", mode, httpPermissions)).toEqual([]);
+    },
+  );
 });
 
 describe("the Raft port", () => {

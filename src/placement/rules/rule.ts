@@ -43,8 +43,8 @@ export interface Checks<Result extends Decision = Decision> {
 
 /**
  * For speed, the planner (balancer/) has its own form of each rule that it `checks`, and
- * properties.test.ts compares the two. It may ignore a rule only if the rule rejects no node and no
- * move, because it would plan a rejected step again and again.
+ * properties.slow.test.ts compares the two. It may ignore a rule only if the rule rejects no node
+ * and no move, because it would plan a rejected step again and again.
  */
 type PlannedChecks =
   | (Checks & { readonly planner: "checks"; readonly canPlace?: never })

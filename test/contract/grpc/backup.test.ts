@@ -54,7 +54,7 @@ async function started(backups: CountedBackups): Promise<InstanceType<typeof wir
 }
 
 describe("ReadBackup", () => {
-  it("sends all chunks in order, with the metadata in the first chunk", async () => {
+  it("sends all chunks in order, with the metadata in the first chunk [slow]", async () => {
     const backups = new CountedBackups();
     const stream = (await started(backups)).ReadBackup({});
     const seen: number[] = [];

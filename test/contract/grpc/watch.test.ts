@@ -110,7 +110,7 @@ describe("full-state snapshots in a watch", () => {
     ["from version 0", { from_version: 0 }],
     ["from a version of another cluster", { from_version: 2, cluster_uuid: "another" }],
     ["from a compacted version", { from_version: 1 }],
-  ])("are sent, in chunks, to a client that starts %s", async (_what, request) => {
+  ])("are sent, in chunks, to a client that starts %s [slow]", async (_what, request) => {
     for (let n = 0; n < 30; n += 1) {
       const name = `index-${String(n).padStart(2, "0")}`;
       harness.controlPlane.accept(indexCreate(name, { numberOfShards: 500, numberOfReplicas: 1 }));
@@ -260,7 +260,7 @@ describe("a cluster state watch", () => {
     expect(refused.endError?.details).toContain("close some of them first");
   });
 
-  it("can be resumed without a gap after the server drops a slow client", async () => {
+  it("can be resumed without a gap after the server drops a slow client [slow]", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     await untilWatched(1);

@@ -1,7 +1,7 @@
 /**
  * Applies each of `events` to a shard with one primary and one replica, in each of `situations`.
- * Describes the outcomes as text, which shard-life.test.ts compares with the expected text. A slot
- * is the number of a copy within its shard. `cluster.ok` applies a command that must succeed.
+ * Describes the outcomes as text, which shard-life.slow.test.ts compares with the expected text.
+ * A slot is the number of a copy in its shard. `cluster.ok` applies a command that must succeed.
  */
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";

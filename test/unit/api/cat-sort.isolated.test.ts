@@ -91,7 +91,7 @@ describe("every _cat table", () => {
     return (await fetch(`http://127.0.0.1:${String(http.port)}${path}`)).text();
   };
 
-  it("can be sorted by each of its columns in both directions", async () => {
+  it("can be sorted by each of its columns in both directions [slow]", async () => {
     const paths = (await get("/_cat")).split("\n").filter((path) => /^\/_cat\/\w+$/.test(path));
     expect(paths.length).toBeGreaterThan(10);
     for (const path of paths) {

@@ -43,7 +43,7 @@ it("the response cache evicts only entries that were not read recently", () => {
   expect(madeCount).toBe(3);
 });
 
-it("the response cache stores no new entry while it is full", () => {
+it("the response cache stores no new entry while it is full [slow]", () => {
   const half = "x".repeat(keptTextsLengthMax / 2);
   for (let round = 0; round < 2; round += 1) {
     for (const name of ["a", "b", "c"]) ask(name, [], half);

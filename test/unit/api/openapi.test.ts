@@ -138,7 +138,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("has a schema that matches the real response of every route", async () => {
+  it("has a schema that matches the real response of every route [slow]", async () => {
     expect(answers.map(({ route }) => route).sort()).toEqual(
       operations()
         .map(([route]) => route)

@@ -72,6 +72,6 @@ it.each([
   ],
   ...["/_cluster/allocation/explain", "/_dashboard/indices", "/_dashboard/unassigned"],
   ...["/_dashboard/map", `/_dashboard/node?node=${nodeId}`, "/_dashboard/timeline"],
-])("GET %s yields to the event loop on a large cluster", async (path) => {
+])("GET %s yields to the event loop on a large cluster [slow]", async (path) => {
   expect(await turnsOf(path)).toBeGreaterThan(turnsCountMin);
 });

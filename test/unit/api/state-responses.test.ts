@@ -111,18 +111,21 @@ describe("a GetClusterState response", () => {
   it.each([
     [100, 1_000],
     [10_000, 10],
-  ])("fits the gRPC size limit for %i indices of %i shards", async (indices, shardsPerIndex) => {
-    const state = largeState({ indices, shardsPerIndex, nodes: 100 });
-    const { answers, near } = newAnswers();
-    const bytes = await answers.response(viewOf(state), all);
-    expect(bytes.length).toBeLessThan(responseBytesMax);
-    expect(bytes.length).toBeGreaterThan(2_000_000);
-    const list = { ...all, routing: false, indices: true, nodes: true };
-    expect((await answers.response(viewOf(state), list)).length).toBeLessThan(responseBytesMax);
-    expect(near.some((isNear) => isNear)).toBe(bytes.length >= responseBytesMax * 0.8);
-  });
+  ])(
+    "fits the gRPC size limit for %i indices of %i shards [slow]",
+    async (indices, shardsPerIndex) => {
+      const state = largeState({ indices, shardsPerIndex, nodes: 100 });
+      const { answers, near } = newAnswers();
+      const bytes = await answers.response(viewOf(state), all);
+      expect(bytes.length).toBeLessThan(responseBytesMax);
+      expect(bytes.length).toBeGreaterThan(2_000_000);
+      const list = { ...all, routing: false, indices: true, nodes: true };
+      expect((await answers.response(viewOf(state), list)).length).toBeLessThan(responseBytesMax);
+      expect(near.some((isNear) => isNear)).toBe(bytes.length >= responseBytesMax * 0.8);
+    },
+  );
 
-  it("must be read in pages with page_token if it exceeds the size limit", async () => {
+  it("must be read in pages with page_token if it exceeds the size limit [slow]", async () => {
     const state = largeState({ indices: 300, shardsPerIndex: 1_000, nodes: 100 });
     const { answers } = newAnswers();
     for (let tries = 0; tries < 2; tries += 1) {

@@ -5,7 +5,7 @@ import { AssertionError } from "../../../src/base/assert.js";
 import { BoundedQueue } from "../../../src/base/bounded-queue.js";
 
 describe("BoundedQueue", () => {
-  it("behaves like an array with a maximum length under random operations", () => {
+  it("behaves like an array with a maximum length under random operations [slow]", () => {
     const operation = fc.constantFrom("push", "push", "push", "shift", "shift", "drain");
     fc.assert(
       fc.property(

@@ -49,7 +49,7 @@ describe("PersistentMap", () => {
     expect(new Set(colliding.map(hashOf)).size).toBe(groups.length);
   });
 
-  it("matches a built-in Map in every version that random changes produce", () => {
+  it("matches a built-in Map in every version that random changes produce [slow]", () => {
     fc.assert(
       fc.property(operations, (list) => {
         const plain = new Map<string, number>();

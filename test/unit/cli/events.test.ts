@@ -132,7 +132,7 @@ describe("the events command", () => {
     expect(json.stdout.join("\n")).toContain('"differences":["index template t created"]');
   });
 
-  it("prints new events with --follow", async () => {
+  it("prints new events with --follow [slow]", async () => {
     const terminal = new RecordedTerminal();
     const ended = events("--follow --timeout 2s", terminal);
     while (!terminal.stdout.join("\n").includes("node n7 joined")) {

@@ -90,7 +90,7 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
 }
 
 describe("the custom decoder for GetNodeStats responses", () => {
-  it("matches the generated protobuf decoder on random sequences of responses", () => {
+  it("matches the generated protobuf decoder on random sequences of responses [slow]", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
       const reader = new NodeResponseReader();

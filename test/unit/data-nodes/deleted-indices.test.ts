@@ -282,7 +282,7 @@ describe("soft-deleted indices", () => {
     }
   });
 
-  it("are purged, oldest first, if the cluster retains more than 5000 of them", async () => {
+  it("are purged, oldest first, if the cluster retains more than 5000 of them [slow]", async () => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
     await harness.clock.advance(1_000);

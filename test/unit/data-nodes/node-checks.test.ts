@@ -153,7 +153,7 @@ describe("the flood-stage disk watermark", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("sets its write blocks in batches of limited size if many indices are affected", async () => {
+  it("sets its write blocks in batches of limited size if many indices are affected [slow]", async () => {
     const harness = await withNodes(1);
     const count = limits.floodProposalsCountMax * 2 + 1;
     for (let n = 0; n < count; n += 1) {

@@ -33,7 +33,7 @@ describe("the leader", () => {
     }
   });
 
-  it("starts 100 shards even if its queue of requests to data nodes has size 1", async () => {
+  it("starts 100 shards even if its queue of requests to data nodes has size 1 [slow]", async () => {
     const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);

@@ -39,7 +39,7 @@ describe("the fencing of stale leaders on a data node", () => {
     expect(fence.record).toEqual({ clusterUuid: "one", epoch: 3 });
   });
 
-  it("never starts with another cluster or epoch after one bit of its file has flipped", async () => {
+  it("never starts with another cluster or epoch after one bit of its file has flipped [slow]", async () => {
     const leader = { clusterUuid: "one", epoch: 35 };
     await (await Fence.open(diskFiles, directory)).admit(leader);
     const path = join(directory, "fence.json");

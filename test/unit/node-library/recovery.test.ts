@@ -33,7 +33,7 @@ it("a restarted replica receives only the writes that it has missed", async () =
   expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
 });
 
-it("a throttled full copy of a shard resumes after power failures", async () => {
+it("a throttled full copy of a shard resumes after power failures [slow]", async () => {
   const { shard, replica } = await startSnapshot();
   const { clock } = shard.cluster;
   await clock.advance(5000);
@@ -50,7 +50,7 @@ it("a throttled full copy of a shard resumes after power failures", async () => 
 });
 
 it.each(["nothing", "a restart", "a new primary", "a restart of all nodes", "old documents"])(
-  "a copy of an engine with a stored order gets all changes during its snapshot, despite %s",
+  "a copy of an engine with a stored order gets all changes during its snapshot, despite %s [slow]",
   async (event) => {
     const tuning = { logBytesMax: 0, batchBytesTarget: 1000, recoveryBytesPerSecMax: 2000 };
     const format2 = {
@@ -147,7 +147,7 @@ it("a shard trims its operation log and tombstones after their retention time", 
 });
 
 it.each([50, 200])(
-  "a recovery finishes under constant writes with up to %i ms of disk latency on the replica",
+  "a recovery finishes under constant writes with up to %i ms of disk latency on the replica [slow]",
   async (diskMsMax) => {
     const shard = await ScriptedShard.open(2, { batchBytesTarget: 500 });
     const { replica, primary, client: documents } = shard;

@@ -3,10 +3,11 @@
  * followed by a healed world in which the cluster must work again.
  */
 import { describe, expect, it } from "vitest";
+import { casesCount } from "../../support/cases.js";
 import { Chaos } from "../../support/raft/chaos.js";
 import type { ChaosCounts } from "../../support/raft/chaos.js";
 
-const seedCount = 200;
+const seedCount = casesCount({ fast: 40, all: 200 });
 const stepCount = 1200;
 const groupCount = 20;
 
@@ -57,7 +58,7 @@ describe("a cluster under random faults", () => {
     expect(electionsCount).toBeGreaterThan(0);
   });
 
-  it("goes through each expected event, such as elections and snapshots, in at least one run", () => {
+  it("goes through each expected event, such as elections and snapshots, in at least one run [slow]", () => {
     expect(expected.filter((event) => (total[event] ?? 0) === 0)).toEqual([]);
   });
 });

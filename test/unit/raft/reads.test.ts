@@ -143,7 +143,7 @@ describe("a linearizable read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("is refused when the maximum number of reads is waiting", () => {
+  it("is refused when the maximum number of reads is waiting [slow]", () => {
     const solo = settledLeader();
     for (let id = 1; id <= readWaitingCountMax; id += 1) {
       expect(solo.node.readIndex(id)).toEqual({ ok: true });

@@ -115,7 +115,7 @@ function expectSame(old: LocalShard, other: LocalShard, request: Partial<ShardRe
     expectSame(old, other, { ...request, searchAfter });
 }
 
-it.each(seeds)("unmapped fields keep their results (seed %i)", (seed) => {
+it.each(seeds)("unmapped fields keep their results (seed %i) [slow]", (seed) => {
   const dice = diceOf(seed);
   const { old, waiting, converted } = shardsOf({});
   const created = openShard();
@@ -140,7 +140,7 @@ it.each(seeds)("unmapped fields keep their results (seed %i)", (seed) => {
   }
 });
 
-it.each(seeds)("declared fields keep their results (seed %i)", (seed) => {
+it.each(seeds)("declared fields keep their results (seed %i) [slow]", (seed) => {
   const { old, waiting, converted } = shardsOf({ mapping });
   const { writes, searches } = createCases(seed);
   for (const [at, write] of writes.slice(220).entries()) {

@@ -4,7 +4,7 @@ import { casesCount } from "../../support/cases.js";
 import { checkHistory } from "./model/history.js";
 import { blockMutants } from "./model/mutants.js";
 
-const seeds = Array.from({ length: casesCount({ fast: 4, all: 12, long: 400 }) }, (_, at) => at);
+const seeds = Array.from({ length: casesCount({ fast: 1, all: 12, long: 400 }) }, (_, at) => at);
 
 it.each(seeds)(
   "searches equal a plain scan after each random change (seed %i)",

@@ -10,7 +10,8 @@ import { casesCount } from "../../support/cases.js";
 
 /** CI also runs `npm run sim`, which has hundreds of seeds and repeats every tenth. */
 const seedsCount = casesCount({ all: 1, long: 60 });
-const runs = modeNames.flatMap((name) =>
+const names = modeNames.slice(0, casesCount({ fast: 1, all: modeNames.length }));
+const runs = names.flatMap((name) =>
   Array.from({ length: seedsCount }, (_, seed) => ({ name, seed })),
 );
 
@@ -25,7 +26,7 @@ describe("the simulator", () => {
     120_000,
   );
 
-  it("produces a different event trace if the seed changes or faults are omitted", async () => {
+  it("produces a different event trace if the seed changes or faults are omitted [slow]", async () => {
     const all = await runSeed(1, { dropped: new Set(), isTwice: false });
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
     const some = await runSeed(1, { dropped: new Set([1, 2, 3]), isTwice: false });

@@ -54,7 +54,7 @@ it.each([
   ["cached", "hang"],
   ["stored", "fail"],
   ["stored", "hang"],
-])("a %s mapping may lack only guessed fields while masters %s", async (place, fault) => {
+])("a %s mapping may lack only guessed fields while masters %s [slow]", async (place, fault) => {
   const view = new ClusterView();
   const change = (version: number, declared: number): void => {
     const { serialize, deserialize } = messages.ClusterStateChange;

@@ -11,7 +11,7 @@ import { recordingUrl, transcriptOf } from "../../opensearch/shard/transcript.js
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 
 it.each([1, 2])(
-  "the responses of format %i to random writes and searches match those of OpenSearch",
+  "the responses of format %i to random writes and searches match those of OpenSearch [slow]",
   async (format) => {
     const engine = testEngine();
     onTestFinished(() => engine.stop());

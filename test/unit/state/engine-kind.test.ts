@@ -179,7 +179,7 @@ describe("the storage engine of an index", () => {
   });
 
   // `StateFixture` checks after each command that no index has a copy on another kind of node.
-  it("matches the engine of every node that holds one of its shards, after random commands", () => {
+  it("matches the engine of every node that holds one of its shards, after random commands [slow]", () => {
     const kinds = new Set<string | undefined>();
     let rejectedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {

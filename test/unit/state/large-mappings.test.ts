@@ -119,7 +119,7 @@ it("the state machine stores a mapping's _meta and a template's mappings without
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
 });
 
-it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings", () => {
+it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings [slow]", () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),

@@ -185,7 +185,7 @@ describe("the move history of one shard", () => {
 });
 
 describe("the ring buffer that stores the history of shard moves", () => {
-  it("overwrites the oldest record when it is full", () => {
+  it("overwrites the oldest record when it is full [slow]", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const size = limits.moveRecordsCountMax;

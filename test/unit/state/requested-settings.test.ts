@@ -129,7 +129,7 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
 }
 
 describe("validation of settings", () => {
-  it("every accepted setting has an effect or causes a 'no effect' warning", () => {
+  it("every accepted setting has an effect or causes a 'no effect' warning [slow]", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {

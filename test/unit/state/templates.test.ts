@@ -135,7 +135,7 @@ describe("templates", () => {
     expect(message).toContain(text);
   });
 
-  it("at the limit on their number or total size, templates can be replaced but not added", () => {
+  it("at the limit on their number or total size, templates can be replaced but not added [slow]", () => {
     const filled = (count: number, length: number): StateFixture => {
       const body = `"${"x".repeat(length - 2)}"`;
       const all = Array.from({ length: count }, (_, at): [string, Template] => {

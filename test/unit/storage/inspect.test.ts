@@ -75,7 +75,7 @@ describe("inspecting a write-ahead log", () => {
     expect(verifyWal(disk, directory)).toBeUndefined();
   });
 
-  it("diagnoses a changed byte in the same way as opening the log does", () => {
+  it("diagnoses a changed byte in the same way as opening the log does [slow]", () => {
     const disk = diskWithLog();
     const random = createRandom(4);
     const rows = new Set<string>();

@@ -320,7 +320,7 @@ function followedLeaders(random: Random): WalBatch[] {
 }
 
 describe("salvaging a randomly damaged Raft log", () => {
-  it("returns only a prefix of a log that existed at some time", () => {
+  it("returns only a prefix of a log that existed at some time [slow]", () => {
     let joinedCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
       const random = createRandom(seed);

@@ -175,22 +175,25 @@ describe("the YAML parser", () => {
     expect(JSON.stringify(parse(`v: ${value}`, yaml))).toBe(`{"v":${expected}}`);
   });
 
-  it.each(["block", "flow"] as const)("reads lists and maps of any length in %s style", (style) => {
-    const item = fc.jsonValue({ maxDepth: 1 });
-    const list = fc.array(item, { maxLength: 200, size: "max" });
-    fc.assert(
-      fc.property(list, (items) => {
-        const map = Object.fromEntries(items.map((one, at) => [`k${String(at)}`, one]));
-        const value: unknown = JSON.parse(JSON.stringify({ items, map }));
-        const text = stringify(value, {
-          collectionStyle: style,
-          defaultStringType: "QUOTE_DOUBLE",
-        });
-        expect(parse(text, yaml)).toEqual(value);
-      }),
-      { seed: 1, numRuns: 20, endOnFailure: true },
-    );
-  });
+  it.each(["block", "flow"] as const)(
+    "reads lists and maps of any length in %s style [slow]",
+    (style) => {
+      const item = fc.jsonValue({ maxDepth: 1 });
+      const list = fc.array(item, { maxLength: 200, size: "max" });
+      fc.assert(
+        fc.property(list, (items) => {
+          const map = Object.fromEntries(items.map((one, at) => [`k${String(at)}`, one]));
+          const value: unknown = JSON.parse(JSON.stringify({ items, map }));
+          const text = stringify(value, {
+            collectionStyle: style,
+            defaultStringType: "QUOTE_DOUBLE",
+          });
+          expect(parse(text, yaml)).toEqual(value);
+        }),
+        { seed: 1, numRuns: 20, endOnFailure: true },
+      );
+    },
+  );
 
   it.each([1, 62, 63, 64, 65, 128])(
     "detects a syntax error that follows %i valid list item(s)",

@@ -31,7 +31,7 @@ function holdersCount(alias: string): number {
   return [...indexNamesOfAlias(http.controlPlane.state, alias)].length;
 }
 
-it("one request replaces an alias on 5000 indices in a single cluster state update", async () => {
+it("one request replaces an alias on 5000 indices in a single cluster state update [slow]", async () => {
   await http.start();
   createAll(numbered("logs-", 5000));
   const filter = { terms: { user: numbered("user-", 20) } };

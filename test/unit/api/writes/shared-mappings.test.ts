@@ -128,7 +128,7 @@ it("deduplicated mappings stay correct under random index changes", async () => 
 });
 
 it.each(["text", "fields"])(
-  "identical index mappings share memory after a master restarts (mappings stored as %s)",
+  "identical index mappings share memory after a master restarts (mappings stored as %s) [slow]",
   async (form) => {
     await http.start();
     const random = createRandom(3);

@@ -363,7 +363,7 @@ describe("a snapshot", () => {
     );
   });
 
-  it("is rejected if damaged or truncated at any offset", async () => {
+  it("is rejected if damaged or truncated at any offset [slow]", async () => {
     const { disk, machine, store } = await written();
     const path = `/s/${snapshotId(machine.state)}.snap`;
     const whole = disk.bytesOf(path).slice();

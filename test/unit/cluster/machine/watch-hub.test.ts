@@ -132,7 +132,7 @@ describe("the watch history", () => {
     ],
     ["aliases", (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) }))],
   ])(
-    "counts overwritten %s toward its memory limit",
+    "counts overwritten %s toward its memory limit [slow]",
     (_, commandOf) => {
       const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
       const aliases = Object.fromEntries(

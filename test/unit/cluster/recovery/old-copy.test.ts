@@ -152,7 +152,7 @@ describe("a follower", () => {
     return { members, a, b, c };
   }
 
-  it("with a rolled-back disk exits instead of voting for an outdated candidate", async () => {
+  it("with a rolled-back disk exits instead of voting for an outdated candidate [slow]", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = backUpDirectory(members.paths(b).directory);

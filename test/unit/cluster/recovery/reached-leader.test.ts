@@ -27,7 +27,7 @@ it("a master stops reporting that it waits for a leader once it has joined the c
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master stops reporting the old cluster's leader after a disaster recovery", async () => {
+it("a master stops reporting the old cluster's leader after a disaster recovery [slow]", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   await add(1);

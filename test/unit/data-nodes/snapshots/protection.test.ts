@@ -82,7 +82,7 @@ it("a clock that was ahead does not hide later failures of uploads", async () =>
 });
 
 it.each([false, true])(
-  "unsent writes stay while a new leader cannot list the repository (new primaries: %s)",
+  "unsent writes stay while a new leader cannot list the repository (new primaries: %s) [slow]",
   async (areRestarted) => {
     const snapshot = await runPolicy();
     await site.wait(1_000);

@@ -89,7 +89,7 @@ describe("a repository in a folder", () => {
     expect(fs.readdirSync(join(root, "r"))).toEqual([]);
   });
 
-  it("ends the calls of a hanging mount, and serves other repositories meanwhile", async () => {
+  it("ends the calls of a hanging mount, and serves other repositories meanwhile [slow]", async () => {
     const clock = new VirtualClock();
     const { root, stores, store } = await registered(clock);
     const pipe = join(root, "r/c/pipe");

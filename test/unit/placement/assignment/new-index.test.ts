@@ -90,7 +90,7 @@ function placesNow(world: AllocationDriver, command: IndexCreate): string[] {
 }
 
 describe("the placement of shards as part of index creation", () => {
-  it("chooses the same nodes as the background allocator, under random settings", () => {
+  it("chooses the same nodes as the background allocator, under random settings [slow]", () => {
     let placedCount = 0;
     let replicasCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {

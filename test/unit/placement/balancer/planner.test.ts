@@ -1,4 +1,4 @@
-/** Tests plans in specific situations. General properties are in properties.test.ts. */
+/** Tests plans in specific situations. General properties are in properties.slow.test.ts. */
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";

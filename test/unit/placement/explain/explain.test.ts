@@ -78,7 +78,7 @@ describe("the allocation explanation of a shard", () => {
     });
   });
 
-  it("predicts the allocator's next step in 150 random situations", () => {
+  it("predicts the allocator's next step in 150 random situations [slow]", () => {
     const seen = new Map<string, number>();
     for (let seed = 1; seed <= 150; seed += 1) {
       const world = stuckCluster(seed);

@@ -133,7 +133,7 @@ function live(seed: number): { readonly view: ClusterView; readonly relocations:
 }
 
 describe("the allocator's cached view of the cluster", () => {
-  it("equals a view built from scratch after random incremental updates", () => {
+  it("equals a view built from scratch after random incremental updates [slow]", () => {
     let relocations = 0;
     for (const seed of [1, 2, 3, 4, 5, 6]) {
       const lived = live(seed);

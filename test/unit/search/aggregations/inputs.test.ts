@@ -51,7 +51,7 @@ it.each<[object, string]>([
   await expect(aggregate(body)).rejects.toThrow(reason);
 });
 
-it("a damaged aggregation gets a result or an error for the client", async () => {
+it("a damaged aggregation gets a result or an error for the client [slow]", async () => {
   const { pick, below } = diceOf(1);
   const odd = [null, -1, 0, 1e300, "", "x", "large", "address", true, [], [null], {}, { a: {} }];
   const damaged = (value: unknown): unknown => {

@@ -3,11 +3,14 @@ import { readFileSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { digestOf, ownLinesOf } from "../../../opensearch/aggregations/transcript.js";
 import { recordedSeeds, recordingUrl } from "../../../opensearch/aggregations/transcript.js";
+import { casesCount } from "../../../support/cases.js";
 import { diceOf } from "../../../support/node/dice.js";
 import { LocalIndex } from "../../../support/node/local-index.js";
 import { aggregationOf, queryOf, type Source, sourceOf } from "./plain-aggregations.js";
 
-it.each([1, 2, 3, 4, 5])("aggregations on %i shards equal a plain scan", async (shardsCount) => {
+const shardsCounts = [3, 1, 2, 4, 5].slice(0, casesCount({ fast: 1, all: 5 }));
+
+it.each(shardsCounts)("aggregations on %i shards equal a plain scan", async (shardsCount) => {
   const dice = diceOf(shardsCount);
   const index = new LocalIndex(shardsCount, { many: "integer", word: "keyword" });
   onTestFinished(() => {

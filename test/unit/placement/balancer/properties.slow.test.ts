@@ -30,11 +30,9 @@ import {
   settle,
   uniformCluster,
 } from "../../../support/placement/random-clusters.js";
-import { casesCount } from "../../../support/cases.js";
 
 /** Seeds from 1 on; some tens of thousands held when tried by hand. */
-const allSeedsCount = 300;
-const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
+const seedsCount = 300;
 /** Several seconds of work, many times as long on a busy machine. */
 const patient = { timeout: 120_000 };
 const threeKinds = [undefined, "sqlite-1", "other-1"];
@@ -49,7 +47,7 @@ it(
     const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
     const missing = new Set(checked.map(([name]) => name));
     // The comparison of plans and rules below uses the same clusters in CI.
-    for (let seed = 1; seed <= 2 * allSeedsCount && missing.size > 0; seed += 1) {
+    for (let seed = 1; seed <= 2 * seedsCount && missing.size > 0; seed += 1) {
       const cluster = mixedCluster(createRandom(seed), threeKinds);
       for (const name of new Judge(cluster).decisiveRules()) missing.delete(name);
     }
@@ -74,7 +72,7 @@ describe.each([
           judge.approves(move, seed);
         }
       },
-      engineKinds.length === 1 ? allSeedsCount : 2 * seedsCount,
+      engineKinds.length === 1 ? seedsCount : 2 * seedsCount,
     );
     expect([...kinds.keys()].sort()).toEqual([
       "place place",
@@ -241,9 +239,9 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
       expect(movedTwice(moves), `seed ${String(seed)}`).toEqual([]);
       expect(moves.length, `seed ${String(seed)}`).toBeLessThanOrEqual(Math.ceil(lost / 2));
       expect(spreadWithout(cluster, "n001"), `seed ${String(seed)}`).toBeLessThanOrEqual(1);
-    }, allSeedsCount);
+    });
     // Other copies must move aside only where copies of the same shard block a node.
-    expect(still).toBeGreaterThan(0.85 * allSeedsCount);
+    expect(still).toBeGreaterThan(0.85 * seedsCount);
   });
 
   it("empties a draining node with few moves between other nodes", () => {
@@ -262,8 +260,8 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
       const stuck = cluster.copiesPerNode().get("n001") ?? 0;
       expect(moves.length - others.length + stuck, `seed ${String(seed)}`).toBe(held);
       expect(stuckBySiblings(cluster, "n001"), `seed ${String(seed)}`).toBe(stuck);
-    }, allSeedsCount);
-    expect(still).toBeGreaterThan(0.85 * allSeedsCount);
+    });
+    expect(still).toBeGreaterThan(0.85 * seedsCount);
   });
 });
 
