@@ -26,7 +26,7 @@ import { type IndexRecord, initialState } from "../../../src/state/model/model.j
 import { engineKindFor } from "../../../src/state/nodes/kind-choice.js";
 import { mixedCluster } from "../../support/placement/random-clusters.js";
 
-/** balancer/properties.slow.test.ts requires that each rule rejects a copy in one of these. */
+/** balancer/properties.slow.test.ts checks that each rule rejects a copy in these clusters. */
 const seedsCount = 600;
 const engineKinds = [undefined, "sqlite-1", "other-1"];
 

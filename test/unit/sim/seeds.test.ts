@@ -10,6 +10,7 @@ import { casesCount } from "../../support/cases.js";
 
 /** CI also runs `npm run sim`, which has hundreds of seeds and repeats every tenth. */
 const seedsCount = casesCount({ all: 1, long: 60 });
+/** `npm test` runs only the mode `raft`. */
 const names = modeNames.slice(0, casesCount({ fast: 1, all: modeNames.length }));
 const runs = names.flatMap((name) =>
   Array.from({ length: seedsCount }, (_, seed) => ({ name, seed })),

@@ -46,7 +46,7 @@ it(
   () => {
     const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
     const missing = new Set(checked.map(([name]) => name));
-    // The comparison of plans and rules below uses the same clusters in CI.
+    // The comparison of plans and rules below uses the same clusters.
     for (let seed = 1; seed <= 2 * seedsCount && missing.size > 0; seed += 1) {
       const cluster = mixedCluster(createRandom(seed), threeKinds);
       for (const name of new Judge(cluster).decisiveRules()) missing.delete(name);
