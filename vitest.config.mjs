@@ -35,7 +35,7 @@ const clusterFolders = "test/{e2e,dashboard,kubernetes,packaging}";
 const clusters = `${clusterFolders}/**/*.test.ts`;
 const isolated = [withSuffix("isolated"), "test/unit/sim/*.test.ts"];
 const omittedSuffixes = { fast: ["slow", "long", "alone"], all: ["long"] }[part] ?? [];
-/** `.ci/run` names a file here that has its own long part. Projects ignore the flag `--exclude`. */
+/** `.ci/run` names the files here that another part runs. Projects ignore the flag `--exclude`. */
 const omittedFiles = process.env.TEST_OMITTED === undefined ? [] : [process.env.TEST_OMITTED];
 const omitted = [...omittedSuffixes.map(withSuffix), ...omittedFiles];
 
