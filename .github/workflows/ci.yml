@@ -1,5 +1,5 @@
 # Runs .ci/run for each push and each pull request, and each of its long parts every night.
-# These start each mode of the simulator at a random seed, and prints that seed.
+# These start each mode of the simulator at a random seed, and print that seed.
 name: CI
 on:
   push:

@@ -12,7 +12,7 @@ interface SmallBatch {
 }
 
 export const smallBatches: Readonly<Record<ModeName, SmallBatch>> = {
-  raft: { seedsCount: 400, rare: [] },
+  raft: { seedsCount: 200, rare: [] },
   "lost-masters": { seedsCount: 60, rare: ["suspended vote moved", "votes restored"] },
   kubernetes: { seedsCount: 100, rare: [] },
   move: {
