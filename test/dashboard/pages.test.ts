@@ -1,6 +1,6 @@
 /**
  * Every page of the dashboard in Chromium: in a healthy cluster, with a lost zone and without a
- * leader, each wide and narrow, light and dark. The tests run in order on one cluster of real
+ * leader, in the views of view-checks.ts. The tests run in order on one cluster of real
  * processes. With `SCREENSHOTS=FOLDER`, they also save each view.
  */
 import type { Browser, Page } from "playwright-core";

@@ -6,12 +6,12 @@ import { drawConfig } from "../../sim/config.js";
 import { modeNames } from "../../sim/mode.js";
 import { modes } from "../../sim/modes.js";
 import { drawPlan, numbersOf, without } from "../../sim/plan.js";
-import { casesCount } from "../../support/cases.js";
+import { casesCount, runsSlowScenarios } from "../../support/cases.js";
 
 /** CI also runs `npm run sim`, which has hundreds of seeds and repeats every tenth. */
 const seedsCount = casesCount({ all: 1, long: 60 });
-/** `npm test` runs only the mode `raft`. */
-const names = modeNames.slice(0, casesCount({ fast: 1, all: modeNames.length }));
+/** `npm test` and `--all` run only the mode `raft`. */
+const names = runsSlowScenarios ? modeNames : modeNames.slice(0, 1);
 const runs = names.flatMap((name) =>
   Array.from({ length: seedsCount }, (_, seed) => ({ name, seed })),
 );
