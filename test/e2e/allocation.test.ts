@@ -2,6 +2,7 @@
  * Placement and movement of copies, with a real master and real data nodes: node restarts, a
  * drain, and a zone that is lost and returns.
  */
+import { createHash } from "node:crypto";
 import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "vitest";
@@ -119,12 +120,17 @@ function indexOf(key: string): string {
   return key.slice(0, key.indexOf("/"));
 }
 
+/** Returns a text without words that needs at least 100 kB, even after a node has compressed it. */
+function paddingOf(id: string): string {
+  const digits = createHash("shake256", { outputLength: 100_000 }).update(id).digest("hex");
+  return digits.replaceAll(/./g, (digit) => "!$%&()+-/<=>?[]^".charAt(Number.parseInt(digit, 16)));
+}
+
 /** Writes the same number of documents into each shard, so that all shards have the same size. */
 async function fillEvenly(started: Started, index: string, shardsCount: number): Promise<string[]> {
   const byShard = Map.groupBy(idsFrom(0, 50 * shardsCount), (id) => shardOf(id, shardsCount));
   const ids = [...byShard.values()].flatMap((ofShard) => ofShard.slice(0, 10));
-  const padding = " ".repeat(100_000);
-  await writeDocuments(started.cluster.node(), index, ids, () => ({ padding }));
+  await writeDocuments(started.cluster.node(), index, ids, (id) => ({ padding: paddingOf(id) }));
   return ids;
 }
 
