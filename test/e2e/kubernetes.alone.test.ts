@@ -156,7 +156,8 @@ function describeDaemons(): void {
       "somebody leads",
       async () => {
         const state = await first?.state("CONSISTENCY_LINEARIZABLE", 2000);
-        return state?.cluster_name === "" ? undefined : state?.master_node?.node_id;
+        const nodeId = state?.master_node?.node_id;
+        return state?.cluster_name === "" || nodeId === "" ? undefined : nodeId;
       },
       60_000,
     );

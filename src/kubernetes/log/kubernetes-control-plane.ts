@@ -209,6 +209,7 @@ export class KubernetesControlPlane implements ControlPlane {
           this.follower.onLeaseRead(this.lease.records);
           this.#election.onLease();
           this.#snapshotKeeper.onTick();
+          this.#started.resolve(undefined);
         },
       },
       { namespace, name: cluster, times, identity: identityOf(self) },
@@ -231,7 +232,9 @@ export class KubernetesControlPlane implements ControlPlane {
     await this.follower.sync();
     if (this.#isStopped) return;
     this.#hasStarted = true;
-    this.#started.resolve(undefined);
+    // A leader may have been elected since the Lease was read. Reads then wait for its next check.
+    const mayMissLeader = !this.lease.isHeld && this.machine.state.leader.epoch !== 0;
+    if (!mayMissLeader) this.#started.resolve(undefined);
     this.writer.open();
     this.#election.announce();
     this.lease.start();

@@ -1,5 +1,6 @@
-/** Tests reads of the newest state when it cannot be confirmed to be the newest. */
+/** Tests reads of the newest state on a master that starts, stops or cannot read the log. */
 import { afterEach, describe, expect, it } from "vitest";
+import { pause } from "../../../../src/host/pause.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
@@ -18,7 +19,44 @@ afterEach(async () => {
   await open?.close();
 });
 
+/** Returns an environment in which Leases respond more slowly than the log. */
+function withSlowLeases(): ModelEnvironment {
+  const environment = new ModelEnvironment();
+  const connect = environment.connect.bind(environment);
+  environment.connect = async (loop) => {
+    const connection = await connect(loop);
+    const call = connection.api.call.bind(connection.api);
+    connection.api.call = async (method, path, options) => {
+      const response = await call(method, path, options);
+      if (path.includes("/leases")) await pause(loop.clock, 10);
+      return response;
+    };
+    return connection;
+  };
+  return environment;
+}
+
 describe("a linearizable read", () => {
+  it("names a leader that was elected during this master's start", async () => {
+    let hadJoined = false;
+    // After its first requests, the master of a new cluster only waits for others.
+    for (let pausedAtMs = 0; !hadJoined; pausedAtMs += pausedAtMs < 50 ? 2 : 100) {
+      await cluster?.close();
+      cluster = await KubernetesCluster.start(withSlowLeases(), { size: 2 });
+      cluster.pause(1);
+      const read = cluster.plane(0).read("linearizable", { budgetMs: undefined });
+      await cluster.environment.pass(pausedAtMs);
+      hadJoined = cluster.member(0).status() !== undefined;
+      cluster.pause(0);
+      cluster.resume(1);
+      await cluster.leader([1]);
+      cluster.resume(0);
+      const { leader } = await cluster.settle(read);
+      // Epoch 0: the read came before the election.
+      expect(leader.nodeId, `paused at ${pausedAtMs} ms`).toBe(leader.epoch === 0 ? "" : "m1");
+    }
+  });
+
   it("fails as soon as the master shuts down, even if the read has no timeout", async () => {
     const masters = await start();
     masters.cut(0);
