@@ -47,6 +47,19 @@ async function startedOn(server: RealServer): Promise<ProcessCluster> {
   return cluster;
 }
 
+/** Waits until master `i` names a leader other than `former`, and returns its number. */
+function untilLeader(cluster: ProcessCluster, i: number, former?: number): Promise<number> {
+  const client = new MasterClient(cluster.grpcAddress(i));
+  const probe = async (): Promise<number | undefined> => {
+    const state = await client.state("CONSISTENCY_LINEARIZABLE", 2000);
+    const leader = cluster.configs.findIndex(({ nodeId }) => nodeId === state.master_node?.node_id);
+    return state.cluster_name === "" || leader === -1 || leader === former ? undefined : leader;
+  };
+  return eventually("a master leads", probe, 60_000).finally(() => {
+    client.close();
+  });
+}
+
 async function deleteLog(server: RealServer): Promise<void> {
   const api = new KubeClient(server.access, systemClock);
   const { status } = await api.call("DELETE", customPath("default", "quidditchlogs"), {
@@ -126,8 +139,7 @@ function describeDaemons(): void {
     await call("PUT /_plugins/_ism/policies/logs", { policy });
     await call("PUT /_index_template/logs", { ...matching, data_stream: {} });
     await call("POST /logs/_doc", line);
-    const leader = await call("GET /_cat/cluster_manager?format=json&h=node");
-    await masters.master(masters.configs.findIndex(({ nodeId }) => leader.includes(nodeId))).kill();
+    await masters.master(await untilLeader(masters, 0)).kill();
     await call("POST /logs/_doc?refresh=true", line);
     const first = ".ds-logs-000001";
     const stream = await eventually(
@@ -152,24 +164,16 @@ function describeDaemons(): void {
       for (const client of clients) client.close();
     });
     const [first] = clients;
-    const leader = await eventually(
-      "somebody leads",
-      async () => {
-        const state = await first?.state("CONSISTENCY_LINEARIZABLE", 2000);
-        const nodeId = state?.master_node?.node_id;
-        return state?.cluster_name === "" || nodeId === "" ? undefined : nodeId;
-      },
-      60_000,
-    );
+    const killed = await untilLeader(cluster, 0);
     const check = ["upgrade", "check", "--wait", "30s", "--endpoint", cluster.grpcAddress(0)];
     const { code, text: order } = await run(adminProgram, check);
     expect([code, order]).toEqual([0, expect.stringMatching(/^m\d can be stopped now; order:/)]);
     await first?.createIndex("a");
-    const killed = cluster.configs.findIndex((place) => place.nodeId === leader);
     expect((await cluster.master(killed).kill()).signal).toBe("SIGKILL");
     const left = (killed + 1) % 3;
     const other = clients[left];
-    await eventually("another one leads", () => other?.createIndex("b"), 30_000);
+    await eventually("writes go on", () => other?.createIndex("b"), 30_000);
+    await untilLeader(cluster, left, killed);
 
     await deleteLog(server);
     const admin = (...words: readonly string[]): ReturnType<typeof run> =>
@@ -184,7 +188,9 @@ function describeDaemons(): void {
     expect(state?.indices.map((index) => index.index_name).sort()).toEqual(["a", "b", "c"]);
 
     cluster.master(killed).start(["--config", join(cluster.directory, "master.yml")]);
-    const back = await eventually("the killed master is back", () => clients[killed]?.state());
+    const back = await eventually("the killed master is back", () =>
+      clients[killed]?.state("CONSISTENCY_LINEARIZABLE", 2000),
+    );
     expect(back.indices).toHaveLength(3);
     expect(cluster.master(killed).log()).not.toContain("log-lost");
     expect(await cluster.master(left).stop()).toEqual({ code: 0, signal: null });

@@ -273,7 +273,7 @@ describe("bit flips in a data node's files", patience, () => {
     await requireAll("paired");
     await untilGreen(cluster, "paired");
 
-    const { body } = await send(node, "GET /lone/_search?size=20&timeout=100ms");
+    const { body } = await send(node, "GET /lone/_search?size=20&timeout=2s");
     expect(body).toMatchObject({ status: 503 });
     await expect.poll(() => explanationOf("lone"), patience).toContain("wrong checksum");
     await send(cluster.masterHttp(), "DELETE /lone");

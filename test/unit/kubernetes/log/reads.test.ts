@@ -57,6 +57,18 @@ describe("a linearizable read", () => {
     }
   });
 
+  it("does not name a leader that resigned before this master started", async () => {
+    cluster = await KubernetesCluster.start(withSlowLeases(), { size: 2 });
+    const former = await cluster.leader();
+    const other = 1 - former;
+    await cluster.stop(other);
+    await cluster.settle(cluster.member(former).handOver(100));
+    await cluster.stop(former);
+    await cluster.restart(other);
+    const read = cluster.plane(other).read("linearizable", { budgetMs: undefined });
+    expect(["", `m${other}`]).toContain((await cluster.settle(read)).leader.nodeId);
+  });
+
   it("fails as soon as the master shuts down, even if the read has no timeout", async () => {
     const masters = await start();
     masters.cut(0);
