@@ -1,4 +1,4 @@
-/** Seeds that cover a rare event, or that once found a bug. seeds.test.ts runs each mode. */
+/** Seeds that cover a rare event, or that once found a bug. */
 import { describe, expect, it } from "vitest";
 
 import { drawConfig } from "../../sim/config.js";
