@@ -1,6 +1,8 @@
 /** Implements `snapshot status`, which also works while a repository does not respond. */
+import { counted } from "../../base/counted.js";
 import { snapshotKinds } from "../../base/finding-kinds/snapshots.js";
 import type { RepositoryInfo__Output } from "../../generated/quidditch/master/RepositoryInfo.js";
+import type { RestorePoint__Output } from "../../generated/quidditch/master/RestorePoint.js";
 import type { SnapshotPolicyInfo__Output } from "../../generated/quidditch/master/SnapshotPolicyInfo.js";
 import type { SnapshotPolicyRun__Output } from "../../generated/quidditch/master/SnapshotPolicyRun.js";
 import { callBudgetMs, type CommandContext, show } from "../context.js";
@@ -27,7 +29,10 @@ export async function showStatus(context: CommandContext): Promise<void> {
   const problems = report.findings
     .filter(({ kind }) => Object.hasOwn(snapshotKinds, kind))
     .map(({ text }) => text);
-  const lines = [...repositories.map(repositoryLine), ...policies.flatMap(policyLines)];
+  const lines = [
+    ...repositories.map(repositoryLine),
+    ...policies.flatMap((policy) => policyLines(policy, report.restore_points)),
+  ];
   if (repositories.length === 0) lines.push(noRepositoryText);
   else if (policies.length === 0) lines.push(noPolicyText);
   for (const snapshot of running) lines.push("", `taking snapshot ${contentText(snapshot)}`);
@@ -45,12 +50,17 @@ function repositoryLine(repository: RepositoryInfo__Output): string {
   return `repository ${repository.name}: ${[locationText(repository), ...others].join(", ")}`;
 }
 
-function policyLines(policy: SnapshotPolicyInfo__Output): string[] {
+function policyLines(
+  policy: SnapshotPolicyInfo__Output,
+  points: readonly RestorePoint__Output[],
+): string[] {
+  const missingCount = points.find((one) => one.policy === policy.name)?.missing_indices_count ?? 0;
+  const missing = `, except ${counted(missingCount, "index", "indices")} without a snapshot`;
   const timeOrNone = (atMs: number): string => (atMs === 0 ? "none" : timeText(atMs));
   return [
     "",
     policyText(policy),
-    `  restorable to  ${timeOrNone(policy.restorable_at_ms)}`,
+    `  restorable to  ${timeOrNone(policy.restorable_at_ms)}${missingCount === 0 ? "" : missing}`,
     ...(policy.running_snapshot === "" ? [] : [`  running        ${policy.running_snapshot}`]),
     `  last snapshot  ${runText(policy.last_success)}`,
     `  last failure   ${runText(policy.last_failure)}`,

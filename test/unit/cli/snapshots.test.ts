@@ -102,23 +102,60 @@ it("opens the indices that it has closed if the restore is rejected", async () =
   expect(calls).toEqual(["CloseIndex open-index", "OpenIndex open-index"]);
 });
 
+/** Returns the output of `snapshot status` for a cluster with one repository. */
+async function statusWith(changed: Record<string, object>): Promise<string> {
+  const responses: Record<string, object> = {
+    ListRepositories: { repositories: [{ name: "r", type: "fs", settings: { location: "/r" } }] },
+    ListSnapshotPolicies: { policies: [] },
+    GetRestore: { total_shards: 0 },
+    ListSnapshots: { snapshots: [], warnings: [] },
+    ...changed,
+  };
+  const terminal = new RecordedTerminal();
+  const client = { read: (method: string): unknown => responses[method] };
+  await showStatus({ clock: new VirtualClock(), terminal, client } as unknown as CommandContext);
+  return terminal.stdout.join("\n");
+}
+
+it("says for each policy how many indices its restorable time does not cover", async () => {
+  const policies = ["a", "b", "c", "stopped"].map((name) => ({
+    name,
+    spec: null,
+    restorable_at_ms: 1000,
+    running_snapshot: "",
+    last_success: null,
+    last_failure: null,
+    last_test: null,
+    next_creation_at_ms: 0,
+    next_test_at_ms: 0,
+  }));
+  const points = Object.entries({ c: 2, b: 0, a: 1 }).map(([policy, count]) => ({
+    policy,
+    missing_indices_count: count,
+  }));
+  const text = await statusWith({
+    ListSnapshotPolicies: { policies },
+    ListFindings: { findings: [], restore_points: points },
+  });
+  expect(text.match(/(?<=restorable to {2}).*/g)).toEqual([
+    "1970-01-01T00:00:01Z, except 1 index without a snapshot",
+    "1970-01-01T00:00:01Z",
+    "1970-01-01T00:00:01Z, except 2 indices without a snapshot",
+    "1970-01-01T00:00:01Z",
+  ]);
+});
+
 it("shows a manual snapshot that waits for a full repository, and the cause", async () => {
   const counts = { successful_shards: 1, total_shards: 2, documents: 5, added_bytes: 0 };
   const findings = [
     { kind: "repository_unreachable", text: "no space left" },
     { kind: "shards_unusable", text: "unrelated" },
   ];
-  const responses: Record<string, object> = {
-    ListRepositories: { repositories: [{ name: "r", type: "fs", settings: { location: "/r" } }] },
-    ListSnapshotPolicies: { policies: [] },
-    GetRestore: { total_shards: 0 },
+  const text = await statusWith({
     ListSnapshots: { snapshots: [{ name: "manual", ...counts }], warnings: [] },
-    ListFindings: { findings },
-  };
-  const terminal = new RecordedTerminal();
-  const client = { read: (method: string): unknown => responses[method] };
-  await showStatus({ clock: new VirtualClock(), terminal, client } as unknown as CommandContext);
-  expect(terminal.stdout.join("\n")).toMatch(/manual: 1 of 2 shards.*no space left\nFor advice/s);
+    ListFindings: { findings, restore_points: [] },
+  });
+  expect(text).toMatch(/manual: 1 of 2 shards.*no space left\nFor advice/s);
 });
 
 it.each([
