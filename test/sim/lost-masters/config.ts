@@ -8,6 +8,8 @@ import { faultKinds, type FaultKind } from "../fault-kinds.js";
 import { drawPlan, numbersOf, type Fault, type Plan } from "../plan.js";
 import { chance, pick, streamOf, wholeBetween } from "../seeded.js";
 
+type Loss = Pick<Fault, "who" | "kind" | "atMs">;
+
 /** Faults that matter for masters, without those of data nodes. */
 const masterFaults = faultKinds.filter((kind) => !kind.startsWith("node"));
 /** Time until the first loss: the masters have formed a cluster, and the spares keep up. */
@@ -50,17 +52,30 @@ function drawFaults(random: Parameters<typeof chance>[0]): FaultKind[] {
 /** The plan of a seed. */
 export function drawLostMastersPlan(seed: number, config: SwarmConfig): Plan {
   const plan = drawPlan(seed, config);
-  if (config.replacement?.losesFounders !== true) return plan;
-  const { lostAfterMs } = config.replacement;
-  const stepMs = lostAfterMs + replacedMs;
-  const founders = [0, 1, 2];
-  const losses = [
-    ...founders.map((who) => ({ who, kind: "lose", atMs: firstLossMs + who * stepMs }) as const),
-    ...founders.map((who) => ({ who, kind: "wipe", atMs: firstLossMs + 3 * stepMs }) as const),
-  ];
   const first = (numbersOf(plan).at(-1) ?? 0) + 1;
-  const faults = losses.map((loss, at): Fault => {
-    return { no: first + at, lastsMs: 10, amount: 0, ...loss };
-  });
+  const faults = [...founderLosses(config), ...drawLostPair(seed, config)].map(
+    (loss, at): Fault => ({ no: first + at, lastsMs: 10, amount: 0, ...loss }),
+  );
   return { ...plan, faults: [...plan.faults, ...faults] };
+}
+
+function founderLosses({ replacement }: SwarmConfig): Loss[] {
+  if (replacement?.losesFounders !== true) return [];
+  const stepMs = replacement.lostAfterMs + replacedMs;
+  const founders = [0, 1, 2];
+  return [
+    ...founders.map((who): Loss => ({ who, kind: "lose", atMs: firstLossMs + who * stepMs })),
+    ...founders.map((who): Loss => ({ who, kind: "wipe", atMs: firstLossMs + 3 * stepMs })),
+  ];
+}
+
+/**
+ * Two of five voters are lost together, as with a rack, and two spares can take their votes. This
+ * tests the pause between two changes, which single random losses almost never do.
+ */
+function drawLostPair(seed: number, { mastersCount, replacement }: SwarmConfig): Loss[] {
+  const random = streamOf(seed, "lost pair");
+  if (mastersCount < 5 || (replacement?.sparesCount ?? 0) < 2 || chance(random, 0.5)) return [];
+  const first = random.below(mastersCount - 1);
+  return [first, first + 1].map((who) => ({ who, kind: "lose", atMs: firstLossMs }));
 }

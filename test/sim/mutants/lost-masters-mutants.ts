@@ -20,7 +20,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     file: "cluster/raft-backend/membership/member-watch.ts",
     find: "isChanged ? { ...counts, awayChecks: 0 } : counts",
     replace: "counts",
-    seedsMax: 500,
+    seedsMax: 200,
   },
   {
     name: "live-voter-loses-its-vote",
