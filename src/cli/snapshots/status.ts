@@ -56,11 +56,12 @@ function policyLines(
 ): string[] {
   const missingCount = points.find((one) => one.policy === policy.name)?.missing_indices_count ?? 0;
   const missing = `, except ${counted(missingCount, "index", "indices")} without a snapshot`;
+  const isPartial = missingCount > 0 && policy.restorable_at_ms !== 0;
   const timeOrNone = (atMs: number): string => (atMs === 0 ? "none" : timeText(atMs));
   return [
     "",
     policyText(policy),
-    `  restorable to  ${timeOrNone(policy.restorable_at_ms)}${missingCount === 0 ? "" : missing}`,
+    `  restorable to  ${timeOrNone(policy.restorable_at_ms)}${isPartial ? missing : ""}`,
     ...(policy.running_snapshot === "" ? [] : [`  running        ${policy.running_snapshot}`]),
     `  last snapshot  ${runText(policy.last_success)}`,
     `  last failure   ${runText(policy.last_failure)}`,

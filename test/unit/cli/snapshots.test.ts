@@ -117,11 +117,11 @@ async function statusWith(changed: Record<string, object>): Promise<string> {
   return terminal.stdout.join("\n");
 }
 
-it("says for each policy how many indices its restorable time does not cover", async () => {
-  const policies = ["a", "b", "c", "stopped"].map((name) => ({
+it("says for each enabled policy how many indices its restorable time does not cover", async () => {
+  const policies = ["a", "b", "c", "new", "stopped"].map((name) => ({
     name,
     spec: null,
-    restorable_at_ms: 1000,
+    restorable_at_ms: name === "new" ? 0 : 1000,
     running_snapshot: "",
     last_success: null,
     last_failure: null,
@@ -129,7 +129,7 @@ it("says for each policy how many indices its restorable time does not cover", a
     next_creation_at_ms: 0,
     next_test_at_ms: 0,
   }));
-  const points = Object.entries({ c: 2, b: 0, a: 1 }).map(([policy, count]) => ({
+  const points = Object.entries({ c: 2, b: 0, a: 1, new: 3 }).map(([policy, count]) => ({
     policy,
     missing_indices_count: count,
   }));
@@ -141,6 +141,7 @@ it("says for each policy how many indices its restorable time does not cover", a
     "1970-01-01T00:00:01Z, except 1 index without a snapshot",
     "1970-01-01T00:00:01Z",
     "1970-01-01T00:00:01Z, except 2 indices without a snapshot",
+    "none",
     "1970-01-01T00:00:01Z",
   ]);
 });
