@@ -6,28 +6,29 @@ import { defineConfig } from "oxlint";
 
 /** Synchronous code without I/O. tsconfig.pure.json has the same list. */
 const pure = [
-  "src/base/**/*.ts",
-  "src/dates/date-{formats,patterns}.ts",
-  "src/state/**/*.ts",
-  "src/raft/**/*.ts",
-  "src/search/words/**/*.ts",
-  "src/placement/**/*.ts",
-  "src/data-nodes/health/liveness.ts",
-  "src/data-nodes/requests/keep-or-delete.ts",
-  "src/data-nodes/requests/shard-reconciler.ts",
+  "src/common/base/**/*.ts",
+  "src/common/dates/date-{formats,patterns}.ts",
+  "src/common/model/**/*.ts",
+  "src/master/state/**/*.ts",
+  "src/master/raft/**/*.ts",
+  "src/node/search/words/**/*.ts",
+  "src/master/placement/**/*.ts",
+  "src/master/leader/health/liveness.ts",
+  "src/master/leader/requests/keep-or-delete.ts",
+  "src/master/leader/requests/shard-reconciler.ts",
 ];
 
 const bannedEverywhere = [
   { selector: "ExportDefaultDeclaration", message: "Named exports only." },
   { selector: "ExportAllDeclaration", message: "No barrels: import from the file itself." },
   { selector: "TSEnumDeclaration", message: "Use a union of string literals." },
-  { selector: "TSNonNullExpression", message: "Use assertDefined from base/assert.ts." },
+  { selector: "TSNonNullExpression", message: "Use assertDefined from common/base/assert.ts." },
   { selector: "Decorator", message: "No decorators." },
 ];
 
 const bannedEnvironment = {
   selector: "MemberExpression[object.name='process'][property.name='env']",
-  message: "Only src/config reads process.env.",
+  message: "Only src/common/config reads process.env.",
 };
 
 const bannedInPure = [
@@ -36,7 +37,7 @@ const bannedInPure = [
   { selector: "ForOfStatement[await=true]", message: "Pure folders are synchronous." },
   {
     selector: "MemberExpression[object.name='Math'][property.name='random']",
-    message: "Take a Random from base/random.ts.",
+    message: "Take a Random from common/base/random.ts.",
   },
   { selector: "ImportExpression", message: "Pure folders import statically." },
 ];
@@ -137,14 +138,14 @@ export default defineConfig({
   categories: { correctness: "off" },
   options: { typeAware: true, reportUnusedDisableDirectives: "error" },
   env: { builtin: true, node: true },
-  ignorePatterns: ["src/generated/"],
+  ignorePatterns: ["src/common/generated/"],
   overrides: [
     { files: ["src/**/*.{ts,tsx}", "test/**/*.ts"], rules },
-    { files: ["src/config/**/*.ts"], rules: banned() },
+    { files: ["src/common/config/**/*.ts"], rules: banned() },
     {
       // search/ uses zstd and buffers, so it needs the types of Node.js.
-      files: [...pure, "src/search/**/*.ts"],
-      excludeFiles: ["src/placement/threads/**"],
+      files: [...pure, "src/node/search/**/*.ts"],
+      excludeFiles: ["src/master/placement/threads/**"],
       rules: {
         ...banned(bannedEnvironment, ...bannedInPure),
         "no-restricted-globals": ["error", ...bannedGlobalsInPure],
@@ -157,9 +158,9 @@ export default defineConfig({
     },
     {
       files: [
-        "src/tooling/demo/**/*.ts",
+        "src/tools/demo/**/*.ts",
         "test/bench/**/*.ts",
-        "test/{chaos,conformance,damage,linearizability,opensearch,upgrade}/main.ts",
+        "test/{compatibility,faults}/*/main.ts",
         "test/fixtures/make.ts",
       ],
       rules: { "no-console": "off" },

@@ -9,7 +9,7 @@
  * - `alone`: these files run one by one at the end, and `npm test` omits them. One counts work,
  *   which depends on the load of the machine. Another needs the default ports for the demo.
  * - `isolated`: the file gets a new process. A write that an earlier test left pending slows down
- *   long responses. All files in `test/unit/sim` get one, too: a simulation fails if a real timer
+ *   long responses. All files in `test/sim` get one, too: a simulation fails if a real timer
  *   is set, and grpc-js sets some even after a client has closed.
  *
  * `npm test` also skips each test or group with `[slow]` in its title: use this for a test that
@@ -31,9 +31,9 @@ import { BaseSequencer } from "vitest/node";
 const part = process.env.TEST_PART;
 
 const withSuffix = (suffix) => `test/**/*.${suffix}.test.ts`;
-const clusterFolders = "test/{e2e,dashboard,kubernetes,packaging}";
+const clusterFolders = "test/e2e";
 const clusters = `${clusterFolders}/**/*.test.ts`;
-const isolated = [withSuffix("isolated"), "test/unit/sim/*.test.ts"];
+const isolated = [withSuffix("isolated"), "test/sim/*.test.ts"];
 const omittedSuffixes = { fast: ["slow", "long", "alone"], all: ["long"] }[part] ?? [];
 /** `.ci/run` names the files here that another part runs. Projects ignore the flag `--exclude`. */
 const omittedFiles = process.env.TEST_OMITTED === undefined ? [] : [process.env.TEST_OMITTED];
@@ -46,7 +46,7 @@ const omitted = [...omittedSuffixes.map(withSuffix), ...omittedFiles];
 class LongestFirst extends BaseSequencer {
   async sort(files) {
     const rank = ({ project, moduleId }) => {
-      const isLong = /\.(slow|long)\.test\.ts$|\/test\/unit\/sim\//.test(moduleId);
+      const isLong = /\.(slow|long)\.test\.ts$|\/test\/sim\//.test(moduleId);
       return 2 * ["clusters", "isolated", "shared"].indexOf(project.name) + (isLong ? 0 : 1);
     };
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));

@@ -36,7 +36,7 @@ const verbs = {
   start: {
     build: true,
     channel: true,
-    command: (args) => [at("dist/tooling/demo/main.js"), ...args],
+    command: (args) => [at("dist/tools/demo/main.js"), ...args],
   },
   test: {
     build: true,
@@ -53,18 +53,18 @@ const verbs = {
   build: { build: true, command: undefined },
   // npm calls this when it installs from a git address, and then packs the result.
   prepare: { build: true, command: undefined },
-  package: { build: true, command: (args) => [at("dist/tooling/packaging/main.js"), ...args] },
+  package: { build: true, command: (args) => [at("dist/tools/packaging/main.js"), ...args] },
   check: { build: false, command: (args) => [at("test/gates/check.mjs"), ...args] },
   sim: testProgram("sim", { build: false }),
-  search: testProgram("search", { build: false }),
+  search: testProgram("sim/interleavings", { build: false }),
   bench: testProgram("bench", { build: true }),
-  conformance: testProgram("conformance", { build: false }),
-  linearizability: testProgram("linearizability", { build: false }),
-  damage: testProgram("damage", { build: true }),
-  chaos: testProgram("chaos", { build: true }),
-  compare: testProgram("opensearch", { build: true }),
-  pods: testProgram("pods", { build: true }),
-  upgrade: testProgram("upgrade", { build: true }),
+  conformance: testProgram("compatibility/conformance", { build: false }),
+  linearizability: testProgram("faults/linearizability", { build: false }),
+  damage: testProgram("faults/damage", { build: true }),
+  chaos: testProgram("faults/chaos", { build: true }),
+  compare: testProgram("compatibility/opensearch", { build: true }),
+  pods: testProgram("e2e/pods", { build: true }),
+  upgrade: testProgram("compatibility/upgrade", { build: true }),
 };
 
 function testProgram(folder, { build }) {
@@ -96,7 +96,7 @@ const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },
   { program: "quidditch-admin", main: "cli/main.js", flags: [] },
   { program: "quidditch-node", main: "sqlite-node/main.js", flags: nodeFlags },
-  { program: "quidditch-hooks", main: "kubernetes/hooks/main.js", flags: [] },
+  { program: "quidditch-hooks", main: "tools/hooks/main.js", flags: [] },
   { program: "quidditch-devnode", main: "devnode/main.js", flags: [] },
 ];
 
@@ -186,12 +186,18 @@ function build(node) {
   say("building");
   const made = at("dist.new");
   rmSync(made, { recursive: true, force: true });
-  runOrExit(node, [...masterFlags, at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
-  const ofNode = ["main", "sqlite/worker"].map((name) => `${made}/sqlite-node/${name}.bundle.js`);
-  const compile = [...nodeFlags, at("src/tooling/launcher/compile.mjs"), ...ofNode];
+  runOrExit(node, [...masterFlags, at("src/tools/launcher/bundle.mjs"), made], "esbuild failed");
+  const ofNode = ["sqlite-node/main", "data-node/server/sqlite/worker"].map(
+    (name) => `${made}/${name}.bundle.js`,
+  );
+  const compile = [...nodeFlags, at("src/tools/launcher/compile.mjs"), ...ofNode];
   runOrExit(node, compile, "the compilation of quidditch-node failed");
-  runOrExit(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
-  const library = [at("src/tooling/launcher/library.mjs"), join(made, "library")];
+  runOrExit(
+    node,
+    [at("src/master/dashboard/bundle.mjs"), join(made, "dashboard")],
+    "esbuild failed",
+  );
+  const library = [at("src/tools/launcher/library.mjs"), join(made, "library")];
   runOrExit(node, library, "the build of the library failed");
   mkdirSync(join(made, "proto"));
   // gRPC reflection returns these descriptors. The standard compiler creates them, because it names
@@ -203,7 +209,7 @@ function build(node) {
   rmSync(at("dist"), { recursive: true, force: true });
   renameSync(made, at("dist"));
   // This step only makes the built programs start faster, so its failure is ignored.
-  spawnSync(node, [at("src/tooling/launcher/rehearse.mjs"), at("dist"), ...masterFlags], {
+  spawnSync(node, [at("src/tools/launcher/rehearse.mjs"), at("dist"), ...masterFlags], {
     stdio: ["ignore", 2, 2],
   });
 }
@@ -219,7 +225,7 @@ function writeDescriptors(folders, path) {
 }
 
 function writeLauncher(folder, { program, main, flags }) {
-  const text = readFileSync(at("src/tooling/launcher/launcher.sh"), "utf8")
+  const text = readFileSync(at("src/tools/launcher/launcher.sh"), "utf8")
     .replaceAll("@PROGRAM@", program)
     .replaceAll("@V8_FLAGS@", flags.join(" "))
     .replaceAll("@MAIN@", main);

@@ -1,6 +1,6 @@
 /** The context that every command receives, with helpers for output, timeouts and confirmation. */
-import type { Clock } from "../base/clock.js";
-import { FatalError, refusedExit } from "../base/errors.js";
+import type { Clock } from "../common/base/clock.js";
+import { FatalError, refusedExit } from "../common/base/errors.js";
 import type { Connection } from "./connection/connection.js";
 import { callTimeoutDefaultMs, pagesCountMax, progressIntervalMs } from "./limits.js";
 import type { MasterClient } from "./connection/master-client.js";

@@ -1,5 +1,5 @@
 /** Limits and default values of quidditch-admin. */
-import { assert } from "../base/assert.js";
+import { assert } from "../common/base/assert.js";
 
 /** Default of `--timeout`, for commands without a separate default below. */
 export const callTimeoutDefaultMs: number = 10_000;

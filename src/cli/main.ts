@@ -1,5 +1,5 @@
 /** Entry point of quidditch-admin: connects run.ts to the terminal, signals and the exit status. */
-import { exitCode, FatalError } from "../base/errors.js";
+import { exitCode, FatalError } from "../common/base/errors.js";
 import { exitCheckMs } from "./limits.js";
 import { runCommandLine } from "./run.js";
 import { askYesNo, Screen } from "./output/terminal.js";

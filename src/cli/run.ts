@@ -1,10 +1,10 @@
 /** Runs a command line of quidditch-admin for main.ts and for tests, without ending the process. */
 import { userInfo } from "node:os";
 
-import { assertDefined } from "../base/assert.js";
-import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
-import { adminVariables, programVersion } from "../config/environment.js";
-import { systemClock } from "../host/system-clock.js";
+import { assertDefined } from "../common/base/assert.js";
+import { exitCode, FatalError, type ExitCode } from "../common/base/errors.js";
+import { adminVariables, programVersion } from "../common/config/environment.js";
+import { systemClock } from "../common/host/system-clock.js";
 import { parseAdminArguments, type CommandInvocation } from "./command-line/arguments.js";
 import type { Connection } from "./connection/connection.js";
 import type { CommandContext, RunContext, Shell } from "./context.js";

@@ -3,7 +3,7 @@
  * and run several rounds of the same benchmark, alternating at each call of `giveTurn`. Each round
  * gives one ratio for each figure, and the median of these ratios counts.
  */
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
 import { benchFailover } from "./failover.js";
 import { Lifetime } from "./lifetime.js";

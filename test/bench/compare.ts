@@ -4,9 +4,9 @@
  */
 import { randomBytes } from "node:crypto";
 
-import { assertDefined } from "../../src/base/assert.js";
-import { encodeCommand } from "../../src/state/commands.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import { encodeCommand } from "../../src/master/state/commands.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { judgeReads, judgeWrites, ratio, type Standing, type Verdict } from "./bars.js";
 import { contenderOf, contest, manyClientsCount } from "./contest.js";
 import type { Cluster, Contender, Outcome, Plan, Round, Target } from "./contest.js";

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { measure, warmUp, type Call } from "./load.js";
 import { processorMs } from "./processor-time.js";
 import type { RoundFigures } from "./statistics.js";

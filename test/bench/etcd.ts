@@ -17,7 +17,7 @@ import {
 } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { unary } from "../support/master-client.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import { manyClientsCount, type Cluster } from "./contest.js";

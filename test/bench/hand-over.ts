@@ -7,10 +7,10 @@ import { setTimeout as wait } from "node:timers/promises";
 
 import { credentials } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../src/base/assert.js";
-import type { TransferLeadershipResponse__Output } from "../../src/generated/quidditch/master/TransferLeadershipResponse.js";
-import { wire } from "../../src/net/protocol/load.js";
-import { longestGap } from "../chaos/recorder.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import type { TransferLeadershipResponse__Output } from "../../src/common/generated/quidditch/master/TransferLeadershipResponse.js";
+import { wire } from "../../src/common/net/protocol/load.js";
+import { longestGap } from "../faults/chaos/recorder.js";
 import { unary, type MasterClient } from "../support/master-client.js";
 import type { Run } from "./compare.js";
 import { BenchMasters } from "./bench-masters.js";

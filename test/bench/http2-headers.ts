@@ -3,7 +3,7 @@
  * request of a connection adds them to the server's header table, and later requests refer to that
  * table.
  */
-import { assert } from "../../src/base/assert.js";
+import { assert } from "../../src/common/base/assert.js";
 
 /** Longer texts need a length of several bytes. */
 const textBytesMax = 126;

@@ -5,11 +5,11 @@
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { SharedTimer } from "../../src/base/shared-timer.js";
-import { splitAddress } from "../../src/base/host-port.js";
-import { UnaryClient } from "../../src/net/grpc/client.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { SharedTimer } from "../../src/common/base/shared-timer.js";
+import { splitAddress } from "../../src/common/base/host-port.js";
+import { UnaryClient } from "../../src/common/net/grpc/client.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { surfacesState } from "./surfaces/large-state.js";
 
 const intervalMs = 2_000;

@@ -4,15 +4,19 @@
  */
 import { join } from "node:path";
 
-import { assert, assertDefined } from "../../src/base/assert.js";
-import { decodeMeta, encodeMeta, hashText } from "../../src/cluster/machine/machine-codec.js";
-import { hashItems, hashState } from "../../src/state/encoding/hash.js";
-import { itemsOf, stateFromItems } from "../../src/state/encoding/items.js";
-import type { ClusterState, ShardCopy, ShardRecord } from "../../src/state/model/model.js";
-import { createDisk } from "../../src/storage/disk.js";
-import { openLevel } from "../../src/storage/level-key-value.js";
-import { openStateStore, readBootId } from "../../src/storage/state-store.js";
-import { createRandom } from "../../src/base/random.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
+import {
+  decodeMeta,
+  encodeMeta,
+  hashText,
+} from "../../src/master/cluster/machine/machine-codec.js";
+import { hashItems, hashState } from "../../src/master/state/encoding/hash.js";
+import { itemsOf, stateFromItems } from "../../src/master/state/encoding/items.js";
+import type { ClusterState, ShardCopy, ShardRecord } from "../../src/common/model/model.js";
+import { createDisk } from "../../src/master/storage/disk.js";
+import { openLevel } from "../../src/common/host/level-key-value.js";
+import { openStateStore, readBootId } from "../../src/master/storage/state-store.js";
+import { createRandom } from "../../src/common/base/random.js";
 import { loadItems } from "../support/storage/load-items.js";
 import { PlannedCluster } from "../support/placement/planned-cluster.js";
 

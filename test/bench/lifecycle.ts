@@ -1,7 +1,7 @@
 /** Measures what managed indices cost an idle leader, and how soon a due step takes effect. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { assert, assertDefined } from "../../src/base/assert.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import type { Run } from "./compare.js";

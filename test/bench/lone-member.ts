@@ -5,17 +5,17 @@
  */
 import { fileURLToPath } from "node:url";
 
-import { assert, assertDefined } from "../../src/base/assert.js";
-import type { ControlPlane } from "../../src/cluster/control-plane.js";
-import { RaftMember } from "../../src/cluster/raft-backend/raft-member.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
+import type { ControlPlane } from "../../src/master/cluster/control-plane.js";
+import { RaftMember } from "../../src/master/cluster/raft-backend/raft-member.js";
 import {
   randomClusterUuid,
   randomId,
   randomShortUuid,
   systemRandom,
-} from "../../src/host/entropy.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import { createDisk } from "../../src/storage/disk.js";
+} from "../../src/common/host/entropy.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { createDisk } from "../../src/master/storage/disk.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { eventually } from "../support/processes.js";
 import { beginningCopies } from "./large-cluster.js";

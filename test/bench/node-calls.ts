@@ -9,8 +9,8 @@ import { Worker, isMainThread, parentPort, workerData } from "node:worker_thread
 
 import { credentials } from "@grpc/grpc-js";
 
-import { createDataNodeClient } from "../../src/data-nodes/requests/data-node-client.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { createDataNodeClient } from "../../src/master/leader/requests/data-node-client.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import type { Run } from "./compare.js";
 import { serveDataNodes } from "./node-server.js";
 import { formatTable, type Part } from "./report.js";

@@ -5,10 +5,10 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 
-import { GrpcServer, type GrpcServerOptions } from "../../src/net/grpc/server.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import type { DataServiceHandlers } from "../../src/generated/quidditch/data/DataService.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { GrpcServer, type GrpcServerOptions } from "../../src/common/net/grpc/server.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import type { DataServiceHandlers } from "../../src/common/generated/quidditch/data/DataService.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 
 const messageBytesMax = 64 * 2 ** 20;
 

@@ -4,7 +4,7 @@
  * clock holds two syncs of the disk and the turns of other programs, so the bar is held against the
  * leader's processor time.
  */
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import type { Run } from "./compare.js";
 import { BenchMasters } from "./bench-masters.js";
 import { mainThreadMs, processorMs } from "./processor-time.js";

@@ -7,9 +7,9 @@ import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import type { MasterClient } from "../support/master-client.js";
-import { builtCheckout } from "../upgrade/build.js";
+import { builtCheckout } from "../compatibility/upgrade/build.js";
 import { BenchMasters, createIndices } from "./bench-masters.js";
 import type { Run } from "./compare.js";
 import { formatMs, formatTable, type Part } from "./report.js";

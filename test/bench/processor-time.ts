@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 
-import { systemCode } from "../../src/storage/disk.js";
+import { systemCode } from "../../src/master/storage/disk.js";
 
 /** The kernel reports the time of exited children in hundredths of a second. */
 const msPerTick = 10;

@@ -11,7 +11,7 @@ import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect as connectSecured } from "node:tls";
 
-import { assert, assertDefined } from "../../src/base/assert.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
 import { FrameReader, frame, frameType, type Frame } from "./http2-frames.js";
 import { requestHeaders } from "./http2-headers.js";
 import { warmUp } from "./load.js";

@@ -9,8 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { assert } from "../../src/base/assert.js";
-import type { ClusterState } from "../../src/state/model/model.js";
+import { assert } from "../../src/common/base/assert.js";
+import type { ClusterState } from "../../src/common/model/model.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import { fillStore, largeState, type Size } from "./large-cluster.js";

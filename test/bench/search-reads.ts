@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { wire } from "../../src/net/protocol/load.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { MasterClient } from "../support/master-client.js";
 import { eventually } from "../support/processes.js";
 import { ratio, type Verdict } from "./bars.js";

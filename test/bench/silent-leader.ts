@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { send } from "../support/node/http-requests.js";
 import { adminProgram, eventually, type ManagedProcess } from "../support/processes.js";
 import { ratio, type Verdict } from "./bars.js";

@@ -2,7 +2,7 @@
  * The arithmetic of the benchmarks: percentiles of one measurement, medians over rounds, ratios.
  * Pure functions; nothing here measures or prints.
  */
-import { assert, assertDefined } from "../../src/base/assert.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
 
 /** Figures of one contender in one round of one load. */
 export interface RoundFigures {

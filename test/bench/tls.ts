@@ -8,11 +8,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { changesPerCaller } from "../../src/api/limits.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
-import { openDialer } from "../../src/security/tls/dialer.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { changesPerCaller } from "../../src/master/api/limits.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { CertificateAuthority, fileNames } from "../../src/common/security/tls/authority.js";
+import { openDialer } from "../../src/common/security/tls/dialer.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import type { Lifetime } from "./lifetime.js";

@@ -5,7 +5,7 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as wait } from "node:timers/promises";
 
-import { createRandom, type Random } from "../../src/base/random.js";
+import { createRandom, type Random } from "../../src/common/base/random.js";
 
 /** Ends a step of a task, and resolves when its next step may run. */
 export type GiveTurn = () => Promise<void>;

@@ -5,9 +5,9 @@
  */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
 
-import type { DataServiceHandlers } from "../../src/generated/quidditch/data/DataService.js";
-import type { DataCalls } from "../../src/node-library/network/calls.js";
-import { wire } from "../../src/net/protocol/load.js";
+import type { DataServiceHandlers } from "../../src/common/generated/quidditch/data/DataService.js";
+import type { DataCalls } from "../../src/node/library/network/calls.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { unary, type MasterClient } from "../support/master-client.js";
 import type { Lifetime } from "./lifetime.js";
 

@@ -7,14 +7,14 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import { plainEquipment } from "../../src/devnode/simulated-hardware.js";
-import { Fleet } from "../../src/devnode/fleet.js";
+import { plainEquipment } from "../../src/node/devnode/simulated-hardware.js";
+import { Fleet } from "../../src/node/devnode/fleet.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
-import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
-import type { MoveEntry__Output } from "../../src/generated/quidditch/master/MoveEntry.js";
-import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
-import type { WatchDrainResponse__Output } from "../../src/generated/quidditch/master/WatchDrainResponse.js";
-import { shardOf } from "../../src/node-library/routing/routing.js";
+import type { ClusterStateResponse__Output } from "../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import type { MoveEntry__Output } from "../../src/common/generated/quidditch/master/MoveEntry.js";
+import type { ShardRouting__Output } from "../../src/common/generated/quidditch/master/ShardRouting.js";
+import type { WatchDrainResponse__Output } from "../../src/common/generated/quidditch/master/WatchDrainResponse.js";
+import { shardOf } from "../../src/node/library/routing/routing.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { MasterClient } from "../support/master-client.js";
@@ -148,7 +148,7 @@ async function settled(asked: MasterClient): Promise<void> {
   );
 }
 
-// Faster: unit/data-nodes/allocator, unit/placement/histories, e2e/rollout
+// Faster: unit/master/leader/allocator, unit/master/placement/histories, e2e/rollout
 describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
   it("moves no shard and loses no data if nodes return within the allocation delay", async () => {
     const started = await start([[], [], [], []]);
@@ -222,7 +222,7 @@ async function sampleDrain(
   return samples;
 }
 
-// Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
+// Faster: unit/master/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
 describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
   it("moves all shards, unreplicated ones first, even if the client disconnects", async () => {
     const args = ["--recovery-bytes-per-sec", "400KiB"];

@@ -8,12 +8,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { openBackup } from "../../src/cluster/backup/backup-reader.js";
-import { hashText } from "../../src/cluster/machine/machine-codec.js";
-import { hashItems } from "../../src/state/encoding/hash.js";
-import type { Item } from "../../src/state/encoding/items.js";
-import type { NodeRecord } from "../../src/state/model/model.js";
-import { createDisk } from "../../src/storage/disk.js";
+import { openBackup } from "../../src/master/cluster/backup/backup-reader.js";
+import { hashText } from "../../src/master/cluster/machine/machine-codec.js";
+import { hashItems } from "../../src/master/state/encoding/hash.js";
+import type { Item } from "../../src/master/state/encoding/items.js";
+import type { NodeRecord } from "../../src/common/model/model.js";
+import { createDisk } from "../../src/master/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { send } from "../support/node/http-requests.js";

@@ -15,13 +15,13 @@ import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { newSecret } from "../../src/security/access/tokens.js";
-import { exitCode, FatalError, unhealthyExit, refusedExit } from "../../src/base/errors.js";
+import { newSecret } from "../../src/common/security/access/tokens.js";
+import { exitCode, FatalError, unhealthyExit, refusedExit } from "../../src/common/base/errors.js";
 import type { Command } from "../../src/cli/command-line/command.js";
 import { commands } from "../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../src/cli/run.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import { Admission } from "../../src/api/admission.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { Admission } from "../../src/master/api/admission.js";
 import { startAdmin } from "../support/admin-program.js";
 import { liveCommands, refusedCommands } from "../support/cli/live-commands.js";
 import { RecordedTerminal } from "../support/cli/recorded-terminal.js";

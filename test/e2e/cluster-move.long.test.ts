@@ -2,15 +2,15 @@
  * A cluster of real masters moves to a real Kubernetes API server and back, while clients create
  * indices all the time and reference data nodes hold their shards.
  *
- * CI checks the same behaviour faster: unit/kubernetes/moving.
+ * CI checks the same behaviour faster: unit/master/kubernetes/moving.
  */
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 
-import { assertDefined } from "../../src/base/assert.js";
-import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import type { ClusterStateResponse__Output } from "../../src/common/generated/quidditch/master/ClusterStateResponse.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";

@@ -6,9 +6,13 @@ import { mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { exitCode } from "../../src/base/errors.js";
-import { createDisk } from "../../src/storage/disk.js";
-import { dataPaths, writeIdentity, type DataPaths } from "../../src/storage/data-directory.js";
+import { exitCode } from "../../src/common/base/errors.js";
+import { createDisk } from "../../src/master/storage/disk.js";
+import {
+  dataPaths,
+  writeIdentity,
+  type DataPaths,
+} from "../../src/master/storage/data-directory.js";
 import { backUpDirectory, logEnd } from "../support/cluster/damage.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";

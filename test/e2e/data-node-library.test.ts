@@ -8,16 +8,16 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it, onTestFinished } from "vitest";
 
-import { assembleNode } from "../../src/node-library/assembly.js";
-import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
-import { emptyRules } from "../../src/search/fields/index-rules.js";
-import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
+import { assembleNode } from "../../src/node/library/assembly.js";
+import { type DataNode, type Operation, startDataNode } from "../../src/node/library/data-node.js";
+import { emptyRules } from "../../src/node/search/fields/index-rules.js";
+import { createSqliteEngine } from "../../src/node/server/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, waitForLeader, prepareMasters } from "../support/masters.js";
 import { createExampleProject, examplePages } from "../support/node-library/example-programs.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
-import { diskFiles } from "../../src/node-library/files.js";
+import { diskFiles } from "../../src/node/library/files.js";
 import { createMemoryEngine } from "../support/node-library/memory-engine.js";
 
 const run = promisify(execFile);

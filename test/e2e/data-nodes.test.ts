@@ -6,8 +6,8 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
-import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
+import type { ClusterStateResponse__Output } from "../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import type { ShardRouting__Output } from "../../src/common/generated/quidditch/master/ShardRouting.js";
 import { runAdmin } from "../support/admin-program.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";

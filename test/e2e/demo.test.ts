@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { documentPortsOf } from "../../src/tooling/demo/plan.js";
+import { documentPortsOf } from "../../src/tools/demo/plan.js";
 import { isLongRun } from "../support/cases.js";
 import { type DebianPackage, debianPackages } from "../support/debian-packages.js";
 import { loadWithJavaScript, loadWithPython } from "../support/node/client-loads.js";

@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { dataPaths } from "../../src/storage/data-directory.js";
+import { dataPaths } from "../../src/master/storage/data-directory.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
@@ -223,7 +223,7 @@ describe("a member with garbage bytes after the end of its log", () => {
   });
 });
 
-// Faster: unit/cluster/recovery/revival, e2e/cli
+// Faster: unit/master/cluster/recovery/revival, e2e/cli
 describe.runIf(runsSlowScenarios)("three masters, two with a damaged Raft log tail", () => {
   it("all recover after an operator runs 'cluster revive' on the intact master", async () => {
     const made = await ProcessCluster.create(3);

@@ -1,7 +1,7 @@
 /** Document counts right after writes, with three masters and two data nodes. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { freshShardsCountMax } from "../../src/api/limits.js";
+import { freshShardsCountMax } from "../../src/master/api/limits.js";
 import { send } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 

@@ -10,10 +10,10 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it } from "vitest";
 
-import { hashOfSecret } from "../../src/security/access/tokens.js";
-import { exitCode } from "../../src/base/errors.js";
-import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
-import type { ClusterStateEvent__Output } from "../../src/generated/quidditch/master/ClusterStateEvent.js";
+import { hashOfSecret } from "../../src/common/security/access/tokens.js";
+import { exitCode } from "../../src/common/base/errors.js";
+import { CertificateAuthority, fileNames } from "../../src/common/security/tls/authority.js";
+import type { ClusterStateEvent__Output } from "../../src/common/generated/quidditch/master/ClusterStateEvent.js";
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { blockText } from "../support/page-commands.js";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { exitCode } from "../../src/base/errors.js";
+import { exitCode } from "../../src/common/base/errors.js";
 import { batchDocumentsCountMax } from "../../src/cli/transfer/limits.js";
 import { type AdminRun, startAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";

@@ -5,7 +5,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { runAdmin } from "../support/admin-program.js";
 import { bulk, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { send, untilReady } from "../support/node/http-requests.js";

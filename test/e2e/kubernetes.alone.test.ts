@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { KubeClient } from "../../src/kubernetes/client/client.js";
-import { customPath } from "../../src/kubernetes/client/paths.js";
-import { systemClock } from "../../src/host/system-clock.js";
+import { KubeClient } from "../../src/master/kubernetes/client/client.js";
+import { customPath } from "../../src/master/kubernetes/client/paths.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
 import { send, untilReady } from "../support/node/http-requests.js";
@@ -18,7 +18,7 @@ import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
-const demoProgram = fileURLToPath(new URL("../../dist/tooling/demo/main.js", import.meta.url));
+const demoProgram = fileURLToPath(new URL("../../dist/tools/demo/main.js", import.meta.url));
 
 /** Returns the exit status and all output of a program. */
 function run(program: string, args: readonly string[]): Promise<{ code: unknown; text: string }> {

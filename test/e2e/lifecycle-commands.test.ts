@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { exitCode } from "../../src/base/errors.js";
+import { exitCode } from "../../src/common/base/errors.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { send } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";

@@ -113,7 +113,7 @@ describe("cluster formation", () => {
     }
   });
 
-  // Faster: unit/cluster/recovery/cluster-bootstrap, npm run chaos
+  // Faster: unit/master/cluster/recovery/cluster-bootstrap, npm run chaos
   it.runIf(runsSlowScenarios)(
     "rejects a member with a wiped disk if automatic replacement of members is off",
     async () => {
@@ -145,7 +145,7 @@ describe("cluster formation", () => {
     60_000,
   );
 
-  // Faster: unit/cluster/recovery/existing-cluster
+  // Faster: unit/master/cluster/recovery/existing-cluster
   it.runIf(runsSlowScenarios)(
     "does not create a second cluster if two of three members restart with wiped disks",
     async () => {

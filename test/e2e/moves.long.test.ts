@@ -1,8 +1,8 @@
 /**
  * Masters that were moved or started with the wrong list of peers, as an operator meets them.
  *
- * CI checks the same behaviour faster: unit/cluster/membership/moves,
- * unit/cluster/recovery/giving-way.
+ * CI checks the same behaviour faster: unit/master/cluster/membership/moves,
+ * unit/master/cluster/recovery/giving-way.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { MasterClient as AdminClient } from "../../src/cli/connection/master-client.js";
-import { systemClock } from "../../src/host/system-clock.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
 import { MasterClient } from "../support/master-client.js";
 import { eventually, freePorts, ManagedProcess, masterProgram } from "../support/processes.js";
 

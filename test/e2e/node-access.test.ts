@@ -4,15 +4,15 @@ import { readFileSync } from "node:fs";
 import { Client, Metadata, type MethodDefinition, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { routes as masterRoutes } from "../../src/api/http/routes.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { routes as masterRoutes } from "../../src/master/api/http/routes.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import {
   replicationService,
   stateService,
   taskService,
-} from "../../src/node-library/replication/messages.js";
-import { type Role, roles } from "../../src/security/tls/identity.js";
-import { routes } from "../../src/sqlite-node/http/routes.js";
+} from "../../src/node/library/replication/messages.js";
+import { type Role, roles } from "../../src/common/security/tls/identity.js";
+import { routes } from "../../src/node/server/http/routes.js";
 import type { StartedNode } from "../support/process-cluster.js";
 import {
   sendAs,

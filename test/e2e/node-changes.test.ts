@@ -1,8 +1,8 @@
 /** Changes by query and their tasks with real processes, also with scrolls under kill -9. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { runningTasksCountMax } from "../../src/sqlite-node/changes/limits.js";
-import type { ChangeResponse } from "../../src/sqlite-node/changes/query-change.js";
+import { runningTasksCountMax } from "../../src/node/server/changes/limits.js";
+import type { ChangeResponse } from "../../src/node/server/changes/query-change.js";
 import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { type JsonResponse, send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";

@@ -8,12 +8,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { assertDefined } from "../../src/base/assert.js";
-import { segmentsOf } from "../../src/search/blocks/layout.js";
-import { defaultBlockSizes } from "../../src/search/limits.js";
-import { Connection } from "../../src/sqlite-node/database/connection.js";
-import { databaseNameOf } from "../../src/sqlite-node/database/files.js";
-import { readState, RowReader } from "../../src/sqlite-node/format-2/rows.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import { segmentsOf } from "../../src/node/search/blocks/layout.js";
+import { defaultBlockSizes } from "../../src/node/search/limits.js";
+import { Connection } from "../../src/node/server/database/connection.js";
+import { databaseNameOf } from "../../src/node/server/database/files.js";
+import { readState, RowReader } from "../../src/node/server/format-2/rows.js";
 import { runAdmin } from "../support/admin-program.js";
 import { isLongRun } from "../support/cases.js";
 import { send, untilReady } from "../support/node/http-requests.js";

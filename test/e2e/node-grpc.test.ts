@@ -2,9 +2,9 @@
 import { credentials, type MethodDefinition, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { unaryCall } from "../../src/net/protocol/grpc-client.js";
-import { wire } from "../../src/net/protocol/load.js";
-import { shardOf } from "../../src/node-library/routing/routing.js";
+import { unaryCall } from "../../src/common/net/protocol/grpc-client.js";
+import { wire } from "../../src/common/net/protocol/load.js";
+import { shardOf } from "../../src/node/library/routing/routing.js";
 import { jsonLines, send } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { plainStructOf } from "../support/node/structs.js";

@@ -3,8 +3,11 @@ import { readFileSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { differencesOf, allRecordedParts } from "../opensearch/documents/transcript.js";
-import { recordingUrl, transcriptOf } from "../opensearch/documents/transcript.js";
+import {
+  differencesOf,
+  allRecordedParts,
+} from "../compatibility/opensearch/documents/transcript.js";
+import { recordingUrl, transcriptOf } from "../compatibility/opensearch/documents/transcript.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 
 let cluster: ProcessCluster;

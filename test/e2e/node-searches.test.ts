@@ -1,7 +1,7 @@
 /** Scrolls, points in time and the options of searches, over HTTP and through two nodes. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { copyPointsCountMax } from "../../src/sqlite-node/limits.js";
+import { copyPointsCountMax } from "../../src/node/server/limits.js";
 import { jsonLines, type JsonResponse, send } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 

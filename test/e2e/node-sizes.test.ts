@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { describe, expect, it, type TestContext } from "vitest";
 
-import { logAgeMsMin, trimIntervalMs } from "../../src/node-library/replication/limits.js";
+import { logAgeMsMin, trimIntervalMs } from "../../src/node/library/replication/limits.js";
 import { limitedProgram } from "../bench/cgroups.js";
 import { Lifetime } from "../bench/lifetime.js";
 import { casesCount, isLongRun } from "../support/cases.js";

@@ -6,10 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
-import { fieldHead } from "../../src/net/protocol/field-heads.js";
-import { dataMessages } from "../../src/net/protocol/load.js";
-import { structTags } from "../../src/sqlite-node/grpc/struct-format.js";
-import { bulkItemsMax, unreadMsMax } from "../../src/sqlite-node/limits.js";
+import { fieldHead } from "../../src/common/net/protocol/field-heads.js";
+import { dataMessages } from "../../src/common/net/protocol/load.js";
+import { structTags } from "../../src/node/server/grpc/struct-format.js";
+import { bulkItemsMax, unreadMsMax } from "../../src/node/server/limits.js";
 import { Lifetime } from "../bench/lifetime.js";
 import type { HttpRequest, Input } from "../bench/stalls/input.js";
 import { titleOf } from "../bench/stalls/inputs.js";

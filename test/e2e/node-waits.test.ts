@@ -8,8 +8,8 @@ import { join } from "node:path";
 
 import { describe, expect, it, type TestContext } from "vitest";
 
-import { serverHeldBytesMax } from "../../src/node-library/limits.js";
-import { batchesName } from "../../src/sqlite-node/database/notes.js";
+import { serverHeldBytesMax } from "../../src/node/library/limits.js";
+import { batchesName } from "../../src/node/server/database/notes.js";
 import { bulk, holderOf, idsFrom } from "../support/node/cluster-requests.js";
 import { JsonClient } from "../support/node/json-client.js";
 import { send } from "../support/node/http-requests.js";

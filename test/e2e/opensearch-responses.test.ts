@@ -3,15 +3,15 @@ import { readFileSync } from "node:fs";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { openSearchPaths } from "../../src/api/opensearch/opensearch-paths.js";
+import { openSearchPaths } from "../../src/master/api/opensearch/opensearch-paths.js";
 import {
   differencesAt,
   startComparedCluster,
   type ComparedCluster,
-} from "../opensearch/compared-cluster.js";
-import { requestLines } from "../opensearch/documents/transcript.js";
-import { recordedResponses } from "../opensearch/recording.js";
-import { requestsOf, titleOf, topics } from "../opensearch/requests.js";
+} from "../compatibility/opensearch/compared-cluster.js";
+import { requestLines } from "../compatibility/opensearch/documents/transcript.js";
+import { recordedResponses } from "../compatibility/opensearch/recording.js";
+import { requestsOf, titleOf, topics } from "../compatibility/opensearch/requests.js";
 
 /** Differences by design. More of them would break more clients than they help. */
 const differencesCountMax = 15;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { send } from "../opensearch/requests.js";
+import { send } from "../compatibility/opensearch/requests.js";
 import { skipWithoutClients, tools } from "../support/opensearch-clients.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { freePorts } from "../support/processes.js";
@@ -133,7 +133,10 @@ it("Curator rolls over, moves, closes and deletes indices", async (context) => {
 
   const config = join(cluster.directory, "curator.yml");
   const actions = join(cluster.directory, "actions.yml");
-  const source = new URL("../opensearch/clients/curator-actions.yml", import.meta.url);
+  const source = new URL(
+    "../compatibility/opensearch/clients/curator-actions.yml",
+    import.meta.url,
+  );
   writeFileSync(
     config,
     JSON.stringify({

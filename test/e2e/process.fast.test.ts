@@ -7,7 +7,7 @@ import { closeSync, constants, openSync, writeFileSync, writeSync } from "node:f
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { logQueueLengthMax } from "../../src/host/limits.js";
+import { logQueueLengthMax } from "../../src/common/host/limits.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";

@@ -7,9 +7,9 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShardCopy__Output } from "../../src/generated/quidditch/master/ShardCopy.js";
-import type { DataNodeStats__Output } from "../../src/generated/quidditch/data/DataNodeStats.js";
-import { wire } from "../../src/net/protocol/load.js";
+import type { ShardCopy__Output } from "../../src/common/generated/quidditch/master/ShardCopy.js";
+import type { DataNodeStats__Output } from "../../src/common/generated/quidditch/data/DataNodeStats.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";

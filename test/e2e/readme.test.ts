@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { promisify, stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { blockText, outputPatternsOf, runBlock, runPage } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 import { skipOptional } from "../support/optional-skips.js";
@@ -157,7 +157,7 @@ describe("the README, on a fresh clone", () => {
     "has an npm test command that passes and prints the output shown",
     async () => {
       const command = blockText("README.md", "npm test").trim();
-      const session = new TerminalSession(`${command} -- test/unit/base/random.test.ts`);
+      const session = new TerminalSession(`${command} -- test/unit/common/base/random.test.ts`);
       expect(await session.ended, session.lines.join("\n")).toBe(0);
       expect(session.lines.map((line) => line.trim()).join("\n")).toMatch(outputOfTest);
     },

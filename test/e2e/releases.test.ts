@@ -4,10 +4,10 @@ import { dirname } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { type ProbedBuild, startBuild } from "../releases/probes.js";
+import { type ProbedBuild, startBuild } from "../compatibility/releases/probes.js";
 import { masterProgram } from "../support/processes.js";
 
-const folder = new URL("../releases/recorded/", import.meta.url);
+const folder = new URL("../compatibility/releases/recorded/", import.meta.url);
 
 /** Results of release 0.2 that release 0.4 replaced with those of OpenSearch. Both cannot hold. */
 const replaced: readonly (readonly [probe: RegExp, name: RegExp])[] = [

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";

@@ -1,12 +1,12 @@
 /**
  * Lost masters are replaced automatically, with real processes.
  *
- * CI checks the same behaviour faster: packaging/machines.sh, unit/cluster/membership/lost-masters,
+ * CI checks the same behaviour faster: packaging/machines.sh, unit/master/cluster/membership/lost-masters,
  * the simulator.
  */
 import { afterEach, expect, it } from "vitest";
 
-import { LostMasters } from "../chaos/lost-masters.js";
+import { LostMasters } from "../faults/chaos/lost-masters.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
 import type { MasterProcessConfig } from "../support/process-cluster.js";

@@ -3,7 +3,7 @@
  * clients write documents, and create and delete indices.
  *
  * CI checks the same behaviour faster: e2e/tls, security/permission-table,
- * unit/devnode/plain-text-rule, contract/certified-callers.
+ * unit/node/devnode/plain-text-rule, contract/certified-callers.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,13 +11,13 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { afterEach, expect, it } from "vitest";
 
-import { systemClock } from "../../src/host/system-clock.js";
-import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
-import { Dialer } from "../../src/security/tls/dialer.js";
-import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
-import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
-import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
-import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { CertificateAuthority, fileNames } from "../../src/common/security/tls/authority.js";
+import { Dialer } from "../../src/common/security/tls/dialer.js";
+import { parseTlsFiles, readTexts } from "../../src/common/security/tls/tls-files.js";
+import type { ClusterStateResponse__Output } from "../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import type { ShardRouting__Output } from "../../src/common/generated/quidditch/master/ShardRouting.js";
+import type { OutgoingSecurity } from "../../src/common/net/protocol/security.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";

@@ -5,7 +5,7 @@
  * `go-coordination`, and then documents are written through two of these meanwhile.
  *
  * CI checks the same behaviour faster: e2e/tls, security/permission-table,
- * unit/devnode/plain-text-rule, contract/certified-callers.
+ * unit/node/devnode/plain-text-rule, contract/certified-callers.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { afterEach, expect, it } from "vitest";
 
-import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
+import { CertificateAuthority, fileNames } from "../../src/common/security/tls/authority.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";

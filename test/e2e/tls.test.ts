@@ -9,11 +9,11 @@ import { join } from "node:path";
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, expect, it } from "vitest";
 
-import { exitCode } from "../../src/base/errors.js";
-import { systemClock } from "../../src/host/system-clock.js";
-import { Dialer } from "../../src/security/tls/dialer.js";
-import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
-import { wire } from "../../src/net/protocol/load.js";
+import { exitCode } from "../../src/common/base/errors.js";
+import { systemClock } from "../../src/common/host/system-clock.js";
+import { Dialer } from "../../src/common/security/tls/dialer.js";
+import { parseTlsFiles, readTexts } from "../../src/common/security/tls/tls-files.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { blockText, runBlock } from "../support/page-commands.js";

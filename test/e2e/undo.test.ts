@@ -86,7 +86,7 @@ describe("a deleted index", () => {
     await expectOnEachCopy(cluster, { logs: [...ids, ...laterIds] });
   });
 
-  // Faster: unit/data-nodes/deleted-indices
+  // Faster: unit/master/leader/deleted-indices
   it.runIf(runsSlowScenarios)(
     "is permanently removed before its retention ends if a node's disk is nearly full",
     async () => {
@@ -114,7 +114,7 @@ describe("a deleted index", () => {
   );
 });
 
-// Faster: unit/data-nodes/expiry
+// Faster: unit/master/leader/expiry
 describe.runIf(runsSlowScenarios)("a change of a cluster setting", () => {
   it("is undone when it expires or when an operator runs 'settings revert'", async () => {
     const cluster = await start();

@@ -1,7 +1,7 @@
 /**
  * Runs the static checks of the project, two to four at a time. Prints the result and duration of
  * each check, then the output of the failed ones. Without arguments, all checks run. Otherwise,
- * only the named ones run. The checks change no files and run no product code. `test/tidy.test.ts`
+ * only the named ones run. The checks change no files and run no product code. `test/gates/tidy.test.ts`
  * contains the rules that no tool supports.
  */
 import { spawn } from "node:child_process";
@@ -25,8 +25,8 @@ const gates = [
     command: [bin("depcruise"), "--config", ".dependency-cruiser.cjs", ...code()],
   },
   { name: "unused", command: [bin("knip"), "--no-progress"] },
-  ...["src", "test"].map((folder) => ({
-    name: `types-page-${folder}`,
+  ...Object.entries({ src: "src/master", test: "test/e2e" }).map(([name, folder]) => ({
+    name: `types-page-${name}`,
     command: [process.execPath, compiler, "-p", `${folder}/dashboard/tsconfig.json`, "--noEmit"],
   })),
   {
@@ -35,7 +35,7 @@ const gates = [
   },
   { name: "proto", command: [bin("buf"), "lint", "proto"] },
   { name: "lockfile", command: [process.execPath, "test/support/complete-lock.mjs", "--check"] },
-  { name: "tidy", command: [bin("vitest"), "run", "test/tidy.test.ts"] },
+  { name: "tidy", command: [bin("vitest"), "run", "test/gates/tidy.test.ts"] },
 ];
 
 function code() {

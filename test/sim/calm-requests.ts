@@ -2,7 +2,7 @@
  * After the faults, each member must acknowledge a write and serve a linearizable read. Failed
  * requests are retried. The caller detects a member at which they never succeed.
  */
-import type { Random } from "../../src/base/random.js";
+import type { Random } from "../../src/common/base/random.js";
 import type { Clients } from "./clients.js";
 import type { RequestKind } from "./plan.js";
 import { drawText } from "./seeded.js";

@@ -2,17 +2,17 @@
  * Compares committed requests about indices with the small model that also checks the histories of
  * real clusters. That model shares no code with the product's state machine, unlike the reference.
  */
-import type { Command } from "../../src/state/commands.js";
-import { needsWholeMapping } from "../../src/state/mappings/mapping-source.js";
-import type { CommandResult } from "../../src/state/outcome.js";
-import type { ClusterState, IndexRecord } from "../../src/state/model/model.js";
+import type { Command } from "../../src/master/state/commands.js";
+import { needsWholeMapping } from "../../src/master/state/mappings/mapping-source.js";
+import type { CommandResult } from "../../src/master/state/outcome.js";
+import type { ClusterState, IndexRecord } from "../../src/common/model/model.js";
 import {
   indexCatalogueModel as model,
   type IndexInput,
   type IndexOutput,
   type IndexView,
   type NameState,
-} from "../linearizability/models/index-catalogue.js";
+} from "../faults/linearizability/models/index-catalogue.js";
 import type { Findings } from "./violation.js";
 
 /** The setting to which each request writes a unique value. */

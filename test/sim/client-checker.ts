@@ -4,12 +4,12 @@
  * its version. That position must not precede any response that a client received before the call
  * began. A request whose error says that nothing was proposed must never be in the log.
  */
-import { assertDefined } from "../../src/base/assert.js";
-import type { ErrorCode } from "../../src/base/errors.js";
-import type { Proposed, ReadView } from "../../src/cluster/control-plane.js";
-import { hashState } from "../../src/state/encoding/hash.js";
-import { hashText } from "../../src/cluster/machine/machine-codec.js";
-import type { ClusterState } from "../../src/state/model/model.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import type { ErrorCode } from "../../src/common/base/errors.js";
+import type { Proposed, ReadView } from "../../src/master/cluster/control-plane.js";
+import { hashState } from "../../src/master/state/encoding/hash.js";
+import { hashText } from "../../src/master/cluster/machine/machine-codec.js";
+import type { ClusterState } from "../../src/common/model/model.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 

@@ -2,12 +2,12 @@
  * Sends each request of the plan to a master, and passes the response to the checkers. If the
  * process of that master ends, the outcome of the request is unknown.
  */
-import { MasterError } from "../../src/base/errors.js";
-import type { ControlPlane } from "../../src/cluster/control-plane.js";
+import { MasterError } from "../../src/common/base/errors.js";
+import type { ControlPlane } from "../../src/master/cluster/control-plane.js";
 import { planeWithTimeouts, type PlaneWithTimeouts } from "../support/cluster/with-timeouts.js";
-import { readRetryMs } from "../../src/cluster/limits.js";
-import type { Command } from "../../src/state/commands.js";
-import { withMappingSource } from "../../src/state/mappings/mapping-source.js";
+import { readRetryMs } from "../../src/master/cluster/limits.js";
+import type { Command } from "../../src/master/state/commands.js";
+import { withMappingSource } from "../../src/master/state/mappings/mapping-source.js";
 import { indexCreate, keywordFields, tokenSet } from "../support/state/commands.js";
 import { markSetting } from "./catalogue-checker.js";
 import type { ClientChecker } from "./client-checker.js";

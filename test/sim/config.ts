@@ -2,8 +2,8 @@
  * The configuration of a run: sizes, times, limits and kinds of faults, all drawn from the seed.
  * Seeds differ in which features and faults they use at all. Small limits make rare paths common.
  */
-import type { Random } from "../../src/base/random.js";
-import type { SnapshotPolicy } from "../../src/cluster/raft-backend/member-options.js";
+import type { Random } from "../../src/common/base/random.js";
+import type { SnapshotPolicy } from "../../src/master/cluster/raft-backend/member-options.js";
 import { faultKinds, type FaultKind } from "./fault-kinds.js";
 import { between, chance, pick, streamOf, wholeBetween } from "./seeded.js";
 

@@ -4,8 +4,8 @@
  */
 import { createHash } from "node:crypto";
 
-import { pause } from "../../src/host/pause.js";
-import type { ClusterState } from "../../src/state/model/model.js";
+import { pause } from "../../src/common/host/pause.js";
+import type { ClusterState } from "../../src/common/model/model.js";
 import { DevNodeCluster, type Neighbour } from "../support/devnode/dev-node-cluster.js";
 import type { Outcome } from "./mode.js";
 import type { Traps } from "./replication/node-events.js";

@@ -2,8 +2,8 @@
  * All simulated data nodes: those with all capabilities, and those like the Go node. Checks that in
  * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
-import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
-import type { StoredDocument } from "../../src/devnode/document-log.js";
+import type { DataNodeClient } from "../../src/master/leader/requests/data-node-calls.js";
+import type { StoredDocument } from "../../src/node/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import { GoDataNodes } from "./go-nodes.js";

@@ -1,5 +1,5 @@
 /** Runs `quidditch-devnode` on the network of a simulation with several masters. */
-import { ShardRegistry } from "../../src/devnode/shard-registry.js";
+import { ShardRegistry } from "../../src/node/devnode/shard-registry.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { MemoryFiles } from "../support/devnode/memory-files.js";
 import { createSimulatedNode, dataDirectory } from "../support/devnode/simulated-node.js";

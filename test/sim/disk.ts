@@ -3,9 +3,9 @@
  * with latency, a capacity, I/O errors, and power loss during a call. Calls of a process that has
  * ended have no effect.
  */
-import type { Random } from "../../src/base/random.js";
-import { systemCode, type BackgroundDisk, type Disk } from "../../src/storage/disk.js";
-import type { KeyValueStore, OpenKeyValue } from "../../src/storage/key-value.js";
+import type { Random } from "../../src/common/base/random.js";
+import { systemCode, type BackgroundDisk, type Disk } from "../../src/master/storage/disk.js";
+import type { KeyValueStore, OpenKeyValue } from "../../src/common/host/key-value.js";
 import { memoryKeyValue } from "../support/storage/memory-key-value.js";
 import { DiskCrash, type MemoryDisk } from "../support/storage/memory-disk.js";
 import type { EventLoop } from "./event-loop.js";

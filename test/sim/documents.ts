@@ -8,8 +8,8 @@ import {
   primaryOf,
   type IndexRecord,
   type ShardCopy,
-} from "../../src/state/model/model.js";
-import type { PutDocumentRequest } from "../../src/generated/quidditch/devnode/PutDocumentRequest.js";
+} from "../../src/common/model/model.js";
+import type { PutDocumentRequest } from "../../src/common/generated/quidditch/devnode/PutDocumentRequest.js";
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import { FirstDocuments } from "./first-documents.js";

@@ -2,9 +2,9 @@
  * The event loop of one simulated process. All callbacks of the process run through it, so the
  * process can be paused or killed, and its clock can be fast, slow or wrong.
  */
-import { assert } from "../../src/base/assert.js";
-import type { Clock } from "../../src/base/clock.js";
-import type { Random } from "../../src/base/random.js";
+import { assert } from "../../src/common/base/assert.js";
+import type { Clock } from "../../src/common/base/clock.js";
+import type { Random } from "../../src/common/base/random.js";
 import type { World } from "./world.js";
 
 /** Delay until the next iteration of the event loop. */

@@ -2,8 +2,8 @@
  * A client that writes documents to each new shard as soon as the shard exists. It sends them to
  * the primary of the committed state, and does not wait until that has started.
  */
-import type { Clock } from "../../src/base/clock.js";
-import { primaryOf, type ShardCopy, type ShardRecord } from "../../src/state/model/model.js";
+import type { Clock } from "../../src/common/base/clock.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../src/common/model/model.js";
 import type { Reference, ShardChange } from "./reference.js";
 import type { ShardPlace } from "./shard-place.js";
 import type { Coverage } from "./violation.js";

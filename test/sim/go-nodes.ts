@@ -2,13 +2,13 @@
  * Simulated data nodes that behave like the Go node. They register once, create the copies that the
  * leader requests, and know neither peers nor terms.
  */
-import { grpcStatus } from "../../src/base/errors.js";
+import { grpcStatus } from "../../src/common/base/errors.js";
 import type {
   CallFailure,
   CallLimits,
   CallResult,
   DataNodeClient,
-} from "../../src/data-nodes/requests/data-node-calls.js";
+} from "../../src/master/leader/requests/data-node-calls.js";
 import { FakeDataNode } from "../support/data-nodes/fake-data-node.js";
 import { nodeRegister } from "../support/state/commands.js";
 import type { EventLoop } from "./event-loop.js";

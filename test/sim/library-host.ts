@@ -1,9 +1,9 @@
 /** Runs a node of the library on the network of a simulation with several masters. */
-import type { Clock } from "../../src/base/clock.js";
-import type { Random } from "../../src/base/random.js";
-import { defaultTuning } from "../../src/node-library/replication/limits.js";
-import { encodeEntry, wireDocument } from "../../src/node-library/replication/messages.js";
-import { StoredCopies } from "../../src/node-library/replication/stored-copies.js";
+import type { Clock } from "../../src/common/base/clock.js";
+import type { Random } from "../../src/common/base/random.js";
+import { defaultTuning } from "../../src/node/library/replication/limits.js";
+import { encodeEntry, wireDocument } from "../../src/node/library/replication/messages.js";
+import { StoredCopies } from "../../src/node/library/replication/stored-copies.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import type { DevNodeCluster } from "../support/devnode/dev-node-cluster.js";
 import type { MemoryFiles } from "../support/devnode/memory-files.js";

@@ -2,8 +2,8 @@
  * The term at each position of a log: either a member's log in memory, or its durable part. The
  * entries are stored elsewhere, once for all members.
  */
-import { assert } from "../../src/base/assert.js";
-import type { Entry } from "../../src/raft/types.js";
+import { assert } from "../../src/common/base/assert.js";
+import type { Entry } from "../../src/master/raft/types.js";
 
 export class LogMirror {
   /** Last position that only a snapshot holds. */

@@ -3,11 +3,11 @@
  * copy on another node. An operator adopts the index during the faults, and deletes the leftover
  * copies. After the adoption, its documents count as acknowledged.
  */
-import type { ShardRecord } from "../../src/node-library/copies/controlled-copy.js";
-import { limits as stateLimits } from "../../src/state/limits.js";
-import type { NodeRecord } from "../../src/state/model/model.js";
-import type { AdoptIndexRequest } from "../../src/generated/quidditch/master/AdoptIndexRequest.js";
-import type { DiscardIndexRequest } from "../../src/generated/quidditch/master/DiscardIndexRequest.js";
+import type { ShardRecord } from "../../src/node/library/copies/controlled-copy.js";
+import { limits as stateLimits } from "../../src/common/model/limits.js";
+import type { NodeRecord } from "../../src/common/model/model.js";
+import type { AdoptIndexRequest } from "../../src/common/generated/quidditch/master/AdoptIndexRequest.js";
+import type { DiscardIndexRequest } from "../../src/common/generated/quidditch/master/DiscardIndexRequest.js";
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import type { Acknowledged } from "./documents.js";

@@ -3,31 +3,31 @@
  * watchdog. They are connected as in the daemon. Only time, random numbers, disk and network are
  * simulated. A process whose exit status requests a restart is restarted automatically.
  */
-import { assert, assertDefined } from "../../src/base/assert.js";
-import { exitCode, MasterError } from "../../src/base/errors.js";
-import type { LogFields, Logger } from "../../src/base/log.js";
-import type { Random } from "../../src/base/random.js";
-import type { Controller } from "../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
-import { handOverWaitMs } from "../../src/cluster/limits.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
+import { exitCode, MasterError } from "../../src/common/base/errors.js";
+import type { LogFields, Logger } from "../../src/common/base/log.js";
+import type { Random } from "../../src/common/base/random.js";
+import type { Controller } from "../../src/master/leader/controller.js";
+import type { DataNodeClient } from "../../src/master/leader/requests/data-node-calls.js";
+import { handOverWaitMs } from "../../src/master/cluster/limits.js";
 import type {
   MemberOptions,
   MemberPosition,
   MemberStatus,
   OpenDeps,
-} from "../../src/cluster/raft-backend/member-options.js";
-import { nameCluster } from "../../src/cluster/name-cluster.js";
-import { RaftMember } from "../../src/cluster/raft-backend/raft-member.js";
+} from "../../src/master/cluster/raft-backend/member-options.js";
+import { nameCluster } from "../../src/master/cluster/name-cluster.js";
+import { RaftMember } from "../../src/master/cluster/raft-backend/raft-member.js";
 import {
   WalWatchdog,
   type WatchedMember,
-} from "../../src/cluster/raft-backend/replica/disk-watch.js";
-import { noMember, type MemberId } from "../../src/raft/types.js";
-import type { Disk } from "../../src/storage/disk.js";
-import { failureOf } from "../../src/host/exit.js";
-import { type OpenedWal, openInlineWal } from "../../src/storage/wal/wal.js";
-import { openLog } from "../../src/storage/wal/recovery.js";
-import type { WalOptions } from "../../src/storage/wal/engine.js";
+} from "../../src/master/cluster/raft-backend/replica/disk-watch.js";
+import { noMember, type MemberId } from "../../src/master/raft/types.js";
+import type { Disk } from "../../src/master/storage/disk.js";
+import { failureOf } from "../../src/common/host/exit.js";
+import { type OpenedWal, openInlineWal } from "../../src/master/storage/wal/wal.js";
+import { openLog } from "../../src/master/storage/wal/recovery.js";
+import type { WalOptions } from "../../src/master/storage/wal/engine.js";
 import { FakeTransport } from "../support/cluster/fake-transport.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import { suspectedDamageEvents } from "../support/suspected-damage-events.js";

@@ -3,8 +3,8 @@
  * during the faults. The results of these operations are not checked, only the invariants of the
  * cluster.
  */
-import { MasterError } from "../../src/base/errors.js";
-import type { MemberOperation } from "../../src/cluster/member.js";
+import { MasterError } from "../../src/common/base/errors.js";
+import type { MemberOperation } from "../../src/master/cluster/member.js";
 import type { SimMaster } from "./master.js";
 import type { Fault } from "./plan.js";
 import type { Reference } from "./reference.js";

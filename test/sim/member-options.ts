@@ -1,5 +1,5 @@
 /** The options that the Raft masters of all modes have in common. */
-import type { MemberOptions } from "../../src/cluster/raft-backend/member-options.js";
+import type { MemberOptions } from "../../src/master/cluster/raft-backend/member-options.js";
 import type { SwarmConfig } from "./config.js";
 
 export const dataDir = "/var/lib/quidditch/master";

@@ -1,7 +1,7 @@
 /** Selects the mutants of a run of `--mutants`. */
 import { createHash } from "node:crypto";
 
-import { sortedBy } from "../../src/base/sorted.js";
+import { sortedBy } from "../../src/common/base/sorted.js";
 import type { SimArguments } from "./arguments.js";
 import type { ModeName } from "./mode.js";
 import { allMutants } from "./mutants/all-mutants.js";

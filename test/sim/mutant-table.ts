@@ -1,7 +1,7 @@
 /**
  * Runs each mutant until the simulator finds it. Prints the number of seeds and the failed check.
  */
-import { assert } from "../../src/base/assert.js";
+import { assert } from "../../src/common/base/assert.js";
 import { modeText, type SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
 import { type MutantTask, selectMutants } from "./mutant-selection.js";

@@ -2,10 +2,10 @@
  * The network of the simulator. Each frame has a random latency, and may be lost, duplicated or
  * reordered, separately in each direction. A sample of the frames goes through the real encoding.
  */
-import { assert } from "../../src/base/assert.js";
-import type { Random } from "../../src/base/random.js";
-import type { MemberId, Message } from "../../src/raft/types.js";
-import type { ForwardRequest } from "../../src/net/peers/types.js";
+import { assert } from "../../src/common/base/assert.js";
+import type { Random } from "../../src/common/base/random.js";
+import type { MemberId, Message } from "../../src/master/raft/types.js";
+import type { ForwardRequest } from "../../src/master/peers/types.js";
 import { FakeNetwork } from "../support/cluster/fake-network.js";
 import type { FakeTransport } from "../support/cluster/fake-transport.js";
 import { messagesThroughWire } from "../support/cluster/through-wire.js";

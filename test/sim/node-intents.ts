@@ -2,9 +2,9 @@
  * An operator who sets intents for data nodes during the faults: drain, restart, replace or
  * exclude. The checks of the committed state cover the resulting moves.
  */
-import { MasterError } from "../../src/base/errors.js";
-import type { Command } from "../../src/state/commands.js";
-import type { NodeIntent, NodeIntentKind } from "../../src/state/model/model.js";
+import { MasterError } from "../../src/common/base/errors.js";
+import type { Command } from "../../src/master/state/commands.js";
+import type { NodeIntent, NodeIntentKind } from "../../src/common/model/model.js";
 import type { MasterPlace } from "./place.js";
 import type { Fault } from "./plan.js";
 import type { Reference } from "./reference.js";

@@ -1,5 +1,5 @@
 /** A master of either backend, as clients, operators and data nodes see it. */
-import type { ControlPlane } from "../../src/cluster/control-plane.js";
+import type { ControlPlane } from "../../src/master/cluster/control-plane.js";
 import type { EventLoop } from "./event-loop.js";
 
 export interface MasterPlace {

@@ -2,8 +2,8 @@
  * The faults and requests of one run. They are drawn from the seed before the run, and numbered.
  * Shrinking repeats a failing run without some of these numbers.
  */
-import type { Random } from "../../src/base/random.js";
-import { compareNumbers } from "../../src/base/sorted.js";
+import type { Random } from "../../src/common/base/random.js";
+import { compareNumbers } from "../../src/common/base/sorted.js";
 import { drawText, exponential, pick, streamOf } from "./seeded.js";
 import type { SwarmConfig } from "./config.js";
 import { memberKinds, type FaultKind, type OperationKind } from "./fault-kinds.js";

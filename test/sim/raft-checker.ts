@@ -5,10 +5,10 @@
  * and equal states at equal positions. It observes log writes, sent messages and the status of the
  * members. No check relies on the product's code.
  */
-import { assertDefined } from "../../src/base/assert.js";
-import type { MemberPosition } from "../../src/cluster/raft-backend/member-options.js";
-import type { Entry, HardState, MemberId, Message } from "../../src/raft/types.js";
-import type { RecoveredLog } from "../../src/storage/wal/types.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import type { MemberPosition } from "../../src/master/cluster/raft-backend/member-options.js";
+import type { Entry, HardState, MemberId, Message } from "../../src/master/raft/types.js";
+import type { RecoveredLog } from "../../src/master/storage/wal/types.js";
 import { LogMirror } from "./log-mirror.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";

@@ -3,8 +3,8 @@
  * simulated process, on a disk that loses unsynced data. They register, send heartbeats and accept
  * documents.
  */
-import type { Random } from "../../src/base/random.js";
-import type { CreateShardRequest } from "../../src/generated/quidditch/data/CreateShardRequest.js";
+import type { Random } from "../../src/common/base/random.js";
+import type { CreateShardRequest } from "../../src/common/generated/quidditch/data/CreateShardRequest.js";
 import type { SimulatedNode } from "../support/devnode/simulated-node.js";
 import { hostDevnode } from "./devnode-host.js";
 import { EventLoop, type ClockFaults } from "./event-loop.js";

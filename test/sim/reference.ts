@@ -3,17 +3,17 @@
  * response to a client is correct if it equals the model's result at its position, and is not older
  * than any response that was received before the call began.
  */
-import { assert, assertDefined } from "../../src/base/assert.js";
-import { decodeEnvelope, payloadText } from "../../src/cluster/machine/log-entry.js";
-import type { MemberRecord } from "../../src/cluster/machine/member-directory.js";
-import { Machine, type AppliedEntry } from "../../src/cluster/machine/machine.js";
-import { emptyMachineState, hashText } from "../../src/cluster/machine/machine-codec.js";
-import { emptyMembership, isJoint } from "../../src/raft/membership.js";
-import type { Entry, MemberId, Membership } from "../../src/raft/types.js";
-import { type Command, decodeCommand } from "../../src/state/commands.js";
-import type { CommandResult } from "../../src/state/outcome.js";
+import { assert, assertDefined } from "../../src/common/base/assert.js";
+import { decodeEnvelope, payloadText } from "../../src/master/cluster/machine/log-entry.js";
+import type { MemberRecord } from "../../src/master/cluster/machine/member-directory.js";
+import { Machine, type AppliedEntry } from "../../src/master/cluster/machine/machine.js";
+import { emptyMachineState, hashText } from "../../src/master/cluster/machine/machine-codec.js";
+import { emptyMembership, isJoint } from "../../src/master/raft/membership.js";
+import type { Entry, MemberId, Membership } from "../../src/master/raft/types.js";
+import { type Command, decodeCommand } from "../../src/master/state/commands.js";
+import type { CommandResult } from "../../src/master/state/outcome.js";
 import { checkDelta, checkState } from "../support/state/invariants.js";
-import { itemDelta, type ItemDelta } from "../../src/state/encoding/items.js";
+import { itemDelta, type ItemDelta } from "../../src/master/state/encoding/items.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -23,8 +23,8 @@ import {
   type MoveRecord,
   primaryOf,
   type ShardRecord,
-} from "../../src/state/model/model.js";
-import type { PeerAddress } from "../../src/net/peers/types.js";
+} from "../../src/common/model/model.js";
+import type { PeerAddress } from "../../src/master/peers/types.js";
 import { CatalogueChecker } from "./catalogue-checker.js";
 import type { Coverage, Findings } from "./violation.js";
 

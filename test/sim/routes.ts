@@ -3,8 +3,8 @@
  * network. An address without a running process refuses the call.
  */
 import { status } from "@grpc/grpc-js";
-import { assertDefined } from "../../src/base/assert.js";
-import { CallError } from "../../src/node-library/call-error.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import { CallError } from "../../src/node/library/call-error.js";
 import type { NetworkCall, NodeNetwork } from "../support/devnode/node-network.js";
 import type { EventLoop } from "./event-loop.js";
 import type { SimNetwork } from "./network.js";

@@ -2,8 +2,8 @@
  * Seeded random numbers. Each part of a simulation has a separate named stream, so that dropping
  * one fault changes as little of the run as possible.
  */
-import { assertDefined } from "../../src/base/assert.js";
-import { createRandom, type Random } from "../../src/base/random.js";
+import { assertDefined } from "../../src/common/base/assert.js";
+import { createRandom, type Random } from "../../src/common/base/random.js";
 
 export function streamOf(seed: number, name: string): Random {
   let hash = 0x811c9dc5;

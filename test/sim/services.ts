@@ -2,13 +2,13 @@
  * The services that a master runs on either control plane: the controller of data nodes, and the
  * API for data nodes and other masters. They are connected as in the daemon.
  */
-import { nextIndexCommand } from "../../src/api/operations/streams/next-index.js";
-import type { Logger } from "../../src/base/log.js";
-import type { Random } from "../../src/base/random.js";
-import { createController, type Controller } from "../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
-import type { ControlPlane } from "../../src/cluster/control-plane.js";
-import { createMetrics } from "../../src/api/metrics.js";
+import { nextIndexCommand } from "../../src/master/api/operations/streams/next-index.js";
+import type { Logger } from "../../src/common/base/log.js";
+import type { Random } from "../../src/common/base/random.js";
+import { createController, type Controller } from "../../src/master/leader/controller.js";
+import type { DataNodeClient } from "../../src/master/leader/requests/data-node-calls.js";
+import type { ControlPlane } from "../../src/master/cluster/control-plane.js";
+import { createMetrics } from "../../src/master/api/metrics.js";
 import { InlinePlanner } from "../support/data-nodes/inline-planner.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";

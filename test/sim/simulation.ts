@@ -1,6 +1,6 @@
 /** The modes `raft` and `lost-masters`. In the calm, a random quorum runs alone, then all masters. */
-import { clusterMembersMax } from "../../src/cluster/limits.js";
-import type { MemberOptions } from "../../src/cluster/raft-backend/member-options.js";
+import { clusterMembersMax } from "../../src/master/cluster/limits.js";
+import type { MemberOptions } from "../../src/master/cluster/raft-backend/member-options.js";
 import { drawConfig, type ReplacementConfig, type SwarmConfig } from "./config.js";
 import type { FaultKind } from "./fault-kinds.js";
 import { Faults } from "./faults.js";

@@ -3,7 +3,7 @@
  * phase, the storm, the faults and requests of the plan happen, and safety must hold. In the calm,
  * all faults have ended, and the cluster must make progress within a bounded time.
  */
-import type { Random } from "../../src/base/random.js";
+import type { Random } from "../../src/common/base/random.js";
 import { CalmRequests } from "./calm-requests.js";
 import { ClientChecker } from "./client-checker.js";
 import { Clients, type ClientsDeps } from "./clients.js";

@@ -2,13 +2,13 @@
  * Checks that watches deliver each committed version once and in order, also after they resume at
  * another member. Watches that run at the end must have delivered the last version.
  */
-import type { ErrorCode } from "../../src/base/errors.js";
-import { hashState } from "../../src/state/encoding/hash.js";
-import { hashText } from "../../src/cluster/machine/machine-codec.js";
-import { itemDelta, type Item, type ItemDelta } from "../../src/state/encoding/items.js";
-import type { ControlPlane, Subscription } from "../../src/cluster/control-plane.js";
-import type { PastDelta } from "../../src/state/changes.js";
-import type { ClusterState } from "../../src/state/model/model.js";
+import type { ErrorCode } from "../../src/common/base/errors.js";
+import { hashState } from "../../src/master/state/encoding/hash.js";
+import { hashText } from "../../src/master/cluster/machine/machine-codec.js";
+import { itemDelta, type Item, type ItemDelta } from "../../src/master/state/encoding/items.js";
+import type { ControlPlane, Subscription } from "../../src/master/cluster/control-plane.js";
+import type { PastDelta } from "../../src/master/state/changes.js";
+import type { ClusterState } from "../../src/common/model/model.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 

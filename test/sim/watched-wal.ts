@@ -2,8 +2,8 @@
  * Wraps the log of a simulated member. The checkers see each appended batch and each durable one.
  * As with a log in a worker thread, batches that arrive during a sync wait for the next sync.
  */
-import type { WalBatch } from "../../src/storage/wal/types.js";
-import type { Wal } from "../../src/storage/wal/wal.js";
+import type { WalBatch } from "../../src/master/storage/wal/types.js";
+import type { Wal } from "../../src/master/storage/wal/wal.js";
 import type { RaftChecker } from "./raft-checker.js";
 import type { Coverage } from "./violation.js";
 

@@ -1,6 +1,6 @@
 /** A run with real masters, in the virtual time of a `World`. Its checks follow every event. */
-import type { TimerHandle } from "../../src/base/clock.js";
-import type { Random } from "../../src/base/random.js";
+import type { TimerHandle } from "../../src/common/base/clock.js";
+import type { Random } from "../../src/common/base/random.js";
 import { isolated } from "./guard.js";
 import type { ClockFaults } from "./event-loop.js";
 import type { Outcome } from "./mode.js";

@@ -3,8 +3,8 @@
  * between two events, so a run depends only on its seed. Each event is added to a hash, which shows
  * whether two runs of a seed were equal.
  */
-import { assert } from "../../src/base/assert.js";
-import type { TimerHandle } from "../../src/base/clock.js";
+import { assert } from "../../src/common/base/assert.js";
+import type { TimerHandle } from "../../src/common/base/clock.js";
 import { endTurn } from "../support/end-turn.js";
 
 /** A scheduled event. */

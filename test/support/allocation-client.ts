@@ -1,12 +1,12 @@
 /** A client of the gRPC service AllocationAdmin of a real master. Unary calls return promises. */
 import { credentials, type ClientReadableStream } from "@grpc/grpc-js";
 
-import type { AllocationAdminClient } from "../../src/generated/quidditch/master/AllocationAdmin.js";
-import type { ListDataNodesResponse__Output } from "../../src/generated/quidditch/master/ListDataNodesResponse.js";
-import type { ListMovesResponse__Output } from "../../src/generated/quidditch/master/ListMovesResponse.js";
-import type { MoveEntry__Output } from "../../src/generated/quidditch/master/MoveEntry.js";
-import type { WatchDrainResponse__Output } from "../../src/generated/quidditch/master/WatchDrainResponse.js";
-import { wire } from "../../src/net/protocol/load.js";
+import type { AllocationAdminClient } from "../../src/common/generated/quidditch/master/AllocationAdmin.js";
+import type { ListDataNodesResponse__Output } from "../../src/common/generated/quidditch/master/ListDataNodesResponse.js";
+import type { ListMovesResponse__Output } from "../../src/common/generated/quidditch/master/ListMovesResponse.js";
+import type { MoveEntry__Output } from "../../src/common/generated/quidditch/master/MoveEntry.js";
+import type { WatchDrainResponse__Output } from "../../src/common/generated/quidditch/master/WatchDrainResponse.js";
+import { wire } from "../../src/common/net/protocol/load.js";
 import { unary } from "./master-client.js";
 
 export class AllocationClient {

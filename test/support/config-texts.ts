@@ -4,11 +4,16 @@
  */
 import { format } from "prettier";
 
-import { capitalized, wrapped } from "../../src/base/text.js";
-import { defaultText, labelOf, type AnySetting, type Topic } from "../../src/config/setting.js";
-import { keysWithoutEffect } from "../../src/config/load.js";
-import { topics } from "../../src/config/settings.js";
-import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
+import { capitalized, wrapped } from "../../src/common/base/text.js";
+import {
+  defaultText,
+  labelOf,
+  type AnySetting,
+  type Topic,
+} from "../../src/common/config/setting.js";
+import { keysWithoutEffect } from "../../src/common/config/load.js";
+import { topics } from "../../src/common/config/settings.js";
+import { allSettings as nodeSettings } from "../../src/node/server/config/node-config.js";
 import { tableOf } from "./markdown.js";
 
 /** Regenerates the tables in the text of docs/configuration.md. Throws if one is missing. */

@@ -1,5 +1,5 @@
 /** Runs a generator to its end. Returns its result, and the number of times that it yielded. */
-import type { Steps } from "../../src/base/steps.js";
+import type { Steps } from "../../src/common/base/steps.js";
 
 export function countedSteps<Result>(steps: Steps<Result>): {
   readonly result: Result;

@@ -1,9 +1,9 @@
-/** Writes and lists documents over gRPC on this project's data node (src/devnode). */
-import type { DocumentServiceClient } from "../../src/generated/quidditch/devnode/DocumentService.js";
-import type { ListDocumentsResponse__Output } from "../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentResponse__Output } from "../../src/generated/quidditch/devnode/PutDocumentResponse.js";
-import { wire } from "../../src/net/protocol/load.js";
-import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
+/** Writes and lists documents over gRPC on this project's data node (src/node/devnode). */
+import type { DocumentServiceClient } from "../../src/common/generated/quidditch/devnode/DocumentService.js";
+import type { ListDocumentsResponse__Output } from "../../src/common/generated/quidditch/devnode/ListDocumentsResponse.js";
+import type { PutDocumentResponse__Output } from "../../src/common/generated/quidditch/devnode/PutDocumentResponse.js";
+import { wire } from "../../src/common/net/protocol/load.js";
+import { credentialsOf, type OutgoingSecurity } from "../../src/common/net/protocol/security.js";
 import { channelOptions, unary } from "./master-client.js";
 
 export class DocumentClient {

@@ -1,5 +1,5 @@
 /** Lets a simulation run many events in one iteration of the real event loop. */
-import { assert } from "../../src/base/assert.js";
+import { assert } from "../../src/common/base/assert.js";
 
 /**
  * Runs all pending promise callbacks and reports unhandled rejections, as Node.js does after each

@@ -2,8 +2,8 @@
  * Fakes `ControlPlane`, through which one cluster member reads and changes the cluster state. There
  * is no Raft log: each proposal is applied at once. A test sets the leader and injects failures.
  */
-import type { Clock } from "../../src/base/clock.js";
-import { MasterError } from "../../src/base/errors.js";
+import type { Clock } from "../../src/common/base/clock.js";
+import { MasterError } from "../../src/common/base/errors.js";
 import type {
   CallOptions,
   Consistency,
@@ -14,13 +14,13 @@ import type {
   ReadView,
   Subscription,
   WatchSink,
-} from "../../src/cluster/control-plane.js";
-import { ClusterTime, policyStepOf } from "../../src/cluster/machine/machine.js";
-import { apply, type Command } from "../../src/state/commands.js";
-import type { StateDelta } from "../../src/state/changes.js";
-import type { CommandResult } from "../../src/state/outcome.js";
-import type { Applied } from "../../src/state/draft.js";
-import type { ClusterState } from "../../src/state/model/model.js";
+} from "../../src/master/cluster/control-plane.js";
+import { ClusterTime, policyStepOf } from "../../src/master/cluster/machine/machine.js";
+import { apply, type Command } from "../../src/master/state/commands.js";
+import type { StateDelta } from "../../src/master/state/changes.js";
+import type { CommandResult } from "../../src/master/state/outcome.js";
+import type { Applied } from "../../src/master/state/draft.js";
+import type { ClusterState } from "../../src/common/model/model.js";
 import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {

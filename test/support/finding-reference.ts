@@ -1,7 +1,7 @@
 /** Generates docs/findings.md, which lists the problems that `quidditch-admin status` reports. */
-import { findingSections } from "../../src/base/finding-kinds.js";
-import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.js";
-import { headingOf } from "../../src/base/finding.js";
+import { findingSections } from "../../src/common/base/finding-kinds.js";
+import type { KindFacts, Severity } from "../../src/common/base/finding-kinds/section.js";
+import { headingOf } from "../../src/common/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
 /** Replaces the heading "Kinds" and all text after it. Throws if `page` lacks that heading. */

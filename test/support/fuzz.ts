@@ -1,7 +1,7 @@
 /**
  * Fuzzes decoders with valid input that is truncated, changed, repeated or mixed. A decoder must
  * accept or reject each input with little time and memory.
- * `DECODER_RUNS=100000 npm test -- test/security` tests more inputs, with a random seed.
+ * `DECODER_RUNS=100000 npm test -- test/integration/security` tests more inputs, with a random seed.
  */
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";

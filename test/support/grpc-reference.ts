@@ -1,9 +1,13 @@
-/** Generates docs/grpc.md from the files in proto/ and from src/net/protocol/methods.ts. */
+/** Generates docs/grpc.md from the files in proto/ and from src/common/net/protocol/methods.ts. */
 import { readFileSync } from "node:fs";
 
-import { accessRoles } from "../../src/base/access-role.js";
-import { isMethodName, methodFacts, type MethodFacts } from "../../src/net/protocol/methods.js";
-import { isAllowed, plainCaller } from "../../src/security/access/callers.js";
+import { accessRoles } from "../../src/common/base/access-role.js";
+import {
+  isMethodName,
+  methodFacts,
+  type MethodFacts,
+} from "../../src/common/net/protocol/methods.js";
+import { isAllowed, plainCaller } from "../../src/common/security/access/callers.js";
 import { markdownOf, tableOf, withGeneratedPart } from "./markdown.js";
 import { protoServices, type ProtoMethod, type ProtoService } from "./proto-services.js";
 

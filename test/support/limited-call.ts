@@ -1,8 +1,8 @@
 /** Adds a deadline and cancellation, in virtual time, to a call on a simulated network. */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock } from "../../src/base/clock.js";
-import { CallError } from "../../src/node-library/call-error.js";
+import type { Clock } from "../../src/common/base/clock.js";
+import { CallError } from "../../src/node/library/call-error.js";
 
 export interface DeadlineAndSignal {
   /** Timeout from the start of the call, or Infinity for none. */

@@ -4,7 +4,7 @@
  * field named `level` would hide the level that the logger wrote.
  */
 
-import type { LogFields, Logger } from "../../src/base/log.js";
+import type { LogFields, Logger } from "../../src/common/base/log.js";
 
 const levels = ["debug", "info", "warn", "error", "fatal"];
 

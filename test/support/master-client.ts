@@ -1,12 +1,12 @@
 /** A gRPC client for the MasterService of a master process. Its methods return promises. */
 import type { ChannelOptions, ServiceError } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
-import type { CreateIndexResponse__Output } from "../../src/generated/quidditch/master/CreateIndexResponse.js";
-import type { DeleteIndexResponse__Output } from "../../src/generated/quidditch/master/DeleteIndexResponse.js";
-import type { MasterServiceClient } from "../../src/generated/quidditch/master/MasterService.js";
-import { wire } from "../../src/net/protocol/load.js";
-import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
+import type { ClusterStateResponse__Output } from "../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import type { CreateIndexResponse__Output } from "../../src/common/generated/quidditch/master/CreateIndexResponse.js";
+import type { DeleteIndexResponse__Output } from "../../src/common/generated/quidditch/master/DeleteIndexResponse.js";
+import type { MasterServiceClient } from "../../src/common/generated/quidditch/master/MasterService.js";
+import { wire } from "../../src/common/net/protocol/load.js";
+import { credentialsOf, type OutgoingSecurity } from "../../src/common/net/protocol/security.js";
 
 /** Gives each client a separate connection, which reconnects quickly after a server restart. */
 export const channelOptions: ChannelOptions = {

@@ -2,7 +2,7 @@
  * Master processes and a gRPC client for each, for end-to-end tests that stop and restart masters.
  * Module variables hold the cluster of the current test, so only one cluster can exist at a time.
  */
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 import { MasterClient } from "./master-client.js";
 import { memberStatus, type MemberStatus } from "./member-status.js";
 import { ProcessCluster } from "./process-cluster.js";

@@ -1,6 +1,6 @@
 /**
  * Runs real OpenSearch clients and tools for the end-to-end tests. The script
- * `test/opensearch/clients/install.sh` downloads them into a cache folder.
+ * `test/compatibility/opensearch/clients/install.sh` downloads them into a cache folder.
  */
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import type { TestContext } from "vitest";
 import { skipOptional } from "./optional-skips.js";
 
 const runProgram = promisify(execFile);
-const sourceFolder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
+const sourceFolder = fileURLToPath(new URL("../compatibility/opensearch/clients", import.meta.url));
 const { XDG_CACHE_HOME: cacheHome = join(homedir(), ".cache") } = globalThis.process.env;
 export const cacheFolder: string = join(cacheHome, "quidditch-clients");
 const jars = join(cacheFolder, "java/*");
@@ -47,14 +47,14 @@ export function skipWithoutClients(context: TestContext, name: keyof typeof down
   const expected = readFileSync(join(sourceFolder, manifest), "utf8");
   if (!existsSync(manifestCopy) || readFileSync(manifestCopy, "utf8") !== expected) {
     const flag = manifest.startsWith("programs/") ? " --programs" : "";
-    const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh${flag}`;
+    const reason = `needs ${prerequisites}; then run: test/compatibility/opensearch/clients/install.sh${flag}`;
     // Both calls throw. A plain skip fails CI, which installs all clients except the one for Go.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
 }
 
-/** Starts a script of `test/opensearch/clients` that uses the client for Python. */
+/** Starts a script of `test/compatibility/opensearch/clients` that uses the client for Python. */
 export function startPython(
   script: string,
   args: readonly string[],

@@ -3,7 +3,7 @@
  * no other block of the page contains. The commands run verbatim, except for the replacements that
  * the caller lists, such as host names, ports and folders.
  *
- * test/unit/docs/commands.test.ts checks that a test runs each block. It searches the source for
+ * test/gates/docs/commands.test.ts checks that a test runs each block. It searches the source for
  * calls of this file's functions, so their `page` and `part` arguments must be literals. Shell
  * scripts use run-block.mjs instead, for example to run a block in a container.
  */

@@ -7,10 +7,10 @@ import { join } from "node:path";
 
 import { onTestFinished } from "vitest";
 
-import { type DemoPlan, makePlan, planFile } from "../../src/tooling/demo/plan.js";
+import { type DemoPlan, makePlan, planFile } from "../../src/tools/demo/plan.js";
 import { eventually, freePorts } from "./processes.js";
 
-const demoScript = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
+const demoScript = join(import.meta.dirname, "../../dist/tools/demo/main.js");
 
 /** Chooses the ports of a demo. Avoids the default ports, which another test could be using. */
 export function planWithFreePorts(masterCount: number, nodeCount: number): Promise<DemoPlan> {

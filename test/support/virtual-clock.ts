@@ -1,5 +1,5 @@
 /** A fake clock for tests. By default, time stands still until a test advances it. */
-import type { Clock, TimerHandle } from "../../src/base/clock.js";
+import type { Clock, TimerHandle } from "../../src/common/base/clock.js";
 import { endTurn } from "./end-turn.js";
 
 interface Timer {

@@ -4,7 +4,7 @@
  */
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../src/base/assert.js";
+import { assertDefined } from "../../src/common/base/assert.js";
 
 /** Returns a request as the server receives it. */
 export function receivedRequest(

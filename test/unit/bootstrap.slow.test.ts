@@ -35,7 +35,7 @@ beforeAll(() => {
   write("package-lock.json", lock);
   write("node_modules/.package-lock.json", lock);
   write("tsconfig.json", "{}");
-  write("dist/tooling/demo/main.js", demo);
+  write("dist/tools/demo/main.js", demo);
   const printed = "process.env.TEST_PART, ...process.argv.slice(2)";
   write("node_modules/vitest/vitest.mjs", `console.log(${printed});`);
   mkdirSync(join(folder, "src"));

@@ -1,4 +1,4 @@
-# Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
+# Written by test/e2e/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
 # sha256 of the chart: 4ce9c0b4d7de23ebcac2781f4aee7f95f9461fde2fdd544d960cd67093c725da
 ---

@@ -31,7 +31,7 @@ quidditch.io/data-node-of: {{ .Release.Name }}
 {{ .Values.clusterName | default (.Release.Name | trunc 40 | trimSuffix "-") }}
 {{- end }}
 
-{{/* What the names of the cluster's objects begin with; as in src/kubernetes/client/paths.ts. */}}
+{{/* What the names of the cluster's objects begin with; as in src/master/kubernetes/client/paths.ts. */}}
 {{- define "quidditch.clusterObjectName" -}}
 {{- $cluster := include "quidditch.clusterName" . }}
 {{- eq $cluster "quidditch-cluster" | ternary "quidditch" $cluster }}

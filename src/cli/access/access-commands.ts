@@ -1,8 +1,8 @@
 /** Defines the help and arguments of the `tls` and `token` commands. */
-import { accessRoles } from "../../base/access-role.js";
-import { durationMs, host, name, wholeNumber } from "../../config/values.js";
-import type { CreateTokenRequest } from "../../generated/quidditch/master/CreateTokenRequest.js";
-import type { CertificateRequest } from "../../security/tls/authority.js";
+import { accessRoles } from "../../common/base/access-role.js";
+import { durationMs, host, name, wholeNumber } from "../../common/config/values.js";
+import type { CreateTokenRequest } from "../../common/generated/quidditch/master/CreateTokenRequest.js";
+import type { CertificateRequest } from "../../common/security/tls/authority.js";
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import {
   certificateDaysDefault,

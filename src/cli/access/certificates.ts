@@ -1,10 +1,10 @@
 /** Implements the `tls` commands, which manage a CA in a local directory and call no master. */
-import { exitCode, FatalError, type ExitCode } from "../../base/errors.js";
+import { exitCode, FatalError, type ExitCode } from "../../common/base/errors.js";
 import {
   CertificateAuthority,
   fileNames,
   type CertificateRequest,
-} from "../../security/tls/authority.js";
+} from "../../common/security/tls/authority.js";
 import { confirm, type RunContext, showValue } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 

@@ -1,6 +1,6 @@
 /** Implements the `token` commands, which create, list and revoke access tokens. */
-import type { AccessToken__Output } from "../../generated/quidditch/master/AccessToken.js";
-import type { CreateTokenRequest } from "../../generated/quidditch/master/CreateTokenRequest.js";
+import type { AccessToken__Output } from "../../common/generated/quidditch/master/AccessToken.js";
+import type { CreateTokenRequest } from "../../common/generated/quidditch/master/CreateTokenRequest.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 

@@ -4,20 +4,20 @@
  */
 import { basename, dirname, join, resolve } from "node:path";
 
-import { assertDefined } from "../../base/assert.js";
-import { counted } from "../../base/counted.js";
-import { exitCode, FatalError, hasErrorCode, refusedExit } from "../../base/errors.js";
+import { assertDefined } from "../../common/base/assert.js";
+import { counted } from "../../common/base/counted.js";
+import { exitCode, FatalError, hasErrorCode, refusedExit } from "../../common/base/errors.js";
 import {
   BackupFile,
   backupName,
   unusedBackupPath,
   removeOldBackups,
   type WritingProcess,
-} from "../../cluster/backup/backup-file.js";
-import { type BackupHead, openBackup } from "../../cluster/backup/backup-reader.js";
-import type { Disk } from "../../storage/disk.js";
-import type { BackupSummary__Output } from "../../generated/quidditch/master/BackupSummary.js";
-import type { ReadBackupResponse__Output } from "../../generated/quidditch/master/ReadBackupResponse.js";
+} from "../../master/cluster/backup/backup-file.js";
+import { type BackupHead, openBackup } from "../../master/cluster/backup/backup-reader.js";
+import type { Disk } from "../../master/storage/disk.js";
+import type { BackupSummary__Output } from "../../common/generated/quidditch/master/BackupSummary.js";
+import type { ReadBackupResponse__Output } from "../../common/generated/quidditch/master/ReadBackupResponse.js";
 import { type RunContext, toJson } from "../context.js";
 import { sizeText } from "../output/table.js";
 

@@ -8,10 +8,10 @@ import {
   FatalError,
   hasErrorCode,
   refusedExit,
-} from "../../base/errors.js";
-import { readFailure } from "../../base/files.js";
-import { BackupFile } from "../../cluster/backup/backup-file.js";
-import { createDisk, type Disk } from "../../storage/disk.js";
+} from "../../common/base/errors.js";
+import { readFailure } from "../../common/base/files.js";
+import { BackupFile } from "../../master/cluster/backup/backup-file.js";
+import { createDisk, type Disk } from "../../master/storage/disk.js";
 import {
   createBackup,
   type BackupDeps,
@@ -30,10 +30,10 @@ import {
 import { backupTimeoutDefaultMs } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
 import type { Terminal } from "../output/terminal.js";
-import { counted } from "../../base/counted.js";
-import { type BackupHead, openBackup } from "../../cluster/backup/backup-reader.js";
+import { counted } from "../../common/base/counted.js";
+import { type BackupHead, openBackup } from "../../master/cluster/backup/backup-reader.js";
 import { sizeText, timeText } from "../output/table.js";
-import type { Item } from "../../state/encoding/items.js";
+import type { Item } from "../../master/state/encoding/items.js";
 import { existsSync } from "node:fs";
 
 function backupDeps({ terminal }: CommandContext): BackupDeps {

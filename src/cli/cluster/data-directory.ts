@@ -5,10 +5,10 @@
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { dataPaths } from "../../storage/data-directory.js";
-import { KeyValueLocked, type OpenKeyValue } from "../../storage/key-value.js";
-import { acquireProcessLock, type ProcessLock } from "../../storage/process-lock.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { dataPaths } from "../../master/storage/data-directory.js";
+import { KeyValueLocked, type OpenKeyValue } from "../../common/host/key-value.js";
+import { acquireProcessLock, type ProcessLock } from "../../common/host/process-lock.js";
 import { randomInt } from "node:crypto";
 
 /** Hint for a command that finds no data files: the master may run in Kubernetes mode. */

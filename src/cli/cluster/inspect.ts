@@ -14,21 +14,21 @@ import {
   type WalInspection,
   type WalVerdict,
   type InspectedSegment,
-} from "../../storage/inspect.js";
-import { exitCode, type ExitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { readFailure } from "../../base/files.js";
-import { createDisk, type Disk, systemCode } from "../../storage/disk.js";
+} from "../../master/storage/inspect.js";
+import { exitCode, type ExitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { readFailure } from "../../common/base/files.js";
+import { createDisk, type Disk, systemCode } from "../../master/storage/disk.js";
 import {
   dataPaths,
   readBootstrapRecord,
   readIdentity,
   refuseLostLog,
-} from "../../storage/data-directory.js";
-import { knownAppliedLogIndex, readBootId } from "../../storage/state-store.js";
+} from "../../master/storage/data-directory.js";
+import { knownAppliedLogIndex, readBootId } from "../../master/storage/state-store.js";
 import { toJson, type RunContext, showValue } from "../context.js";
 import { noFilesHint, runningMaster } from "./data-directory.js";
 import type { Terminal } from "../output/terminal.js";
-import { counted } from "../../base/counted.js";
+import { counted } from "../../common/base/counted.js";
 import { renderTable, right } from "../output/table.js";
 
 export interface InspectOptions {

@@ -4,9 +4,9 @@
  * support. In this mode, the masters store their log in the Kubernetes API instead of replicating
  * it with Raft.
  */
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { pause } from "../../host/pause.js";
-import type { MoveClusterResponse__Output } from "../../generated/quidditch/master/MoveClusterResponse.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { pause } from "../../common/host/pause.js";
+import type { MoveClusterResponse__Output } from "../../common/generated/quidditch/master/MoveClusterResponse.js";
 import {
   changeCall,
   say,

@@ -8,29 +8,32 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 
-import { exitCode, FatalError, type ExitCode, refusedExit } from "../../base/errors.js";
-import type { Logger } from "../../base/log.js";
-import { shellWord } from "../../base/text.js";
+import { exitCode, FatalError, type ExitCode, refusedExit } from "../../common/base/errors.js";
+import type { Logger } from "../../common/base/log.js";
+import { shellWord } from "../../common/base/text.js";
 import {
   readRestartState,
   type RestartState,
-} from "../../cluster/raft-backend/recovery/revival.js";
-import { backendOf } from "../../state/model/model.js";
-import { createDisk, systemCode, type Disk } from "../../storage/disk.js";
-import { isInterruptedRestore, interruptedRestoreText } from "../../storage/interrupted-restore.js";
-import { dataPaths, readIdentity } from "../../storage/data-directory.js";
-import { verifyWal, type WalVerdict } from "../../storage/inspect.js";
-import type { OpenKeyValue } from "../../storage/key-value.js";
+} from "../../master/cluster/raft-backend/recovery/revival.js";
+import { backendOf } from "../../common/model/model.js";
+import { createDisk, systemCode, type Disk } from "../../master/storage/disk.js";
+import {
+  isInterruptedRestore,
+  interruptedRestoreText,
+} from "../../master/storage/interrupted-restore.js";
+import { dataPaths, readIdentity } from "../../master/storage/data-directory.js";
+import { verifyWal, type WalVerdict } from "../../master/storage/inspect.js";
+import type { OpenKeyValue } from "../../common/host/key-value.js";
 import {
   finishIdentityReplacement,
   planRevival,
   readOfflineMemberData,
   type OfflineMemberData,
-} from "../../storage/set-aside.js";
+} from "../../master/storage/set-aside.js";
 import { confirm, type RunContext } from "../context.js";
 import { lockStopped, newMemberId, noFilesHint, otherOwner } from "./data-directory.js";
 import type { Terminal } from "../output/terminal.js";
-import { openLevel } from "../../storage/level-key-value.js";
+import { openLevel } from "../../common/host/level-key-value.js";
 
 export interface ReviveDeps {
   readonly disk: Disk;

@@ -4,9 +4,9 @@
  */
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
-import type { FatalError } from "../../base/errors.js";
-import { nearestKey } from "../../base/edit-distance.js";
-import { commandLine } from "../../base/text.js";
+import type { FatalError } from "../../common/base/errors.js";
+import { nearestKey } from "../../common/base/edit-distance.js";
+import { commandLine } from "../../common/base/text.js";
 import {
   callOf,
   CommandLine,

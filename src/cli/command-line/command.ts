@@ -2,8 +2,8 @@
  * Types and helpers for the command definitions in the `*-commands.ts` files. The parser, the help,
  * the manual page and the completion scripts all read these definitions.
  */
-import { exitCode, FatalError, type ExitCode } from "../../base/errors.js";
-import { wholeNumber, type Parser } from "../../config/values.js";
+import { exitCode, FatalError, type ExitCode } from "../../common/base/errors.js";
+import { wholeNumber, type Parser } from "../../common/config/values.js";
 import type { CommandContext, LocalContext } from "../context.js";
 
 interface Flag {

@@ -1,9 +1,9 @@
 /**
  * Reads the endpoints, timeout and credentials of a command from flags and environment variables.
  */
-import { hostPortText, splitAddress } from "../../base/host-port.js";
-import { durationMs, hostPort } from "../../config/values.js";
-import type { TlsPaths } from "../../security/tls/tls-files.js";
+import { hostPortText, splitAddress } from "../../common/base/host-port.js";
+import { durationMs, hostPort } from "../../common/config/values.js";
+import type { TlsPaths } from "../../common/security/tls/tls-files.js";
 import { type CommandLine, connectionFlags } from "./command.js";
 import {
   type Connection,

@@ -1,5 +1,5 @@
 /** Generates the help and the manual page of quidditch-admin from the command definitions. */
-import { capitalized, wrapped } from "../../base/text.js";
+import { capitalized, wrapped } from "../../common/base/text.js";
 import {
   callOf,
   flagNames,

@@ -1,6 +1,6 @@
 /** Parses the `KEY=VALUE` arguments of commands that change settings. */
-import { durationMs, wholeNumber } from "../../config/values.js";
-import { limits } from "../../state/limits.js";
+import { durationMs, wholeNumber } from "../../common/config/values.js";
+import { limits } from "../../common/model/limits.js";
 import type { CommandLine } from "./command.js";
 
 /** Without `value`, the setting is reset to its default. */

@@ -1,8 +1,8 @@
 /** Converts errors of gRPC calls to messages and exit statuses, and decides if a retry is safe. */
 import { status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { freshAddressOptions } from "../../net/protocol/grpc-client.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { freshAddressOptions } from "../../common/net/protocol/grpc-client.js";
 import { reconnectMsMax, reconnectMsMin } from "../limits.js";
 import { span } from "../output/table.js";
 

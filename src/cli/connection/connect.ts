@@ -6,13 +6,18 @@ import { connect as connectSocket } from "node:net";
 
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 
-import type { Clock } from "../../base/clock.js";
-import { exitCode, FatalError } from "../../base/errors.js";
-import { localSockets } from "../../config/process.js";
-import type { OutgoingSecurity } from "../../net/protocol/security.js";
-import { clientProblem, trustProblem } from "../../security/tls/certificate-checks.js";
-import { openDialer } from "../../security/tls/dialer.js";
-import { parseTlsFiles, problemText, readText, readTexts } from "../../security/tls/tls-files.js";
+import type { Clock } from "../../common/base/clock.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { localSockets } from "../../common/config/process.js";
+import type { OutgoingSecurity } from "../../common/net/protocol/security.js";
+import { clientProblem, trustProblem } from "../../common/security/tls/certificate-checks.js";
+import { openDialer } from "../../common/security/tls/dialer.js";
+import {
+  parseTlsFiles,
+  problemText,
+  readText,
+  readTexts,
+} from "../../common/security/tls/tls-files.js";
 import { socketEndpoint, type Connection } from "./connection.js";
 import type { Terminal } from "../output/terminal.js";
 

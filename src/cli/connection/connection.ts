@@ -1,6 +1,6 @@
 /** Describes the connection of a command: the masters that it calls, and its credentials. */
-import type { OutgoingSecurity } from "../../net/protocol/security.js";
-import type { TlsPaths } from "../../security/tls/tls-files.js";
+import type { OutgoingSecurity } from "../../common/net/protocol/security.js";
+import type { TlsPaths } from "../../common/security/tls/tls-files.js";
 
 export const grpcPortDefault = 9301;
 export const httpPortDefault = 9400;

@@ -12,23 +12,23 @@ import {
   status,
 } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../base/assert.js";
-import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
-import type { Clock } from "../../base/clock.js";
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { commandFor } from "../../base/text.js";
-import { systemClock } from "../../host/system-clock.js";
-import { probeMaster, unaryCall } from "../../net/protocol/grpc-client.js";
-import { probeDeadlineMs } from "../../net/protocol/limits.js";
+import { assertDefined } from "../../common/base/assert.js";
+import { Cancellation, type CancelSignal } from "../../common/base/cancel-signal.js";
+import type { Clock } from "../../common/base/clock.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { commandFor } from "../../common/base/text.js";
+import { systemClock } from "../../common/host/system-clock.js";
+import { probeMaster, unaryCall } from "../../common/net/protocol/grpc-client.js";
+import { probeDeadlineMs } from "../../common/net/protocol/limits.js";
 import {
   methodDefinitions,
   type MethodName,
   type MethodWith,
   type RequestOf,
   type ResponseOf,
-} from "../../net/protocol/methods.js";
-import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
-import { type AfterFailure, SilenceDetector } from "../../net/protocol/silence-detector.js";
+} from "../../common/net/protocol/methods.js";
+import { credentialsOf, type OutgoingSecurity } from "../../common/net/protocol/security.js";
+import { type AfterFailure, SilenceDetector } from "../../common/net/protocol/silence-detector.js";
 import {
   changeFailure,
   channelOptions,
@@ -43,7 +43,7 @@ import {
 } from "./call-failures.js";
 import { backupSilenceMs, endpointsCountMax } from "../limits.js";
 import { isSocket } from "./connection.js";
-import type { Members__Output } from "../../generated/quidditch/master/Members.js";
+import type { Members__Output } from "../../common/generated/quidditch/master/Members.js";
 
 type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
 export type ChangeMethod = Exclude<MethodName, IdempotentMethod>;

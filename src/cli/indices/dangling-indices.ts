@@ -1,11 +1,11 @@
 /** Implements `index adopt` and `index discard`, for copies that the cluster does not use. */
-import { counted } from "../../base/counted.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { commandLine } from "../../base/text.js";
-import type { AdoptAllIndicesResponse__Output as Adoption } from "../../generated/quidditch/master/AdoptAllIndicesResponse.js";
-import type { DiscardedShard__Output } from "../../generated/quidditch/master/DiscardedShard.js";
-import type { FoundIndex__Output } from "../../generated/quidditch/master/FoundIndex.js";
-import type { IndexSettings } from "../../generated/quidditch/master/IndexSettings.js";
+import { counted } from "../../common/base/counted.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { commandLine } from "../../common/base/text.js";
+import type { AdoptAllIndicesResponse__Output as Adoption } from "../../common/generated/quidditch/master/AdoptAllIndicesResponse.js";
+import type { DiscardedShard__Output } from "../../common/generated/quidditch/master/DiscardedShard.js";
+import type { FoundIndex__Output } from "../../common/generated/quidditch/master/FoundIndex.js";
+import type { IndexSettings } from "../../common/generated/quidditch/master/IndexSettings.js";
 import {
   changeOrDryRunCall,
   type CommandContext,

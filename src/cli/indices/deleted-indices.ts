@@ -1,6 +1,6 @@
 /** Implements `index deleted`, `index undelete` and `index purge`. */
-import { counted } from "../../base/counted.js";
-import type { DeletedIndex__Output } from "../../generated/quidditch/master/DeletedIndex.js";
+import { counted } from "../../common/base/counted.js";
+import type { DeletedIndex__Output } from "../../common/generated/quidditch/master/DeletedIndex.js";
 import {
   callBudgetMs,
   changeCall,

@@ -1,6 +1,6 @@
 /** Defines the help and arguments of the `settings` and `index` commands. */
-import { wholeNumber } from "../../config/values.js";
-import { limits } from "../../state/limits.js";
+import { wholeNumber } from "../../common/config/values.js";
+import { limits } from "../../common/model/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import {
   newIndexSettings,
@@ -9,7 +9,7 @@ import {
   withCounts,
 } from "../command-line/setting-arguments.js";
 import type { Consent, DanglingRequest } from "./dangling-indices.js";
-import type { IndexSettings } from "../../generated/quidditch/master/IndexSettings.js";
+import type { IndexSettings } from "../../common/generated/quidditch/master/IndexSettings.js";
 
 const expiresText = "time until the old values are restored, such as 30m or 2h (never)";
 const deletedIndex = "INDEX is a name or a UUID from 'index deleted'.";

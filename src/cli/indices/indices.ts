@@ -1,14 +1,14 @@
 /** Implements the `index` commands, except those in deleted-indices.ts and dangling-indices.ts. */
-import { checkSetting, fullName } from "../../state/settings/requested-settings.js";
-import { neverAllocated } from "../../state/indices/allocation-forecast.js";
-import { exitCode, FatalError } from "../../base/errors.js";
+import { checkSetting, fullName } from "../../master/state/settings/requested-settings.js";
+import { neverAllocated } from "../../master/state/indices/allocation-forecast.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
 import type {
   IndexSettings,
   IndexSettings__Output,
-} from "../../generated/quidditch/master/IndexSettings.js";
-import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
+} from "../../common/generated/quidditch/master/IndexSettings.js";
+import type { IndexSummary__Output } from "../../common/generated/quidditch/master/IndexSummary.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
-import { indexFields } from "../../state/settings/settings-table.js";
+import { indexFields } from "../../common/model/settings-table.js";
 import {
   callBudgetMs,
   changeCall,
@@ -20,10 +20,10 @@ import {
 } from "../context.js";
 import { adviceLines, decisionText } from "../shards/explain-view.js";
 import { indicesPerPageCount } from "../limits.js";
-import { counted } from "../../base/counted.js";
-import { commandLine } from "../../base/text.js";
-import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
-import type { ShardRouting__Output } from "../../generated/quidditch/master/ShardRouting.js";
+import { counted } from "../../common/base/counted.js";
+import { commandLine } from "../../common/base/text.js";
+import type { ShardCopy__Output } from "../../common/generated/quidditch/master/ShardCopy.js";
+import type { ShardRouting__Output } from "../../common/generated/quidditch/master/ShardRouting.js";
 import { orDash, renderTable, right, timeText, enumText } from "../output/table.js";
 
 const shardsKey = indexFields.numberOfShards.key;

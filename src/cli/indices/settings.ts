@@ -1,7 +1,7 @@
 /** Implements the `settings` commands, which show and change the cluster settings. */
 
-import type { ClusterSetting__Output } from "../../generated/quidditch/master/ClusterSetting.js";
-import type { PastSettingChange__Output } from "../../generated/quidditch/master/PastSettingChange.js";
+import type { ClusterSetting__Output } from "../../common/generated/quidditch/master/ClusterSetting.js";
+import type { PastSettingChange__Output } from "../../common/generated/quidditch/master/PastSettingChange.js";
 import { callBudgetMs, changeCall, type CommandContext, show, warn } from "../context.js";
 import type { SettingsOptions } from "../command-line/setting-arguments.js";
 import { orDash, renderTable, timeText } from "../output/table.js";

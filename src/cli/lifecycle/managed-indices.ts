@@ -1,8 +1,8 @@
 /** Reads the coming steps of indices, and attaches, changes, removes or resumes their policy. */
-import { counted } from "../../base/counted.js";
-import type { ExplainLifecycleRequest } from "../../generated/quidditch/master/ExplainLifecycleRequest.js";
-import type { ExplainLifecycleResponse__Output } from "../../generated/quidditch/master/ExplainLifecycleResponse.js";
-import type { UpdateIndexLifecycleResponse__Output } from "../../generated/quidditch/master/UpdateIndexLifecycleResponse.js";
+import { counted } from "../../common/base/counted.js";
+import type { ExplainLifecycleRequest } from "../../common/generated/quidditch/master/ExplainLifecycleRequest.js";
+import type { ExplainLifecycleResponse__Output } from "../../common/generated/quidditch/master/ExplainLifecycleResponse.js";
+import type { UpdateIndexLifecycleResponse__Output } from "../../common/generated/quidditch/master/UpdateIndexLifecycleResponse.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

@@ -1,7 +1,7 @@
 /** Formats the coming steps of indices. */
-import { durationText } from "../../base/text.js";
-import type { IndexLifecycleInfo__Output } from "../../generated/quidditch/master/IndexLifecycleInfo.js";
-import type { LifecycleStepInfo__Output } from "../../generated/quidditch/master/LifecycleStepInfo.js";
+import { durationText } from "../../common/base/text.js";
+import type { IndexLifecycleInfo__Output } from "../../common/generated/quidditch/master/IndexLifecycleInfo.js";
+import type { LifecycleStepInfo__Output } from "../../common/generated/quidditch/master/LifecycleStepInfo.js";
 import { orDash, renderTable, timeText } from "../output/table.js";
 import type { Plan } from "./managed-indices.js";
 

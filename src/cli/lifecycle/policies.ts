@@ -1,9 +1,9 @@
 /** Implements `lifecycle plan`, and the commands that store, show, stop and delete policies. */
-import { exitCode, FatalError } from "../../base/errors.js";
-import { faultText, findJsonFault } from "../../base/json-fault.js";
-import { commandFor } from "../../base/text.js";
-import type { LifecyclePolicyInfo__Output } from "../../generated/quidditch/master/LifecyclePolicyInfo.js";
-import { readText } from "../../security/tls/tls-files.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { faultText, findJsonFault } from "../../common/base/json-fault.js";
+import { commandFor } from "../../common/base/text.js";
+import type { LifecyclePolicyInfo__Output } from "../../common/generated/quidditch/master/LifecyclePolicyInfo.js";
+import { readText } from "../../common/security/tls/tls-files.js";
 import type { SettingsOptions } from "../command-line/setting-arguments.js";
 import {
   callBudgetMs,

@@ -1,6 +1,6 @@
 /** Parses the arguments of `stream create` and `stream update`. */
-import { timeValueText } from "../../base/text.js";
-import { durationMs, sizeBytes, sizeText } from "../../config/values.js";
+import { timeValueText } from "../../common/base/text.js";
+import { durationMs, sizeBytes, sizeText } from "../../common/config/values.js";
 import type { CommandLine, FlagName } from "../command-line/command.js";
 import { newIndexSettings } from "../command-line/setting-arguments.js";
 import { flagText } from "../snapshots/snapshot-arguments.js";

@@ -2,7 +2,7 @@
  * Implements `stream create` and `stream update`. Both preview the request before their first
  * change.
  */
-import { commandFor, commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../common/base/text.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

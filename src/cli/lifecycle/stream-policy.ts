@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../common/base/canonical-json.js";
 import { rolloverDefault } from "./limits.js";
 
 /** Times and sizes have the format of a policy, such as `30d` and `50gb`. */

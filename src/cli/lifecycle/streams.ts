@@ -1,8 +1,8 @@
 /** Implements `stream list`, `stream show`, `stream rollover` and `stream delete`. */
-import { assertDefined } from "../../base/assert.js";
-import { counted } from "../../base/counted.js";
-import { commandFor } from "../../base/text.js";
-import type { DataStreamInfo__Output } from "../../generated/quidditch/master/DataStreamInfo.js";
+import { assertDefined } from "../../common/base/assert.js";
+import { counted } from "../../common/base/counted.js";
+import { commandFor } from "../../common/base/text.js";
+import type { DataStreamInfo__Output } from "../../common/generated/quidditch/master/DataStreamInfo.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "../context.js";
 import { orDash, renderTable, right, sizeText, timeText } from "../output/table.js";
 import { type Plan, readPlan } from "./managed-indices.js";

@@ -1,6 +1,6 @@
 /** Defines the help and arguments of the `status`, `member` and `upgrade` commands. */
-import { hostPortText } from "../../base/host-port.js";
-import { durationMs, hostPort } from "../../config/values.js";
+import { hostPortText } from "../../common/base/host-port.js";
+import { durationMs, hostPort } from "../../common/config/values.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import { timeoutMsMax, timeoutMsMin } from "../limits.js";
 

@@ -2,8 +2,8 @@
  * Lets `member add` and `member replace` wait for a master that is still starting. The reasons are
  * recognized by their text, because members forward only the code and the text of a rejection.
  */
-import { exitCode, FatalError } from "../../base/errors.js";
-import { pause } from "../../host/pause.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { pause } from "../../common/host/pause.js";
 import { ProgressLines, type RunContext } from "../context.js";
 import { newMemberCallMs, newMemberRetryMs, oldProcessMsMax } from "../limits.js";
 

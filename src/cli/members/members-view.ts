@@ -3,11 +3,11 @@
  * view is the list of members as the leader knows it or, if `seen_by` names a member, as that
  * member knows it.
  */
-import { counted } from "../../base/counted.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { sortedBy } from "../../base/sorted.js";
-import type { Member__Output } from "../../generated/quidditch/master/Member.js";
-import type { Members__Output } from "../../generated/quidditch/master/Members.js";
+import { counted } from "../../common/base/counted.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { sortedBy } from "../../common/base/sorted.js";
+import type { Member__Output } from "../../common/generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../common/generated/quidditch/master/Members.js";
 import { removedIdsShownCount } from "../limits.js";
 import { orDash, renderTable, right, span } from "../output/table.js";
 

@@ -1,12 +1,12 @@
 /** Implements the `member` commands, which list and change the masters of the cluster. */
-import { counted } from "../../base/counted.js";
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { comparableAddress } from "../../base/host-port.js";
-import { pause } from "../../host/pause.js";
-import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
-import type { Member__Output } from "../../generated/quidditch/master/Member.js";
-import type { Members__Output } from "../../generated/quidditch/master/Members.js";
-import type { RequestOf } from "../../net/protocol/methods.js";
+import { counted } from "../../common/base/counted.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { comparableAddress } from "../../common/base/host-port.js";
+import { pause } from "../../common/host/pause.js";
+import type { ListMembersResponse__Output } from "../../common/generated/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../common/generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../common/generated/quidditch/master/Members.js";
+import type { RequestOf } from "../../common/net/protocol/methods.js";
 import {
   callBudgetMs,
   changeCall,

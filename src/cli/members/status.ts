@@ -1,24 +1,24 @@
 /**
  * Implements `status`: the health of the cluster, and findings (problems with advice to fix them).
  */
-import { FatalError, unhealthyExit } from "../../base/errors.js";
-import type { Members__Output } from "../../generated/quidditch/master/Members.js";
+import { FatalError, unhealthyExit } from "../../common/base/errors.js";
+import type { Members__Output } from "../../common/generated/quidditch/master/Members.js";
 import { callBudgetMs, type CommandContext, show } from "../context.js";
 import { allDataNodes, isStopped, withStopped } from "../nodes/nodes.js";
 import { healthOf } from "../indices/indices.js";
 import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "../limits.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
-import { counted } from "../../base/counted.js";
-import { durationText } from "../../base/text.js";
-import { type FindingKind, hasFlag } from "../../base/finding-kinds.js";
-import { type Finding, type Heading, headingOf, severityOf } from "../../base/finding.js";
+import { counted } from "../../common/base/counted.js";
+import { durationText } from "../../common/base/text.js";
+import { type FindingKind, hasFlag } from "../../common/base/finding-kinds.js";
+import { type Finding, type Heading, headingOf, severityOf } from "../../common/base/finding.js";
 import { orDash, timeText, enumText } from "../output/table.js";
 import type { Colour } from "../output/terminal.js";
-import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
-import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
-import type { PendingOperation__Output } from "../../generated/quidditch/master/PendingOperation.js";
-import type { RestorePoint__Output } from "../../generated/quidditch/master/RestorePoint.js";
-import { pause } from "../../host/pause.js";
+import type { Finding__Output } from "../../common/generated/quidditch/master/Finding.js";
+import type { ListFindingsResponse__Output } from "../../common/generated/quidditch/master/ListFindingsResponse.js";
+import type { PendingOperation__Output } from "../../common/generated/quidditch/master/PendingOperation.js";
+import type { RestorePoint__Output } from "../../common/generated/quidditch/master/RestorePoint.js";
+import { pause } from "../../common/host/pause.js";
 
 /** @throws FatalError with exit code 10 if an operator must act now. */
 export async function showStatus(context: CommandContext): Promise<void> {

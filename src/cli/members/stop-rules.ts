@@ -2,9 +2,9 @@
  * The rules of `upgrade check`: the order in which to stop masters, and the reasons to wait
  * (obstacles), both derived from facts that upgrade.ts collects from the masters.
  */
-import { counted } from "../../base/counted.js";
-import { commandFor } from "../../base/text.js";
-import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
+import { counted } from "../../common/base/counted.js";
+import { commandFor } from "../../common/base/text.js";
+import type { Upgrade__Output } from "../../common/generated/quidditch/master/Upgrade.js";
 
 export interface MasterFacts {
   readonly nodeId: string;

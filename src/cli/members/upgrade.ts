@@ -4,14 +4,14 @@
  * `upgrade finish` raises it.
  */
 
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { unreachableReason } from "../../base/status-text.js";
-import { pause } from "../../host/pause.js";
-import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
-import type { Member__Output } from "../../generated/quidditch/master/Member.js";
-import type { Members__Output } from "../../generated/quidditch/master/Members.js";
-import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
-import type { UpgradeObstacle__Output } from "../../generated/quidditch/master/UpgradeObstacle.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { unreachableReason } from "../../common/base/status-text.js";
+import { pause } from "../../common/host/pause.js";
+import type { ListMembersResponse__Output } from "../../common/generated/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../common/generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../common/generated/quidditch/master/Members.js";
+import type { Upgrade__Output } from "../../common/generated/quidditch/master/Upgrade.js";
+import type { UpgradeObstacle__Output } from "../../common/generated/quidditch/master/UpgradeObstacle.js";
 import { rejection, isTemporary } from "../connection/call-failures.js";
 import {
   callBudgetMs,

@@ -1,5 +1,5 @@
 /** Defines the help and arguments of the `node` commands. */
-import { durationMs, wholeNumber } from "../../config/values.js";
+import { durationMs, wholeNumber } from "../../common/config/values.js";
 import {
   online,
   type Command,

@@ -2,11 +2,11 @@
  * Implements the `node` commands, except `node rollout`. An intent is an operator's request that
  * the cluster stores for a data node: a drain, an exclusion, an announced restart or a replacement.
  */
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { sortedBy } from "../../base/sorted.js";
-import { nearestKey } from "../../base/edit-distance.js";
-import type { NodeIntentKind } from "../../generated/quidditch/master/NodeIntentKind.js";
-import type { WatchDrainResponse__Output } from "../../generated/quidditch/master/WatchDrainResponse.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { sortedBy } from "../../common/base/sorted.js";
+import { nearestKey } from "../../common/base/edit-distance.js";
+import type { NodeIntentKind } from "../../common/generated/quidditch/master/NodeIntentKind.js";
+import type { WatchDrainResponse__Output } from "../../common/generated/quidditch/master/WatchDrainResponse.js";
 import {
   callBudgetMs,
   changeCall,
@@ -17,7 +17,7 @@ import {
   show,
   warn,
 } from "../context.js";
-import { pause } from "../../host/pause.js";
+import { pause } from "../../common/host/pause.js";
 import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount } from "../limits.js";
 import {
   orDash,
@@ -30,17 +30,17 @@ import {
   shardText,
   enumText,
 } from "../output/table.js";
-import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
-import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
-import { counted } from "../../base/counted.js";
-import { commandFor, shellWord } from "../../base/text.js";
-import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
-import type { LastCopy__Output } from "../../generated/quidditch/master/LastCopy.js";
-import type { DrainProgress__Output } from "../../generated/quidditch/master/DrainProgress.js";
-import type { StuckCopy__Output } from "../../generated/quidditch/master/StuckCopy.js";
+import type { ListDataNodesResponse__Output } from "../../common/generated/quidditch/master/ListDataNodesResponse.js";
+import type { DataNode__Output } from "../../common/generated/quidditch/master/DataNode.js";
+import { counted } from "../../common/base/counted.js";
+import { commandFor, shellWord } from "../../common/base/text.js";
+import type { NodeIntentStatus__Output } from "../../common/generated/quidditch/master/NodeIntentStatus.js";
+import type { LastCopy__Output } from "../../common/generated/quidditch/master/LastCopy.js";
+import type { DrainProgress__Output } from "../../common/generated/quidditch/master/DrainProgress.js";
+import type { StuckCopy__Output } from "../../common/generated/quidditch/master/StuckCopy.js";
 import { adviceLines, commandLines, decisionText } from "../shards/explain-view.js";
-import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
-import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
+import type { SafeToRestartResponse__Output } from "../../common/generated/quidditch/master/SafeToRestartResponse.js";
+import type { NodeIntent__Output } from "../../common/generated/quidditch/master/NodeIntent.js";
 import { isTemporary } from "../connection/call-failures.js";
 
 export interface IntentOptions {

@@ -4,14 +4,14 @@
  * replacement or restart that the cluster stores for a data node, and an announcement is a restart
  * intent.
  */
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { splitAddress } from "../../base/host-port.js";
-import { pause } from "../../host/pause.js";
-import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
-import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
-import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
-import type { RequestOf } from "../../net/protocol/methods.js";
-import { recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { splitAddress } from "../../common/base/host-port.js";
+import { pause } from "../../common/host/pause.js";
+import type { DataNode__Output } from "../../common/generated/quidditch/master/DataNode.js";
+import type { NodeIntent__Output } from "../../common/generated/quidditch/master/NodeIntent.js";
+import type { SafeToRestartResponse__Output } from "../../common/generated/quidditch/master/SafeToRestartResponse.js";
+import type { RequestOf } from "../../common/net/protocol/methods.js";
+import { recordPrefix, type RolloutRecord } from "../../common/model/rollout-record.js";
 import { type CommandContext, readAllPages, shortBudgetMs } from "../context.js";
 import { indicesPerPageCount, nodesPerPageCount, rolloutLimits } from "../limits.js";
 import type { MasterClient, ChangeMethod } from "../connection/master-client.js";

@@ -1,14 +1,14 @@
-/** Writes and reads the record of a `node rollout` (state/model/rollout-record.ts). */
+/** Writes and reads the record of a `node rollout` (common/model/rollout-record.ts). */
 import { createHash } from "node:crypto";
 
-import { FatalError, refusedExit } from "../../base/errors.js";
-import type { SettingChange } from "../../generated/quidditch/master/SettingChange.js";
-import { shortValueLimits } from "../../state/value-limits.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import type { SettingChange } from "../../common/generated/quidditch/master/SettingChange.js";
+import { shortValueLimits } from "../../master/state/value-limits.js";
 import {
   parseRollout,
   recordPrefix,
   type RolloutRecord,
-} from "../../state/model/rollout-record.js";
+} from "../../common/model/rollout-record.js";
 
 /** Returns a hash of the process ID, with only 48 bits to keep the record short. */
 export function processMark(processId: string): string {

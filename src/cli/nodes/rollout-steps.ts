@@ -2,11 +2,11 @@
  * Chooses the next step of `node rollout` (rollout.ts), which restarts all data nodes: restart a
  * set of nodes that are safe to stop together, wait, or finish.
  */
-import { counted } from "../../base/counted.js";
-import type { Clock } from "../../base/clock.js";
-import { type ExitCode, refusedExit, unhealthyExit } from "../../base/errors.js";
-import { sortedStrings } from "../../base/sorted.js";
-import type { NodeRestart__Output } from "../../generated/quidditch/master/NodeRestart.js";
+import { counted } from "../../common/base/counted.js";
+import type { Clock } from "../../common/base/clock.js";
+import { type ExitCode, refusedExit, unhealthyExit } from "../../common/base/errors.js";
+import { sortedStrings } from "../../common/base/sorted.js";
+import type { NodeRestart__Output } from "../../common/generated/quidditch/master/NodeRestart.js";
 import { rolloutLimits } from "../limits.js";
 import {
   nodesText,
@@ -14,7 +14,7 @@ import {
   type RolloutNode,
   type Snapshot,
 } from "./rollout-cluster.js";
-import type { RolloutRecord } from "../../state/model/rollout-record.js";
+import type { RolloutRecord } from "../../common/model/rollout-record.js";
 
 export interface RestartStep {
   readonly kind: "restart";

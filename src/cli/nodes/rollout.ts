@@ -14,7 +14,7 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 
-import { counted } from "../../base/counted.js";
+import { counted } from "../../common/base/counted.js";
 import {
   type ExitCode,
   exitCode,
@@ -22,9 +22,9 @@ import {
   refusedExit,
   rolloutFinishedExit,
   unhealthyExit,
-} from "../../base/errors.js";
-import { pause } from "../../host/pause.js";
-import type { Baseline, RolloutRecord } from "../../state/model/rollout-record.js";
+} from "../../common/base/errors.js";
+import { pause } from "../../common/host/pause.js";
+import type { Baseline, RolloutRecord } from "../../common/model/rollout-record.js";
 import {
   callBudgetMs,
   type CommandContext,

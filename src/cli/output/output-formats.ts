@@ -1,8 +1,8 @@
 /** Implements `-o yaml`, `-o wide` and `-o name` by converting the JSON output of a command. */
 import { stringify, type ScalarTag } from "yaml";
 
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { ExactNumber, parseJson } from "../../base/exact-number.js";
+import { isJsonObject, type JsonObject } from "../../common/base/canonical-json.js";
+import { ExactNumber, parseJson } from "../../common/base/exact-number.js";
 import type { OutputForm } from "../command-line/command.js";
 import { renderTable } from "./table.js";
 import type { Terminal } from "./terminal.js";

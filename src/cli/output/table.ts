@@ -1,5 +1,5 @@
 /** Formats tables, durations, sizes, times and names for the output of commands. */
-import { durationText } from "../../base/text.js";
+import { durationText } from "../../common/base/text.js";
 
 /** A title alone is a column that is aligned to the left. */
 export type Column = string | { readonly rightAligned: string };

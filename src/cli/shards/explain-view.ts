@@ -1,14 +1,14 @@
 /** Renders the output of `shard explain`, and allocation advice for other commands. */
-import { counted } from "../../base/counted.js";
-import { commandLine } from "../../base/text.js";
-import type { AllocationAdvice__Output } from "../../generated/quidditch/master/AllocationAdvice.js";
-import type { AllocationDecision__Output } from "../../generated/quidditch/master/AllocationDecision.js";
-import type { CopyExplanation__Output } from "../../generated/quidditch/master/CopyExplanation.js";
-import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
-import type { MoveEntry__Output } from "../../generated/quidditch/master/MoveEntry.js";
-import type { NextStep__Output } from "../../generated/quidditch/master/NextStep.js";
-import type { NodeExplanation__Output } from "../../generated/quidditch/master/NodeExplanation.js";
-import type { UnservedCopy__Output } from "../../generated/quidditch/master/UnservedCopy.js";
+import { counted } from "../../common/base/counted.js";
+import { commandLine } from "../../common/base/text.js";
+import type { AllocationAdvice__Output } from "../../common/generated/quidditch/master/AllocationAdvice.js";
+import type { AllocationDecision__Output } from "../../common/generated/quidditch/master/AllocationDecision.js";
+import type { CopyExplanation__Output } from "../../common/generated/quidditch/master/CopyExplanation.js";
+import type { ExplainShardResponse__Output } from "../../common/generated/quidditch/master/ExplainShardResponse.js";
+import type { MoveEntry__Output } from "../../common/generated/quidditch/master/MoveEntry.js";
+import type { NextStep__Output } from "../../common/generated/quidditch/master/NextStep.js";
+import type { NodeExplanation__Output } from "../../common/generated/quidditch/master/NodeExplanation.js";
+import type { UnservedCopy__Output } from "../../common/generated/quidditch/master/UnservedCopy.js";
 import { orDash, renderTable, right, span, timeText, shardText } from "../output/table.js";
 
 export function renderExplanation(response: ExplainShardResponse__Output): string[] {

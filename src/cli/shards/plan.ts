@@ -3,12 +3,12 @@
  * `plan apply`. A plan consists of steps, and the steps of one round run at the same time.
  */
 
-import { counted } from "../../base/counted.js";
-import { shellWord } from "../../base/text.js";
-import type { AllocationPlan__Output } from "../../generated/quidditch/master/AllocationPlan.js";
-import type { Hypothetical } from "../../generated/quidditch/master/Hypothetical.js";
-import type { LastingChange__Output } from "../../generated/quidditch/master/LastingChange.js";
-import type { PlanStep__Output } from "../../generated/quidditch/master/PlanStep.js";
+import { counted } from "../../common/base/counted.js";
+import { shellWord } from "../../common/base/text.js";
+import type { AllocationPlan__Output } from "../../common/generated/quidditch/master/AllocationPlan.js";
+import type { Hypothetical } from "../../common/generated/quidditch/master/Hypothetical.js";
+import type { LastingChange__Output } from "../../common/generated/quidditch/master/LastingChange.js";
+import type { PlanStep__Output } from "../../common/generated/quidditch/master/PlanStep.js";
 import { callBudgetMs, changeCall, type CommandContext, show } from "../context.js";
 import { decisionText, nodesOf, twoDecimals } from "./explain-view.js";
 import { planTimeoutDefaultMs } from "../limits.js";

@@ -1,9 +1,9 @@
 /** Implements `shard promote-remaining`, which replaces all primaries that lost nodes had. */
-import { counted } from "../../base/counted.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { commandLine } from "../../base/text.js";
-import type { ClusterStateResponse__Output as ClusterState } from "../../generated/quidditch/master/ClusterStateResponse.js";
-import type { RerouteAnswer__Output as Answer } from "../../generated/quidditch/master/RerouteAnswer.js";
+import { counted } from "../../common/base/counted.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { commandLine } from "../../common/base/text.js";
+import type { ClusterStateResponse__Output as ClusterState } from "../../common/generated/quidditch/master/ClusterStateResponse.js";
+import type { RerouteAnswer__Output as Answer } from "../../common/generated/quidditch/master/RerouteAnswer.js";
 import {
   callBudgetMs,
   changeOrDryRunCall,

@@ -1,9 +1,9 @@
 /** Defines the help and arguments of the `shard` and `plan` commands. */
-import { sizeBytes, wholeNumber } from "../../config/values.js";
-import type { AttributeValue } from "../../generated/quidditch/master/AttributeValue.js";
-import type { Hypothetical } from "../../generated/quidditch/master/Hypothetical.js";
-import type { HypotheticalNodes } from "../../generated/quidditch/master/HypotheticalNodes.js";
-import { limits } from "../../state/limits.js";
+import { sizeBytes, wholeNumber } from "../../common/config/values.js";
+import type { AttributeValue } from "../../common/generated/quidditch/master/AttributeValue.js";
+import type { Hypothetical } from "../../common/generated/quidditch/master/Hypothetical.js";
+import type { HypotheticalNodes } from "../../common/generated/quidditch/master/HypotheticalNodes.js";
+import { limits } from "../../common/model/limits.js";
 import {
   online,
   type Command,

@@ -1,6 +1,6 @@
 /** Implements the `shard` commands, which explain and change the allocation of copies. */
-import { counted } from "../../base/counted.js";
-import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
+import { counted } from "../../common/base/counted.js";
+import type { ExplainShardResponse__Output } from "../../common/generated/quidditch/master/ExplainShardResponse.js";
 import {
   callBudgetMs,
   changeCall,
@@ -12,9 +12,9 @@ import {
 } from "../context.js";
 import { decisionText, nodesOf, renderExplanation } from "./explain-view.js";
 import { summaryOf } from "../indices/indices.js";
-import type { ListMovesResponse__Output } from "../../generated/quidditch/master/ListMovesResponse.js";
+import type { ListMovesResponse__Output } from "../../common/generated/quidditch/master/ListMovesResponse.js";
 import { listedRowsMax } from "../limits.js";
-import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
+import type { ListRecoveriesResponse__Output } from "../../common/generated/quidditch/master/ListRecoveriesResponse.js";
 import {
   orDash,
   renderTable,
@@ -25,11 +25,11 @@ import {
   type WireShard,
   shardText,
 } from "../output/table.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { commandLine } from "../../base/text.js";
-import type { RerouteRequest } from "../../generated/quidditch/master/RerouteRequest.js";
-import type { RerouteCommand } from "../../generated/quidditch/master/RerouteCommand.js";
-import type { RerouteAnswer__Output } from "../../generated/quidditch/master/RerouteAnswer.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { commandLine } from "../../common/base/text.js";
+import type { RerouteRequest } from "../../common/generated/quidditch/master/RerouteRequest.js";
+import type { RerouteCommand } from "../../common/generated/quidditch/master/RerouteCommand.js";
+import type { RerouteAnswer__Output } from "../../common/generated/quidditch/master/RerouteAnswer.js";
 
 /** Without `shard_id`, all shards of the index. */
 export type NamedShards = Pick<WireShard, "index_name"> & Partial<WireShard>;

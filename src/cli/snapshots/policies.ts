@@ -1,6 +1,6 @@
 /** Implements `snapshot protect`, `snapshot schedule` and `snapshot unschedule`. */
-import type { SnapshotPolicyInfo__Output } from "../../generated/quidditch/master/SnapshotPolicyInfo.js";
-import type { SnapshotPolicySpec } from "../../generated/quidditch/master/SnapshotPolicySpec.js";
+import type { SnapshotPolicyInfo__Output } from "../../common/generated/quidditch/master/SnapshotPolicyInfo.js";
+import type { SnapshotPolicySpec } from "../../common/generated/quidditch/master/SnapshotPolicySpec.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

@@ -1,8 +1,8 @@
 /** Implements `snapshot register`, `snapshot unregister` and `snapshot remove-cluster`. */
-import { counted } from "../../base/counted.js";
-import { commandFor } from "../../base/text.js";
-import type { RepositoryInfo__Output } from "../../generated/quidditch/master/RepositoryInfo.js";
-import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
+import { counted } from "../../common/base/counted.js";
+import { commandFor } from "../../common/base/text.js";
+import type { RepositoryInfo__Output } from "../../common/generated/quidditch/master/RepositoryInfo.js";
+import type { SnapshotInfo__Output } from "../../common/generated/quidditch/master/SnapshotInfo.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

@@ -1,10 +1,10 @@
 /** Implements `snapshot restore`. A dry run comes first, so that a wrong request closes no index. */
-import { counted } from "../../base/counted.js";
-import { errorText, FatalError, refusedExit } from "../../base/errors.js";
-import { commandFor, commandLine } from "../../base/text.js";
-import type { RestoredIndex__Output } from "../../generated/quidditch/master/RestoredIndex.js";
-import type { RestoreSnapshotRequest } from "../../generated/quidditch/master/RestoreSnapshotRequest.js";
-import type { RestoreSnapshotResponse__Output } from "../../generated/quidditch/master/RestoreSnapshotResponse.js";
+import { counted } from "../../common/base/counted.js";
+import { errorText, FatalError, refusedExit } from "../../common/base/errors.js";
+import { commandFor, commandLine } from "../../common/base/text.js";
+import type { RestoredIndex__Output } from "../../common/generated/quidditch/master/RestoredIndex.js";
+import type { RestoreSnapshotRequest } from "../../common/generated/quidditch/master/RestoreSnapshotRequest.js";
+import type { RestoreSnapshotResponse__Output } from "../../common/generated/quidditch/master/RestoreSnapshotResponse.js";
 import { type ChangeCall, rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

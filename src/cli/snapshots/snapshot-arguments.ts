@@ -1,9 +1,9 @@
 /** Parses the locations, schedules and times in the arguments of the `snapshot` commands. */
 import { posix } from "node:path";
 
-import { ownValue } from "../../base/own-value.js";
-import { timeValueText } from "../../base/text.js";
-import { durationMs } from "../../config/values.js";
+import { ownValue } from "../../common/base/own-value.js";
+import { timeValueText } from "../../common/base/text.js";
+import { durationMs } from "../../common/config/values.js";
 import type { CommandLine, FlagName } from "../command-line/command.js";
 import { settingOf } from "../command-line/setting-arguments.js";
 import { ageMsMax } from "./limits.js";

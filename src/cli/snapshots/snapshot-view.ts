@@ -1,12 +1,12 @@
 /** Formats repositories, policies and snapshots. */
 import { posix } from "node:path";
 
-import { counted } from "../../base/counted.js";
-import type { GetRestoreResponse__Output } from "../../generated/quidditch/master/GetRestoreResponse.js";
-import type { SnapshotInfo__Output } from "../../generated/quidditch/master/SnapshotInfo.js";
-import type { SnapshotPolicyInfo__Output } from "../../generated/quidditch/master/SnapshotPolicyInfo.js";
-import type { SnapshotRetention__Output } from "../../generated/quidditch/master/SnapshotRetention.js";
-import type { SnapshotShardInfo__Output } from "../../generated/quidditch/master/SnapshotShardInfo.js";
+import { counted } from "../../common/base/counted.js";
+import type { GetRestoreResponse__Output } from "../../common/generated/quidditch/master/GetRestoreResponse.js";
+import type { SnapshotInfo__Output } from "../../common/generated/quidditch/master/SnapshotInfo.js";
+import type { SnapshotPolicyInfo__Output } from "../../common/generated/quidditch/master/SnapshotPolicyInfo.js";
+import type { SnapshotRetention__Output } from "../../common/generated/quidditch/master/SnapshotRetention.js";
+import type { SnapshotShardInfo__Output } from "../../common/generated/quidditch/master/SnapshotShardInfo.js";
 import {
   firstNamesText,
   orDash,

@@ -1,10 +1,10 @@
 /** Implements `snapshot list`, `snapshot create`, `snapshot test` and `snapshot delete`. */
-import { counted } from "../../base/counted.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { globOf } from "../../base/glob.js";
-import { commandFor, commandLine } from "../../base/text.js";
-import type { CreateSnapshotRequest } from "../../generated/quidditch/master/CreateSnapshotRequest.js";
-import { groupByStream } from "../../state/model/stream.js";
+import { counted } from "../../common/base/counted.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { globOf } from "../../common/base/glob.js";
+import { commandFor, commandLine } from "../../common/base/text.js";
+import type { CreateSnapshotRequest } from "../../common/generated/quidditch/master/CreateSnapshotRequest.js";
+import { groupByStream } from "../../common/model/stream.js";
 import { isRefusal, rejection } from "../connection/call-failures.js";
 import { callBudgetMs, type CommandContext, confirmed, show, warn } from "../context.js";
 import { span, timeText } from "../output/table.js";

@@ -1,10 +1,10 @@
 /** Implements `snapshot status`, which also works while a repository does not respond. */
-import { counted } from "../../base/counted.js";
-import { snapshotKinds } from "../../base/finding-kinds/snapshots.js";
-import type { RepositoryInfo__Output } from "../../generated/quidditch/master/RepositoryInfo.js";
-import type { RestorePoint__Output } from "../../generated/quidditch/master/RestorePoint.js";
-import type { SnapshotPolicyInfo__Output } from "../../generated/quidditch/master/SnapshotPolicyInfo.js";
-import type { SnapshotPolicyRun__Output } from "../../generated/quidditch/master/SnapshotPolicyRun.js";
+import { counted } from "../../common/base/counted.js";
+import { snapshotKinds } from "../../common/base/finding-kinds/snapshots.js";
+import type { RepositoryInfo__Output } from "../../common/generated/quidditch/master/RepositoryInfo.js";
+import type { RestorePoint__Output } from "../../common/generated/quidditch/master/RestorePoint.js";
+import type { SnapshotPolicyInfo__Output } from "../../common/generated/quidditch/master/SnapshotPolicyInfo.js";
+import type { SnapshotPolicyRun__Output } from "../../common/generated/quidditch/master/SnapshotPolicyRun.js";
 import { callBudgetMs, type CommandContext, show } from "../context.js";
 import { span, timeText } from "../output/table.js";
 import { noRepositoryText, readRepositories, readSnapshots } from "./repositories.js";

@@ -1,6 +1,6 @@
 /** Timeouts for calls that access a repository, and the wait for operations that the leader runs. */
-import { exitCode, FatalError } from "../../base/errors.js";
-import { pause } from "../../host/pause.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { pause } from "../../common/host/pause.js";
 import { type ChangeCall, isTemporary } from "../connection/call-failures.js";
 import {
   callBudgetMs,

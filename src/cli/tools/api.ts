@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 
-import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
-import type { Clock } from "../../base/clock.js";
-import { probeDeadlineMs } from "../../net/protocol/limits.js";
-import { SilenceDetector } from "../../net/protocol/silence-detector.js";
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { hostPortText, splitAddress } from "../../base/host-port.js";
+import { Cancellation, type CancelSignal } from "../../common/base/cancel-signal.js";
+import type { Clock } from "../../common/base/clock.js";
+import { probeDeadlineMs } from "../../common/net/protocol/limits.js";
+import { SilenceDetector } from "../../common/net/protocol/silence-detector.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { hostPortText, splitAddress } from "../../common/base/host-port.js";
 import { connectionReason } from "../connection/call-failures.js";
 import type { CommandContext } from "../context.js";
 import type { Connection } from "../connection/connection.js";

@@ -5,17 +5,17 @@
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 
-import { writeError } from "../../cluster/backup/backup-file.js";
-import { hostPortText, splitAddress } from "../../base/host-port.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
+import { writeError } from "../../master/cluster/backup/backup-file.js";
+import { hostPortText, splitAddress } from "../../common/base/host-port.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import type { ListMembersResponse__Output } from "../../common/generated/quidditch/master/ListMembersResponse.js";
 import { httpPortDefault } from "../connection/connection.js";
 import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs } from "../limits.js";
 import { httpGet } from "./api.js";
 import { messageLine, show, type CommandContext, readAllPages } from "../context.js";
 import { MasterClient } from "../connection/master-client.js";
 import { timeText } from "../output/table.js";
-import { programVersion } from "../../config/environment.js";
+import { programVersion } from "../../common/config/environment.js";
 
 const httpPaths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
 const pageSize = 1_000;

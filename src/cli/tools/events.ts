@@ -1,15 +1,15 @@
 /** Implements `events`, which watches the cluster state and prints each change. */
-import { exitCode, FatalError } from "../../base/errors.js";
-import type { ClusterStateEvent__Output } from "../../generated/quidditch/master/ClusterStateEvent.js";
-import { messages } from "../../net/protocol/load.js";
-import { pause } from "../../host/pause.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import type { ClusterStateEvent__Output } from "../../common/generated/quidditch/master/ClusterStateEvent.js";
+import { messages } from "../../common/net/protocol/load.js";
+import { pause } from "../../common/host/pause.js";
 import { messageLine, type CommandContext } from "../context.js";
 import { callTimeoutDefaultMs, eventsListedDefault, eventsRetryMs } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
-import { counted } from "../../base/counted.js";
-import type { ClusterStateChange__Output } from "../../generated/quidditch/master/ClusterStateChange.js";
-import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
-import type { ShardChange__Output } from "../../generated/quidditch/master/ShardChange.js";
+import { counted } from "../../common/base/counted.js";
+import type { ClusterStateChange__Output } from "../../common/generated/quidditch/master/ClusterStateChange.js";
+import type { NodeInfo__Output } from "../../common/generated/quidditch/master/NodeInfo.js";
+import type { ShardChange__Output } from "../../common/generated/quidditch/master/ShardChange.js";
 import { enumText } from "../output/table.js";
 
 interface EventsOptions {

@@ -6,16 +6,16 @@
  */
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 
-import { exitCode, FatalError } from "../../base/errors.js";
-import { hostPortText } from "../../base/host-port.js";
-import { compareStrings } from "../../base/sorted.js";
-import type { HostPort } from "../../config/model.js";
-import type { ClusterStateResponse__Output } from "../../generated/quidditch/master/ClusterStateResponse.js";
-import type { IndexMetadata__Output } from "../../generated/quidditch/master/IndexMetadata.js";
-import { wire } from "../../net/protocol/load.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { hostPortText } from "../../common/base/host-port.js";
+import { compareStrings } from "../../common/base/sorted.js";
+import type { HostPort } from "../../common/config/model.js";
+import type { ClusterStateResponse__Output } from "../../common/generated/quidditch/master/ClusterStateResponse.js";
+import type { IndexMetadata__Output } from "../../common/generated/quidditch/master/IndexMetadata.js";
+import { wire } from "../../common/net/protocol/load.js";
 import { channelOptions, reasonOf } from "../connection/call-failures.js";
-import type { DataNodeStats__Output } from "../../generated/quidditch/data/DataNodeStats.js";
-import type { SearchResponse__Output } from "../../generated/quidditch/data/SearchResponse.js";
+import type { DataNodeStats__Output } from "../../common/generated/quidditch/data/DataNodeStats.js";
+import type { SearchResponse__Output } from "../../common/generated/quidditch/data/SearchResponse.js";
 
 export interface GoIndex {
   readonly name: string;

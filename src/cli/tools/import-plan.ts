@@ -4,7 +4,7 @@
  * has the node or index. An import never creates an empty shard: if the node of one shard is
  * uncertain, the whole index is rejected.
  */
-import { indexNameProblem } from "../../state/validation.js";
+import { indexNameProblem } from "../../master/state/validation.js";
 import {
   type GoCluster,
   type GoDataNodes,
@@ -13,10 +13,10 @@ import {
   shardName,
   type GoNodeReport,
 } from "./go-cluster.js";
-import { hostPortText } from "../../base/host-port.js";
-import { commandLine } from "../../base/text.js";
-import type { HostPort } from "../../config/model.js";
-import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
+import { hostPortText } from "../../common/base/host-port.js";
+import { commandLine } from "../../common/base/text.js";
+import type { HostPort } from "../../common/config/model.js";
+import type { NodeInfo__Output } from "../../common/generated/quidditch/master/NodeInfo.js";
 
 export type PlannedIndex =
   | { readonly action: "take"; readonly nodeIds: readonly string[] }

@@ -3,12 +3,12 @@
  * in this cluster, and creates indices from their shards. It only reads from the Go master and the
  * nodes. After an interruption, another run continues the import.
  */
-import { counted } from "../../base/counted.js";
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { hostPortText } from "../../base/host-port.js";
-import { sortedStrings } from "../../base/sorted.js";
-import { commandLine } from "../../base/text.js";
-import { upgradeNeeded } from "../../state/versions.js";
+import { counted } from "../../common/base/counted.js";
+import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { hostPortText } from "../../common/base/host-port.js";
+import { sortedStrings } from "../../common/base/sorted.js";
+import { commandLine } from "../../common/base/text.js";
+import { upgradeNeeded } from "../../master/state/versions.js";
 import {
   callBudgetMs,
   changeCall,
@@ -20,7 +20,7 @@ import {
   showValue,
   withDefaultTimeout,
 } from "../context.js";
-import { pause } from "../../host/pause.js";
+import { pause } from "../../common/host/pause.js";
 import { type GoCluster, GoDataNodes, type GoIndex, readGoCluster } from "./go-cluster.js";
 import { planIndex, type PlannedIndex, type PlannedNode, planNodes } from "./import-plan.js";
 import {
@@ -32,9 +32,9 @@ import {
   servedWaitMs,
 } from "../limits.js";
 import { orDash, renderTable } from "../output/table.js";
-import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
-import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
-import type { HostPort } from "../../config/model.js";
+import type { IndexSummary__Output } from "../../common/generated/quidditch/master/IndexSummary.js";
+import type { NodeInfo__Output } from "../../common/generated/quidditch/master/NodeInfo.js";
+import type { HostPort } from "../../common/config/model.js";
 import { isRefusal, rejection } from "../connection/call-failures.js";
 
 interface ImportOptions {

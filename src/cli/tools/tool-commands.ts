@@ -2,9 +2,9 @@
  * Defines the help and arguments of `import`, `events`, `api`, `debug` and `completion` (`online`
  * commands call masters, `local` ones do not).
  */
-import { exitCode } from "../../base/errors.js";
-import type { HostPort } from "../../config/model.js";
-import { durationMs, hostPort, logLevel } from "../../config/values.js";
+import { exitCode } from "../../common/base/errors.js";
+import type { HostPort } from "../../common/config/model.js";
+import { durationMs, hostPort, logLevel } from "../../common/config/values.js";
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import type { Shell } from "../context.js";
 import { logLevelMsDefault, logLevelMsMin, timeoutMsMax } from "../limits.js";

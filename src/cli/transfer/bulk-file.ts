@@ -1,7 +1,7 @@
 /** Parses an export, or a plain bulk file, which has no header in its first line. */
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { errorText, exitCode, FatalError } from "../../base/errors.js";
-import { asInteger, parseJson } from "../../base/exact-number.js";
+import { isJsonObject, type JsonObject } from "../../common/base/canonical-json.js";
+import { errorText, exitCode, FatalError } from "../../common/base/errors.js";
+import { asInteger, parseJson } from "../../common/base/exact-number.js";
 import { type Definition, withFullNames } from "./definition.js";
 import { type Line, lineError, linesOf } from "./file-lines.js";
 

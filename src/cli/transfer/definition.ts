@@ -1,10 +1,10 @@
 /** Reads the settings and the mapping of an index, and adapts the settings to a new index. */
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { FatalError, refusedExit } from "../../base/errors.js";
-import { fieldAt } from "../../state/mappings/requested-mapping.js";
-import { knownSetting } from "../../state/opensearch/known-settings.js";
-import { isAcceptedSetting } from "../../state/settings/requested-settings.js";
-import { listOf } from "../../state/settings/setting-values.js";
+import { isJsonObject, type JsonObject } from "../../common/base/canonical-json.js";
+import { FatalError, refusedExit } from "../../common/base/errors.js";
+import { fieldAt } from "../../master/state/mappings/requested-mapping.js";
+import { knownSetting } from "../../master/state/opensearch/known-settings.js";
+import { isAcceptedSetting } from "../../master/state/settings/requested-settings.js";
+import { listOf } from "../../common/model/setting-values.js";
 import { pathOf, type RestClient } from "./rest-client.js";
 
 export interface Definition {

@@ -4,8 +4,8 @@
  */
 import { appendFile, rename, rm, stat, truncate, writeFile } from "node:fs/promises";
 
-import { counted } from "../../base/counted.js";
-import { exitCode, type ExitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { counted } from "../../common/base/counted.js";
+import { exitCode, type ExitCode, FatalError, refusedExit } from "../../common/base/errors.js";
 import { ProgressLines, type RunContext, showValue, warn } from "../context.js";
 import { type ExistingIndex, readIndex, withoutInternalSettings } from "./definition.js";
 import type { Hit } from "./hits.js";

@@ -6,14 +6,14 @@
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
 
-import { isDeeper, isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { counted } from "../../base/counted.js";
-import { errorText, exitCode, FatalError } from "../../base/errors.js";
-import { emptyRules } from "../../search/fields/index-rules.js";
-import { Inspection } from "../../search/fields/inspection.js";
-import { Mapping } from "../../search/fields/mapping.js";
-import { propertiesOf } from "../../state/mappings/mapping.js";
-import { indexSettingsOf, withEmptyForNull } from "../../state/settings/setting-values.js";
+import { isDeeper, isJsonObject, type JsonObject } from "../../common/base/canonical-json.js";
+import { counted } from "../../common/base/counted.js";
+import { errorText, exitCode, FatalError } from "../../common/base/errors.js";
+import { emptyRules } from "../../node/search/fields/index-rules.js";
+import { Inspection } from "../../node/search/fields/inspection.js";
+import { Mapping } from "../../node/search/fields/mapping.js";
+import { propertiesOf } from "../../master/state/mappings/mapping.js";
+import { indexSettingsOf, withEmptyForNull } from "../../common/model/setting-values.js";
 import { ProgressLines, type RunContext } from "../context.js";
 import { documentsOf, type Header, objectIn, readHeader } from "./bulk-file.js";
 import type { Definition } from "./definition.js";

@@ -5,8 +5,8 @@ import { buffer } from "node:stream/consumers";
 import { TextDecoder } from "node:util";
 import { createGunzip } from "node:zlib";
 
-import { exitCode, FatalError } from "../../base/errors.js";
-import { encodingOf } from "../../config/encoding.js";
+import { exitCode, FatalError } from "../../common/base/errors.js";
+import { encodingOf } from "../../common/config/encoding.js";
 import { lineLengthMax } from "./limits.js";
 import { fileError } from "./progress.js";
 

@@ -1,5 +1,5 @@
 /** Parses a search response, but keeps each source as the text that was stored. */
-import { commentEnd } from "../../base/json-values.js";
+import { commentEnd } from "../../common/base/json-values.js";
 
 export interface Hit {
   readonly _id: string;

@@ -2,8 +2,14 @@
 import { hash } from "node:crypto";
 import { rm } from "node:fs/promises";
 
-import { counted } from "../../base/counted.js";
-import { errorText, exitCode, type ExitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { counted } from "../../common/base/counted.js";
+import {
+  errorText,
+  exitCode,
+  type ExitCode,
+  FatalError,
+  refusedExit,
+} from "../../common/base/errors.js";
 import { ProgressLines, type RunContext, showValue, warn } from "../context.js";
 import { batchesOf, writeBatch } from "./bulk-writer.js";
 import { importedSettings, readIndex } from "./definition.js";

@@ -1,9 +1,9 @@
 /** Shows the progress of a transfer, and stores it so that a repeated command can resume. */
 import { readFile, rename, writeFile } from "node:fs/promises";
 
-import { isJsonObject } from "../../base/canonical-json.js";
-import { errorText, exitCode, FatalError } from "../../base/errors.js";
-import { readFailure } from "../../base/files.js";
+import { isJsonObject } from "../../common/base/canonical-json.js";
+import { errorText, exitCode, FatalError } from "../../common/base/errors.js";
+import { readFailure } from "../../common/base/files.js";
 
 export const resumeAdvice = "to resume, repeat the command";
 

@@ -4,11 +4,16 @@ import { type IncomingMessage, request as plainRequest } from "node:http";
 import { request as secureRequest, type RequestOptions } from "node:https";
 import { unescape } from "node:querystring";
 
-import { errorText, exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { parseJson } from "../../base/exact-number.js";
-import { shortened } from "../../base/text.js";
-import { pause } from "../../host/pause.js";
-import { parseTlsFiles, readText, readTexts, type TlsPaths } from "../../security/tls/tls-files.js";
+import { errorText, exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
+import { parseJson } from "../../common/base/exact-number.js";
+import { shortened } from "../../common/base/text.js";
+import { pause } from "../../common/host/pause.js";
+import {
+  parseTlsFiles,
+  readText,
+  readTexts,
+  type TlsPaths,
+} from "../../common/security/tls/tls-files.js";
 import { readToken } from "../connection/connect.js";
 import { type RunContext, warn } from "../context.js";
 import { reasonLengthMax, responseBytesMax, retryDelaysMs, silenceMsMax } from "./limits.js";

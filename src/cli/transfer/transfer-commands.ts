@@ -1,5 +1,5 @@
 /** Defines the help and arguments of `index export` and `index import`. */
-import { adminVariables } from "../../config/environment.js";
+import { adminVariables } from "../../common/config/environment.js";
 import { type Command, type CommandLine, local } from "../command-line/command.js";
 import { fileOf, tlsOf } from "../command-line/connection-arguments.js";
 import type { TransferOptions } from "./rest-client.js";

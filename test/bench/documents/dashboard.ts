@@ -1,7 +1,7 @@
 /** The searches of a log dashboard, and a complete scroll, on one large shard. */
 import { crc32 } from "node:zlib";
 
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import type { Run } from "../compare.js";
 import { callHttp } from "../ready/http-calls.js";
 import type { Part } from "../report.js";

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { assert } from "../../../src/base/assert.js";
-import { createRandom } from "../../../src/base/random.js";
+import { assert } from "../../../src/common/base/assert.js";
+import { createRandom } from "../../../src/common/base/random.js";
 
 export interface Corpus {
   readonly name: string;

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 
-import { assert } from "../../../src/base/assert.js";
-import { forEachLimited } from "../../../src/host/for-each-limited.js";
+import { assert } from "../../../src/common/base/assert.js";
+import { forEachLimited } from "../../../src/common/host/for-each-limited.js";
 import { eventually } from "../../support/processes.js";
 import { callHttp } from "../ready/http-calls.js";
 import { median } from "../statistics.js";

@@ -1,7 +1,7 @@
 /** Loads, searches, changes and recovers one large shard. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { logAgeMsMin, trimIntervalMs } from "../../../src/node-library/replication/limits.js";
+import { logAgeMsMin, trimIntervalMs } from "../../../src/node/library/replication/limits.js";
 import type { Run } from "../compare.js";
 import { residentOf } from "../memory.js";
 import type { Part } from "../report.js";

@@ -1,5 +1,5 @@
 /** Measures for how long writes stop after `kill -9` of a node with a primary. */
-import { assert, assertDefined } from "../../../src/base/assert.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import { callHttp } from "../ready/http-calls.js";
 import { documentText } from "./corpus.js";
 import { createIndex, patienceMs, type System, untilGreen, untilIdle, urlOf } from "./systems.js";

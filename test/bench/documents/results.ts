@@ -1,5 +1,5 @@
 /** The report of the benchmark of documents, and its bars. */
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { ratio, type Verdict } from "../bars.js";
 import { formatMs, formatTable, type Part } from "../report.js";
 import { median, ratioByRound } from "../statistics.js";

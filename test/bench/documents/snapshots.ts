@@ -1,7 +1,7 @@
 /** Takes snapshots of one large shard to a folder, and restores it. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import type { Run } from "../compare.js";
 import { residentOf } from "../memory.js";
 import { callHttp } from "../ready/http-calls.js";

@@ -1,5 +1,5 @@
 /** Sends the loads to the index of one system, and verifies each response. */
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import { callHttp } from "../ready/http-calls.js";
 import { figuresOf, type RoundFigures } from "../statistics.js";
 import { documentText, matchesCount, searchedWord, type WordKind } from "./corpus.js";

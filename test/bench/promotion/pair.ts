@@ -1,7 +1,7 @@
 /** A shard with one replica on two data nodes, in any system with OpenSearch's REST API. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { eventually, type ManagedProcess } from "../../support/processes.js";
 import { callHttp } from "../ready/http-calls.js";
 

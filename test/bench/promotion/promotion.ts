@@ -1,7 +1,7 @@
 /** Time until a replica is promoted after its primary's node is killed or frozen. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { limits } from "../../../src/data-nodes/limits.js";
+import { limits } from "../../../src/master/leader/limits.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { pauseTogether } from "../turns.js";
 import { callHttp } from "./http-calls.js";
 import type { ProcessorTime, Site } from "./site.js";

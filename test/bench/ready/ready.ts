@@ -2,7 +2,7 @@
  * Time from the request that creates an index until its copies are started, with three masters and
  * three quidditch-node processes, beside three nodes of OpenSearch in the same run.
  */
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
 import {

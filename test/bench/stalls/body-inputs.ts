@@ -1,7 +1,7 @@
 /** Generates request bodies from the schema of a route: each large value at each position. */
-import { encodedWhole, type DataFormat } from "../../../src/api/rest/response-format.js";
-import type { Schema } from "../../../src/api/rest/schema.js";
-import { yamlBodyBytesMax } from "../../../src/api/limits.js";
+import { encodedWhole, type DataFormat } from "../../../src/master/api/rest/response-format.js";
+import type { Schema } from "../../../src/master/api/rest/schema.js";
+import { yamlBodyBytesMax } from "../../../src/master/api/limits.js";
 import { EncodedBody } from "./input.js";
 import { bodyBytes, dataNodeName, scratch, scratchAlias } from "./large-state.js";
 import { itemsWithin, valueShapes, type ShapeName } from "./shapes.js";

@@ -1,13 +1,13 @@
 /** The gRPC methods of the masters, with the descriptors of their requests. */
 import type { MethodDefinition } from "@grpc/proto-loader";
 
-import { assertDefined } from "../../../src/base/assert.js";
-import { messages } from "../../../src/net/protocol/load.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { messages } from "../../../src/common/net/protocol/load.js";
 import {
   methodDefinitions,
   methodFacts,
   type MethodName,
-} from "../../../src/net/protocol/methods.js";
+} from "../../../src/common/net/protocol/methods.js";
 import type { GrpcRequest } from "./input.js";
 
 export interface FieldDescriptor {

@@ -1,6 +1,6 @@
 /** Types of the requests that the stalls benchmark sends. */
-import type { DataFormat } from "../../../src/api/rest/response-format.js";
-import type { ApiRoute } from "../../../src/api/rest/route.js";
+import type { DataFormat } from "../../../src/master/api/rest/response-format.js";
+import type { ApiRoute } from "../../../src/master/api/rest/route.js";
 
 export interface HttpRequest {
   readonly method: string;

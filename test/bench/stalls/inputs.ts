@@ -1,7 +1,7 @@
 /** All inputs of the stalls benchmark, and the check that they cover each route and method. */
-import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
-import { routes } from "../../../src/api/http/routes.js";
-import { methodNames } from "../../../src/net/protocol/methods.js";
+import { dashboardRoutes } from "../../../src/master/api/dashboard/routes.js";
+import { routes } from "../../../src/master/api/http/routes.js";
+import { methodNames } from "../../../src/common/net/protocol/methods.js";
 import { targetOf, type DescribedRoute, type Input } from "./input.js";
 import { finalInput, limitInputs } from "./limit-inputs.js";
 import { methodInputs, standardServiceInputs } from "./method-inputs.js";

@@ -2,8 +2,8 @@
  * The cluster state in which the stalls benchmark runs. Inputs read all of it, but they change only
  * objects whose names begin with `scratch`, or they revert their changes.
  */
-import { httpBodyBytesMax } from "../../../src/rest/limits.js";
-import { limits } from "../../../src/state/limits.js";
+import { httpBodyBytesMax } from "../../../src/common/rest/limits.js";
+import { limits } from "../../../src/common/model/limits.js";
 import type { HttpRequest } from "./input.js";
 import { listOf, recordOf, word } from "./shapes.js";
 

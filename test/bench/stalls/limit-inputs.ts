@@ -12,9 +12,9 @@ import {
   settingGroupsCountMax,
   shardsPerRequestMax,
   templateListCountMax,
-} from "../../../src/api/limits.js";
-import type { MethodName } from "../../../src/net/protocol/methods.js";
-import { limits } from "../../../src/state/limits.js";
+} from "../../../src/master/api/limits.js";
+import type { MethodName } from "../../../src/common/net/protocol/methods.js";
+import { limits } from "../../../src/common/model/limits.js";
 import { grpcRequest, isChangeMethod } from "./grpc-methods.js";
 import type { HttpRequest, Input, Request } from "./input.js";
 import {

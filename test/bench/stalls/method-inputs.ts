@@ -1,5 +1,5 @@
 /** Generates inputs for each gRPC method from the descriptor of its request. */
-import { requestBytesMax } from "../../../src/api/limits.js";
+import { requestBytesMax } from "../../../src/master/api/limits.js";
 import {
   descriptorOf,
   grpcRequest,
@@ -11,7 +11,7 @@ import {
 import type { Input } from "./input.js";
 import { largeIndex, scratch } from "./large-state.js";
 import { word } from "./shapes.js";
-import { methodNames } from "../../../src/net/protocol/methods.js";
+import { methodNames } from "../../../src/common/net/protocol/methods.js";
 
 /** Leaves space for the other fields of a request. */
 const fieldBytes = requestBytesMax - 1_024;

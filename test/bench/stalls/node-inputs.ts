@@ -1,9 +1,9 @@
 /** Large and malformed requests for each route of quidditch-node, and valid ones at its limits. */
-import { commonParameters } from "../../../src/rest/parameters.js";
-import type { Schema } from "../../../src/api/rest/schema.js";
-import { routes, unsupportedPaths } from "../../../src/sqlite-node/http/routes.js";
-import * as searchLimits from "../../../src/search/limits.js";
-import * as limits from "../../../src/sqlite-node/limits.js";
+import { commonParameters } from "../../../src/common/rest/parameters.js";
+import type { Schema } from "../../../src/master/api/rest/schema.js";
+import { routes, unsupportedPaths } from "../../../src/node/server/http/routes.js";
+import * as searchLimits from "../../../src/node/search/limits.js";
+import * as limits from "../../../src/node/server/limits.js";
 import { type DescribedRoute, EncodedBody, type HttpRequest, type Input } from "./input.js";
 import { largeIndex, scratch } from "./large-state.js";
 import { routeInputs } from "./route-inputs.js";

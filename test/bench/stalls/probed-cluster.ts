@@ -1,5 +1,5 @@
 /** Three masters with a large state, in which the pauses that an input causes can be measured. */
-import { assert, assertDefined } from "../../../src/base/assert.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import type { MasterClient } from "../../support/master-client.js";
 import { eventually } from "../../support/processes.js";
 import type { Run } from "../compare.js";

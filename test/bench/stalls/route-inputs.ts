@@ -1,6 +1,6 @@
 /** Generates inputs from the definition of an HTTP route: its paths, parameters and body. */
-import { commonParameters, describedParameter } from "../../../src/rest/parameters.js";
-import { filterPathLengthMax, httpPathPartLengthMax } from "../../../src/rest/limits.js";
+import { commonParameters, describedParameter } from "../../../src/common/rest/parameters.js";
+import { filterPathLengthMax, httpPathPartLengthMax } from "../../../src/common/rest/limits.js";
 import { bodiesOf, formatBodies, sampleOf } from "./body-inputs.js";
 import { targetOf, type DescribedRoute, type HttpRequest, type Input } from "./input.js";
 import { dataNodeName, largeIndex, scratch, scratchAlias } from "./large-state.js";

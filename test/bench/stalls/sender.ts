@@ -3,8 +3,8 @@ import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
 
 import { Client, credentials, status, type ServiceError } from "@grpc/grpc-js";
 
-import { mediaTypes } from "../../../src/api/rest/response-format.js";
-import { callBudgetMaxMs } from "../../../src/api/limits.js";
+import { mediaTypes } from "../../../src/master/api/rest/response-format.js";
+import { callBudgetMaxMs } from "../../../src/master/api/limits.js";
 import type { MasterProcessConfig } from "../../support/process-cluster.js";
 import { EncodedBody, type GrpcRequest, type HttpRequest, type Request } from "./input.js";
 

@@ -1,6 +1,6 @@
 /** Builds texts and JSON values that are expensive for their size. */
-import { bodyLevelsCountMax } from "../../../src/api/limits.js";
-import { indexPatternsMax } from "../../../src/rest/limits.js";
+import { bodyLevelsCountMax } from "../../../src/master/api/limits.js";
+import { indexPatternsMax } from "../../../src/common/rest/limits.js";
 
 /** Returns a value whose JSON has at most `bytes` bytes. */
 type Shape = (bytes: number) => unknown;

@@ -9,7 +9,7 @@ import { setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { AllocationClient } from "../../support/allocation-client.js";
 import { eventually, freePorts } from "../../support/processes.js";
 import { nodeFlagsOf } from "../../support/tooling/launcher-flags.js";

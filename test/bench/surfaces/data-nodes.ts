@@ -8,12 +8,12 @@ import { Socket } from "node:net";
 
 import { credentials, type sendUnaryData, type ServerUnaryCall } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../../src/base/assert.js";
-import type { DataServiceHandlers } from "../../../src/generated/quidditch/data/DataService.js";
-import type { DataCalls } from "../../../src/node-library/network/calls.js";
-import type { ShardOrder__Output } from "../../../src/generated/quidditch/data/ShardOrder.js";
-import type { ShardStats } from "../../../src/generated/quidditch/data/ShardStats.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { DataServiceHandlers } from "../../../src/common/generated/quidditch/data/DataService.js";
+import type { DataCalls } from "../../../src/node/library/network/calls.js";
+import type { ShardOrder__Output } from "../../../src/common/generated/quidditch/data/ShardOrder.js";
+import type { ShardStats } from "../../../src/common/generated/quidditch/data/ShardStats.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { serveDataNodes } from "../node-server.js";
 import { surfacesState } from "./large-state.js";
 

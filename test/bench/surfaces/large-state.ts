@@ -3,16 +3,16 @@
  * node may hold, so that there is something to explain. The data nodes' program builds the same
  * state to find each node's copies.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { PersistentMap } from "../../../src/base/persistent-map.js";
-import { limits } from "../../../src/state/limits.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { PersistentMap } from "../../../src/common/base/persistent-map.js";
+import { limits } from "../../../src/common/model/limits.js";
 import {
   type ClusterState,
   moveKey,
   type MoveRecord,
   type NodeRecord,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { largeState } from "../large-cluster.js";
 
 const stuckIndexName = "nowhere";

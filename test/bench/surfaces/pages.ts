@@ -8,7 +8,7 @@ import { formatTable, type Part } from "../report.js";
 import { median } from "../statistics.js";
 
 /** A separate program, because it needs the types of a browser. */
-const program = fileURLToPath(new URL("../../dashboard/page-times.ts", import.meta.url));
+const program = fileURLToPath(new URL("../../e2e/dashboard/page-times.ts", import.meta.url));
 const addresses = [
   ...["#/", "#/nodes", "#/nodes/n007", "#/indices", "#/indices/index-7", "#/indices/nowhere/0"],
   ...["#/recoveries", "#/masters", "#/timeline", "#/settings"],

@@ -6,9 +6,9 @@
 import { Agent, request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { MasterClient } from "../../../src/cli/connection/master-client.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 
 /** Responses for one kind of user since the previous report. */
 export interface Served {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { MasterClient } from "../../support/master-client.js";
 
 /** Writes start at this interval, even if earlier writes are still running. */

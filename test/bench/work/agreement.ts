@@ -5,9 +5,9 @@
  */
 import { fileCalls } from "./file-calls.js";
 
-import type { Command } from "../../../src/state/commands.js";
-import { encodeMessage } from "../../../src/net/peers/message-codec.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { encodeMessage } from "../../../src/master/peers/message-codec.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import type { PlaneWithTimeouts } from "../../support/cluster/with-timeouts.js";
 import { SimCluster } from "../../support/cluster/sim-cluster.js";
 import type { WorkCounts } from "./budgets.js";

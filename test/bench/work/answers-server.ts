@@ -1,5 +1,5 @@
 /** An HTTP server over the state of 20 data nodes with 2,000 copies, and no cluster. */
-import { createHttpServer } from "../../../src/api/http/server.js";
+import { createHttpServer } from "../../../src/master/api/http/server.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -18,7 +18,7 @@ import { type Found, useTarget } from "./target.js";
 type Running = PromiseWithChild<{ stdout: string; stderr: string }>;
 
 const { url, call } = useTarget();
-const scripts = join(import.meta.dirname, "../../opensearch/clients/programs");
+const scripts = join(import.meta.dirname, "../../compatibility/opensearch/clients/programs");
 const timeoutMs = 180_000;
 const messages = Array.from({ length: 30 }, (_, at) => `order ${at} of "Zoë" was paid`);
 let folder: string;

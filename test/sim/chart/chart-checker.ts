@@ -1,8 +1,8 @@
 /** Checks that the Job and Helm never remove a workload, a pod or a volume that the cluster needs. */
-import type { MemberView } from "../../../src/cluster/member.js";
-import { claimOf } from "../../../src/kubernetes/hooks/master-facts.js";
-import { type Backend, backendOf } from "../../../src/state/model/model.js";
-import { featureVersions } from "../../../src/state/versions.js";
+import type { MemberView } from "../../../src/master/cluster/member.js";
+import { claimOf } from "../../../src/tools/hooks/master-facts.js";
+import { type Backend, backendOf } from "../../../src/common/model/model.js";
+import { featureVersions } from "../../../src/master/state/versions.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";

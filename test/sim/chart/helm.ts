@@ -1,13 +1,13 @@
 /** Helm's upgrades and rollbacks: the Job before the revision, the apply, and the Job after it. */
-import type { Random } from "../../../src/base/random.js";
-import { pause } from "../../../src/host/pause.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { pause } from "../../../src/common/host/pause.js";
 import {
   type ChangeDeps,
   changeMasters,
   finishUpgrade,
-} from "../../../src/kubernetes/hooks/master-changes.js";
-import type { Revision } from "../../../src/kubernetes/hooks/master-objects.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+} from "../../../src/tools/hooks/master-changes.js";
+import type { Revision } from "../../../src/tools/hooks/master-objects.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { between } from "../seeded.js";
 import { type Ending, inFlightMsMax, Job, type JobDeps } from "./job.js";
 import { changeKey, revisionOf, type Values } from "./revisions.js";

@@ -1,16 +1,16 @@
-/** The process of one Job, wired like src/kubernetes/hooks/main.ts, with faults on its calls. */
+/** The process of one Job, wired like src/tools/hooks/main.ts, with faults on its calls. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
-import { exitCode, FatalError, MasterError } from "../../../src/base/errors.js";
-import { createMetrics } from "../../../src/api/metrics.js";
-import type { Random } from "../../../src/base/random.js";
+import { exitCode, FatalError, MasterError } from "../../../src/common/base/errors.js";
+import { createMetrics } from "../../../src/master/api/metrics.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { isFinal, isFromMember, rejection } from "../../../src/cli/connection/call-failures.js";
-import type { KubeResponse } from "../../../src/kubernetes/client/types.js";
-import { MasterCalls } from "../../../src/kubernetes/hooks/master-calls.js";
-import type { ChangeDeps } from "../../../src/kubernetes/hooks/master-changes.js";
-import { MasterObjects, type Revision } from "../../../src/kubernetes/hooks/master-objects.js";
-import type { Client } from "../../../src/kubernetes/hooks/masters.js";
-import { Objects } from "../../../src/kubernetes/hooks/objects.js";
+import type { KubeResponse } from "../../../src/master/kubernetes/client/types.js";
+import { MasterCalls } from "../../../src/tools/hooks/master-calls.js";
+import type { ChangeDeps } from "../../../src/tools/hooks/master-changes.js";
+import { MasterObjects, type Revision } from "../../../src/tools/hooks/master-objects.js";
+import type { Client } from "../../../src/tools/hooks/masters.js";
+import { Objects } from "../../../src/tools/hooks/objects.js";
 import { createDirectService, type DirectCall } from "../../support/api/direct-service.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { addressOf } from "../kubernetes/master.js";

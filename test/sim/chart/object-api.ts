@@ -1,8 +1,8 @@
 /** Answers the requests that master-objects.ts sends to the Kubernetes API. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { KubeCallOptions, KubeMethod } from "../../../src/kubernetes/client/types.js";
-import { claimOf } from "../../../src/kubernetes/hooks/master-facts.js";
-import type { Manifest } from "../../../src/kubernetes/hooks/master-objects.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { KubeCallOptions, KubeMethod } from "../../../src/master/kubernetes/client/types.js";
+import { claimOf } from "../../../src/tools/hooks/master-facts.js";
+import type { Manifest } from "../../../src/tools/hooks/master-objects.js";
 import { addressOf } from "../kubernetes/master.js";
 import { podNameOf, type Workloads } from "./workloads.js";
 

@@ -1,6 +1,6 @@
 /** The mode `chart`: an operator upgrades a release of the chart and rolls it back, under faults. */
-import type { Random } from "../../../src/base/random.js";
-import { featureVersions } from "../../../src/state/versions.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { featureVersions } from "../../../src/master/state/versions.js";
 import { indexCreate } from "../../support/state/commands.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import type { SimMode } from "../mode.js";

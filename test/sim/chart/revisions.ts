@@ -1,6 +1,6 @@
 /** The revisions of the chart, as config/kubernetes/templates renders them for the masters. */
-import type { Random } from "../../../src/base/random.js";
-import type { Manifest, Revision } from "../../../src/kubernetes/hooks/master-objects.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Manifest, Revision } from "../../../src/tools/hooks/master-objects.js";
 import { chance, pick } from "../seeded.js";
 
 export const name = "m";

@@ -1,7 +1,7 @@
 /** The objects of the masters, the controllers of both workloads, and the kubelet. */
-import type { Random } from "../../../src/base/random.js";
-import type { Manifest } from "../../../src/kubernetes/hooks/master-objects.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Manifest } from "../../../src/tools/hooks/master-objects.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { between, chance, streamOf } from "../seeded.js";
 import { RaftMachine } from "../site/raft-machine.js";

@@ -1,8 +1,8 @@
 /** The part that deletes Kubernetes objects, restores etcd and runs `cluster rewrite`. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { exitCode } from "../../../src/base/errors.js";
-import type { Random } from "../../../src/base/random.js";
-import { outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { outageMs, restoreMinMs } from "../../../src/master/kubernetes/limits.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import type { Exit } from "../master.js";
 import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";

@@ -9,9 +9,9 @@
  * none does so in time, the witnesses alone keep running. If no witness remains before that record,
  * the exception of the guarantees applies: etcd was restored while no master ran.
  */
-import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
-import { type ClusterState, type Backend, backendOf } from "../../../src/state/model/model.js";
-import { isEnabled } from "../../../src/state/versions.js";
+import { leaseWitnessMs } from "../../../src/master/kubernetes/limits.js";
+import { type ClusterState, type Backend, backendOf } from "../../../src/common/model/model.js";
+import { isEnabled } from "../../../src/master/state/versions.js";
 import { isWaiting } from "../move/operator.js";
 import { type Pod, positionOf } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";

@@ -2,7 +2,7 @@
  * The commands that messages name for a damaged log on the API. The operator obeys the conditions
  * in those messages before a command that announces data loss.
  */
-import { backendOf } from "../../../src/state/model/model.js";
+import { backendOf } from "../../../src/common/model/model.js";
 import { isWaiting } from "../move/operator.js";
 import { streamOf } from "../seeded.js";
 import { type Pod, positionOf } from "../site/pod.js";

@@ -2,10 +2,10 @@
  * Disasters that take longer than the faults of a run, so they follow after them. In most of them,
  * etcd is restored to an old log of a cluster that Raft masters serve.
  */
-import type { Random } from "../../../src/base/random.js";
-import { leaseWitnessMs, outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
-import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import { backendOf } from "../../../src/state/model/model.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { leaseWitnessMs, outageMs, restoreMinMs } from "../../../src/master/kubernetes/limits.js";
+import type { DataNodeStats } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
+import { backendOf } from "../../../src/common/model/model.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import { moveTo } from "../move/moves.js";
 import { Operator } from "../move/operator.js";

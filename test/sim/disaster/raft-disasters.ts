@@ -2,8 +2,8 @@
  * The part that resets and damages the disks of Raft masters, and runs `cluster revive` and
  * `backup restore` while the old masters are lost or cut off.
  */
-import { exitCode } from "../../../src/base/errors.js";
-import type { Random } from "../../../src/base/random.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import type { Exit } from "../master.js";
 import { between, chance, pick, streamOf } from "../seeded.js";

@@ -1,26 +1,26 @@
 /** Reads and prepares the disk of a stopped Raft machine, as an operator can. */
-import { FatalError, MasterError } from "../../../src/base/errors.js";
-import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
-import { restoreInto } from "../../../src/cluster/backup/restoration.js";
-import type { MachineState } from "../../../src/cluster/machine/machine.js";
-import { readRestartState } from "../../../src/cluster/raft-backend/recovery/revival.js";
-import type { DurablePosition } from "../../../src/net/peers/types.js";
+import { FatalError, MasterError } from "../../../src/common/base/errors.js";
+import { openBackup } from "../../../src/master/cluster/backup/backup-reader.js";
+import { restoreInto } from "../../../src/master/cluster/backup/restoration.js";
+import type { MachineState } from "../../../src/master/cluster/machine/machine.js";
+import { readRestartState } from "../../../src/master/cluster/raft-backend/recovery/revival.js";
+import type { DurablePosition } from "../../../src/master/peers/types.js";
 import {
   dataPaths,
   type DataPaths,
   readBootstrapRecord,
   readIdentity,
-} from "../../../src/storage/data-directory.js";
-import type { Incarnation } from "../../../src/storage/incarnation.js";
+} from "../../../src/master/storage/data-directory.js";
+import type { Incarnation } from "../../../src/master/storage/incarnation.js";
 import {
   finishIdentityReplacement,
   planRevival,
   readOfflineMemberData,
-} from "../../../src/storage/set-aside.js";
-import { verifyWal } from "../../../src/storage/inspect.js";
-import { setAsideCountMax } from "../../../src/storage/limits.js";
-import { readSmallFile } from "../../../src/storage/small-file.js";
-import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.js";
+} from "../../../src/master/storage/set-aside.js";
+import { verifyWal } from "../../../src/master/storage/inspect.js";
+import { setAsideCountMax } from "../../../src/master/storage/limits.js";
+import { readSmallFile } from "../../../src/master/storage/small-file.js";
+import { SnapshotStore } from "../../../src/master/storage/snapshot/snapshot-store.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";

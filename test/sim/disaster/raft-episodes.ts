@@ -1,5 +1,5 @@
 /** Draws the steps of raft-disasters.ts. */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { between, chance, exponential, pick } from "../seeded.js";
 import type { SiteConfig } from "../site/config.js";
 import { drawStep, type Step } from "../site/part.js";

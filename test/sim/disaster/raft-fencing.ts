@@ -2,8 +2,8 @@
  * Checks that a data node with the capability `fencing` never obeys an incarnation after it has
  * accepted a request of a newer one. The check compares the senders, not the epochs that they send.
  */
-import type { GetNodeStatsRequest } from "../../../src/generated/quidditch/data/GetNodeStatsRequest.js";
-import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import type { GetNodeStatsRequest } from "../../../src/common/generated/quidditch/data/GetNodeStatsRequest.js";
+import type { DataNodeStats } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
 import type { NetworkCall } from "../../support/devnode/node-network.js";
 import type { Site } from "../site/site.js";
 import type { Incarnations } from "./raft-incarnations.js";

@@ -2,7 +2,7 @@
  * Decides whose answers count after revivals and restores. Only the newest incarnation may serve.
  * An exception of the guarantees covers an older master until its first contact with that one.
  */
-import type { ClusterState } from "../../../src/state/model/model.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import type { FakeTransport } from "../../support/cluster/fake-transport.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";

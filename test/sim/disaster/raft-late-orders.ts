@@ -2,7 +2,7 @@
  * Delivers recent orders to the data nodes again, around the start of a new incarnation. An old
  * leader rarely has a new order at that time, so late orders are the main test of a node's fence.
  */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { between, streamOf } from "../seeded.js";
 import type { Site } from "../site/site.js";
 import { orderMethods } from "./raft-fencing.js";

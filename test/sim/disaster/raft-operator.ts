@@ -1,10 +1,10 @@
 /** An operator who creates backups, revives and restores the cluster, and follows advice. */
-import { MasterError } from "../../../src/base/errors.js";
-import type { Random } from "../../../src/base/random.js";
-import type { MachineState } from "../../../src/cluster/machine/machine.js";
-import type { MemberRecord } from "../../../src/cluster/machine/member-directory.js";
-import type { MemberOperation } from "../../../src/cluster/member.js";
-import { noMember } from "../../../src/raft/types.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { MachineState } from "../../../src/master/cluster/machine/machine.js";
+import type { MemberRecord } from "../../../src/master/cluster/machine/member-directory.js";
+import type { MemberOperation } from "../../../src/master/cluster/member.js";
+import { noMember } from "../../../src/master/raft/types.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { streamOf } from "../seeded.js";
 import type { RaftMachine } from "../site/raft-machine.js";

@@ -1,6 +1,6 @@
 /** Restarts a cluster on one Raft machine, and retires the other members. */
-import type { Random } from "../../../src/base/random.js";
-import { reconcileRestoredCluster } from "../../../src/data-nodes/restore/restored-cluster.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { reconcileRestoredCluster } from "../../../src/master/leader/restore/restored-cluster.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { epochWallMs } from "../event-loop.js";
 import type { RaftMachine } from "../site/raft-machine.js";

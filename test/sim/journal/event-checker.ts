@@ -1,6 +1,6 @@
 /** Compares the events in the journals of all masters with the committed log. */
-import type { JournalEvent } from "../../../src/api/event-journal.js";
-import type { AppliedEntry } from "../../../src/cluster/machine/machine.js";
+import type { JournalEvent } from "../../../src/master/api/event-journal.js";
+import type { AppliedEntry } from "../../../src/master/cluster/machine/machine.js";
 import type { Reference } from "../reference.js";
 import type { Coverage, Findings } from "../violation.js";
 import { type Fact, StateFacts, textOf } from "./state-facts.js";

@@ -2,13 +2,17 @@
  * Runs the real journal and recorder in each process of a master. A recorder has a separate clock,
  * which follows that of its process. It therefore adds no event to the world, and changes no trace.
  */
-import type { ServerDeps } from "../../../src/api/deps.js";
-import { EventJournal, type JournalEvent, journalKinds } from "../../../src/api/event-journal.js";
-import { eventsPerKindMax } from "../../../src/api/limits.js";
-import { listEvents } from "../../../src/api/operations/master-admin.js";
-import { EventRecorder, type JournalLink } from "../../../src/api/timeline/recorder.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
+import type { ServerDeps } from "../../../src/master/api/deps.js";
+import {
+  EventJournal,
+  type JournalEvent,
+  journalKinds,
+} from "../../../src/master/api/event-journal.js";
+import { eventsPerKindMax } from "../../../src/master/api/limits.js";
+import { listEvents } from "../../../src/master/api/operations/master-admin.js";
+import { EventRecorder, type JournalLink } from "../../../src/master/api/timeline/recorder.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { RaftMember } from "../../../src/master/cluster/raft-backend/raft-member.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { SimMaster } from "../master.js";
 import type { SimNetwork } from "../network.js";

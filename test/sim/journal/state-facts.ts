@@ -2,9 +2,9 @@
  * The changes of data nodes and indices that a timeline may or must show. They are derived from the
  * states before and after each entry, without the code that describes events.
  */
-import type { JournalEvent } from "../../../src/api/event-journal.js";
-import type { Change, StateDelta } from "../../../src/state/changes.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
+import type { JournalEvent } from "../../../src/master/api/event-journal.js";
+import type { Change, StateDelta } from "../../../src/master/state/changes.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 
 export interface Fact {
   readonly atMs: number;

@@ -1,5 +1,5 @@
 /** A clock without events in the world. Its timers fire only when it is advanced. */
-import type { Clock, TimerHandle } from "../../../src/base/clock.js";
+import type { Clock, TimerHandle } from "../../../src/common/base/clock.js";
 import { epochWallMs } from "../event-loop.js";
 
 export class SteppedClock implements Clock {

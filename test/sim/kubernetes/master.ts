@@ -2,18 +2,18 @@
  * One simulated master in Kubernetes mode, whose processes run the real member, controller and API.
  * It has no disk: all its data is on the API server.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
-import type { Controller } from "../../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { LogFields, Logger } from "../../../src/common/base/log.js";
+import type { Controller } from "../../../src/master/leader/controller.js";
+import type { DataNodeClient } from "../../../src/master/leader/requests/data-node-calls.js";
 import {
   KubernetesMember,
   type KubernetesMemberOptions,
-} from "../../../src/kubernetes/log/kubernetes-member.js";
-import { nameCluster } from "../../../src/cluster/name-cluster.js";
-import { handOverWaitMs } from "../../../src/cluster/limits.js";
-import type { KubeApi } from "../../../src/kubernetes/client/types.js";
+} from "../../../src/master/kubernetes/log/kubernetes-member.js";
+import { nameCluster } from "../../../src/master/cluster/name-cluster.js";
+import { handOverWaitMs } from "../../../src/master/cluster/limits.js";
+import type { KubeApi } from "../../../src/master/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { ModelServer } from "../../support/kubernetes/model-server.js";
 import { assertValidLogCall } from "../../support/log-lines.js";

@@ -3,7 +3,7 @@
  * applies it then. Checks that positions are consecutive, and that only entries in a snapshot are
  * overwritten.
  */
-import { decodeBatch } from "../../../src/kubernetes/log/log-ring.js";
+import { decodeBatch } from "../../../src/master/kubernetes/log/log-ring.js";
 import type { ObjectEvent } from "../../support/kubernetes/collection.js";
 import type { Reference } from "../reference.js";
 import type { Coverage, Findings } from "../violation.js";

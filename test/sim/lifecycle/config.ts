@@ -1,5 +1,5 @@
 /** Draws the cluster of a run in the mode `lifecycle`. */
-import { defaultTuning } from "../../../src/node-library/replication/limits.js";
+import { defaultTuning } from "../../../src/node/library/replication/limits.js";
 import { chance, pick, streamOf } from "../seeded.js";
 import { minuteMs } from "../snapshots/config.js";
 import type { SiteConfig } from "../snapshots/site.js";

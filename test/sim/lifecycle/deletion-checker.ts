@@ -1,5 +1,5 @@
 /** Checks each deletion by a policy against its own history of the index. */
-import type { IndexRecord } from "../../../src/state/model/model.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
 import { minuteMs } from "../snapshots/config.js";
 import { hourMs } from "./config.js";
 import type { Ledger } from "./ledger.js";

@@ -1,7 +1,7 @@
 /** The first index of a run, which a drill leads to its deletion. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { WaitCause } from "../../../src/state/lifecycle/wait.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { WaitCause } from "../../../src/master/state/lifecycle/wait.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
 import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import { hourMs, type Target } from "./config.js";
 import { withoutRepository } from "./faults.js";

@@ -1,5 +1,5 @@
 /** Sequences that put one rule for deleting to the test. Afterwards, the index must be deleted. */
-import { encodeItems, partName } from "../../../src/node-library/snapshots/chain-format.js";
+import { encodeItems, partName } from "../../../src/node/library/snapshots/chain-format.js";
 import { aliasAdd, aliasRemove, indexAliases, indexCreate } from "../../support/state/commands.js";
 import { pick } from "../seeded.js";
 import { minuteMs, repository } from "../snapshots/config.js";

@@ -1,6 +1,6 @@
 /** After the faults, each index must be deleted or reach the end of its policy. */
-import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
-import { isRestoring } from "../../../src/state/model/restore-origin.js";
+import { type IndexRecord, isActive } from "../../../src/common/model/model.js";
+import { isRestoring } from "../../../src/common/model/restore-origin.js";
 import { dayMs } from "./config.js";
 import { resumeAll, rollOver, setBlock, writeIndexOf } from "./operator.js";
 import { documentsCountMax } from "./policies.js";

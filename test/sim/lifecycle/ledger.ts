@@ -1,8 +1,8 @@
 /** Records the lines that primaries have acknowledged, and finds them in indices and snapshots. */
-import { textOf } from "../../../src/node-library/call-error.js";
-import type { StoredDocument } from "../../../src/node-library/engine.js";
-import { chainFolder, snapshotsFolder } from "../../../src/repository/keys.js";
-import { type IndexRecord, primaryOf } from "../../../src/state/model/model.js";
+import { textOf } from "../../../src/node/library/call-error.js";
+import type { StoredDocument } from "../../../src/node/library/engine.js";
+import { chainFolder, snapshotsFolder } from "../../../src/common/repository/keys.js";
+import { type IndexRecord, primaryOf } from "../../../src/common/model/model.js";
 import { listedFolderOf } from "../snapshots/repository-checker.js";
 import { SnapshotReader } from "../snapshots/stored-snapshots.js";
 import type { LifecycleScene } from "./scene.js";

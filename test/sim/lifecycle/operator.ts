@@ -1,5 +1,5 @@
 /** The requests of an operator. During the storm, each of them can fail. */
-import type { IndexRecord } from "../../../src/state/model/model.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
 import { anyTier, indexCreate } from "../../support/state/commands.js";
 import { chance, pick } from "../seeded.js";
 import { repository } from "../snapshots/config.js";

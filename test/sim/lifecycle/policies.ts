@@ -1,5 +1,5 @@
 /** Draws policies in the JSON format of the API. Time and a rollover end each of them. */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { chance, pick, wholeBetween } from "../seeded.js";
 import { repository } from "../snapshots/config.js";
 

@@ -1,5 +1,5 @@
 /** Compares the steps of each index with the first preview in which no step depends on a size. */
-import type { LifecycleStepInfo__Output } from "../../../src/generated/quidditch/master/LifecycleStepInfo.js";
+import type { LifecycleStepInfo__Output } from "../../../src/common/generated/quidditch/master/LifecycleStepInfo.js";
 import type { LifecycleScene } from "./scene.js";
 import type { TakenStep } from "./step-checker.js";
 

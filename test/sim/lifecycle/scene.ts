@@ -1,12 +1,12 @@
 /** The cluster of a run in the mode `lifecycle`, with its repository and its calendar. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { Random } from "../../../src/base/random.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { Wait } from "../../../src/state/lifecycle/wait.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { Wait } from "../../../src/master/state/lifecycle/wait.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { between, chance, streamOf } from "../seeded.js";
 import { repository } from "../snapshots/config.js";

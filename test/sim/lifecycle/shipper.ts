@@ -1,9 +1,9 @@
 /** A client that writes through the code of `quidditch-node`, with an outdated cluster state. */
-import type { IndexView } from "../../../src/node-library/routing/cluster-view.js";
-import { Router } from "../../../src/node-library/routing/router.js";
-import { IndexNames } from "../../../src/sqlite-node/requests/index-names.js";
-import { applyWrites, type WriteDeps } from "../../../src/sqlite-node/requests/writes.js";
-import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
+import type { IndexView } from "../../../src/node/library/routing/cluster-view.js";
+import { Router } from "../../../src/node/library/routing/router.js";
+import { IndexNames } from "../../../src/node/server/requests/index-names.js";
+import { applyWrites, type WriteDeps } from "../../../src/node/server/requests/writes.js";
+import type { ClusterState, IndexRecord } from "../../../src/common/model/model.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";
 import { viewOf } from "../replication/queries/coordinator.js";
 import type { LifecycleScene } from "./scene.js";

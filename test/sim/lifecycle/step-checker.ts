@@ -1,14 +1,14 @@
 /** Checks the streams and the steps in each entry. It calls no code of the product for policies. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { IndexLifecycle } from "../../../src/state/model/index-lifecycle.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { IndexLifecycle } from "../../../src/common/model/index-lifecycle.js";
 import type {
   Action,
   Condition,
   LifecyclePolicy,
   PolicyState,
-} from "../../../src/state/model/lifecycle-policy.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
-import type { Step } from "../../../src/state/policies/step.js";
+} from "../../../src/common/model/lifecycle-policy.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
+import type { Step } from "../../../src/master/state/policies/step.js";
 import type { Findings } from "../violation.js";
 import type { Entry } from "./scene.js";
 

@@ -2,9 +2,9 @@
  * Scripted runs with lost masters. Clients read and write meanwhile, all checks
  * apply, and the calm follows. The seed decides the latencies, the clocks and the snapshots.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { MemberPosition } from "../../../src/cluster/raft-backend/member-options.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { steadyChecksMin } from "../../../src/master/cluster/limits.js";
+import type { MemberPosition } from "../../../src/master/cluster/raft-backend/member-options.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import type { Outcome } from "../mode.js";
 import { drawPlan } from "../plan.js";

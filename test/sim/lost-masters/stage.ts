@@ -5,9 +5,9 @@
  * Member IDs are random, so machines are numbered by their role: the first leader is 1, and spares
  * are numbered in the order in which they get a vote.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { MemberId } from "../../../src/raft/types.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { steadyChecksMin } from "../../../src/master/cluster/limits.js";
+import type { MemberId } from "../../../src/master/raft/types.js";
 import { consequencesOf } from "../../support/api/master-consequences.js";
 import { membersText } from "../../support/cluster/members-text.js";
 import type { CalmRequests } from "../calm-requests.js";

@@ -2,10 +2,10 @@
  * Checks each change of the voters when the leader proposes it, from messages, logs and disks that
  * the simulator has seen. It does not use the product's observation of the members.
  */
-import { noteOfEntry } from "../../../src/cluster/machine/member-directory.js";
-import type { MemberPosition } from "../../../src/cluster/raft-backend/member-options.js";
-import { decodeMembershipChange } from "../../../src/raft/membership.js";
-import type { Entry, MemberId, Message } from "../../../src/raft/types.js";
+import { noteOfEntry } from "../../../src/master/cluster/machine/member-directory.js";
+import type { MemberPosition } from "../../../src/master/cluster/raft-backend/member-options.js";
+import { decodeMembershipChange } from "../../../src/master/raft/membership.js";
+import type { Entry, MemberId, Message } from "../../../src/master/raft/types.js";
 import type { EventLoop } from "../event-loop.js";
 import type { SimMaster } from "../master.js";
 import type { RaftChecker } from "../raft-checker.js";

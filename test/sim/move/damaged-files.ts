@@ -2,8 +2,8 @@
  * Damages one small file of the master that has taken the cluster over. That master must not take
  * the cluster over again, although its configuration may still have --from-kubernetes.
  */
-import { exitCode } from "../../../src/base/errors.js";
-import { dataPaths } from "../../../src/storage/data-directory.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import { dataPaths } from "../../../src/master/storage/data-directory.js";
 import { chance, streamOf } from "../seeded.js";
 import type { ActivePart, Part } from "../site/part.js";
 import { dataDir, type RaftMachine } from "../site/raft-machine.js";

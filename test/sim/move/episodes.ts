@@ -1,5 +1,5 @@
 /** Draws the steps of the operator: attempts to move, each with faults that are aimed at it. */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
 import { drawBurst } from "../site/aimed-faults.js";
 import type { SiteConfig } from "../site/config.js";

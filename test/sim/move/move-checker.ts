@@ -3,7 +3,7 @@
  * confirmed cancellation, the other side acknowledges no write without a new request to move. An
  * accepted request to move to Kubernetes stays valid until a cancellation.
  */
-import type { Backend } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import type { AcknowledgedWrite } from "../site/site-clients.js";
 import type { Site } from "../site/site.js";
 

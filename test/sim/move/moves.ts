@@ -1,7 +1,7 @@
 /** The part that moves the cluster in both directions. */
-import { exitCode } from "../../../src/base/errors.js";
-import type { Backend } from "../../../src/state/model/model.js";
-import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import type { Backend } from "../../../src/common/model/model.js";
+import { featureVersionMax, isEnabled } from "../../../src/master/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {
   type ActivePart,

@@ -1,6 +1,6 @@
 /** An operator who moves the cluster, cancels moves, and starts and removes masters. */
-import type { MoveOptions, MoveView } from "../../../src/cluster/member.js";
-import type { Backend } from "../../../src/state/model/model.js";
+import type { MoveOptions, MoveView } from "../../../src/master/cluster/member.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";

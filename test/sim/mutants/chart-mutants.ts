@@ -1,8 +1,8 @@
 /** Known bugs of the Job that changes the masters before Helm applies a revision. */
 import type { Mutant } from "./mutant.js";
 
-const steps = "kubernetes/hooks/master-steps.ts";
-const changes = "kubernetes/hooks/master-changes.ts";
+const steps = "tools/hooks/master-steps.ts";
+const changes = "tools/hooks/master-changes.ts";
 
 const bugs: readonly Omit<Mutant, "mode">[] = [
   {

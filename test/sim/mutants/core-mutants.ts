@@ -11,7 +11,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The log of a new leader may hold an uncommitted change, so two changes can overlap.
     name: "change-before-the-first-commit",
-    file: "raft/leader.ts",
+    file: "master/raft/leader.ts",
     find: "pendingMembershipLogIndex: lastLogIndex,",
     replace: "pendingMembershipLogIndex: 0,",
     seedsMax,
@@ -19,7 +19,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // Entries count as durable because the truncated ones at their positions were synced.
     name: "late-completion-counts-for-what-replaced-it",
-    file: "raft/log.ts",
+    file: "master/raft/log.ts",
     find: "if (batch !== undefined) batch.validTo = Math.min(batch.validTo, logIndex - 1);",
     replace: "if (batch !== undefined) batch.validTo = Math.max(batch.validTo, 0);",
     seedsMax,
@@ -27,7 +27,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // One sync can complete several batches. The others then never count as durable.
     name: "completion-of-several-batches-loses-all-but-one",
-    file: "raft/log.ts",
+    file: "master/raft/log.ts",
     find: "if (batch === undefined || batch.mark > mark) return undefined;",
     replace: "if (batch === undefined || batch.mark !== mark) return undefined;",
     seedsMax,
@@ -35,7 +35,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The followers ignore the target of a leadership transfer, so the transfer fails.
     name: "lease-refuses-whom-the-leader-sends",
-    file: "raft/step.ts",
+    file: "master/raft/step.ts",
     find: "if (!message.transfer && isInLease(core)) {",
     replace: "if (isInLease(core)) {",
     seedsMax,
@@ -43,7 +43,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // New entries keep the target of the transfer from catching up.
     name: "writes-while-leadership-is-handed-over",
-    file: "raft/leader.ts",
+    file: "master/raft/leader.ts",
     find: 'if (transferTarget !== noMember) return "transferring";',
     replace: "",
     seedsMax,
@@ -51,7 +51,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // A quorum may need the vote of a learner that has not applied its promotion yet.
     name: "who-does-not-know-of-its-promotion-does-not-vote",
-    file: "raft/elections.ts",
+    file: "master/raft/elections.ts",
     find: "const free = core.vote === message.from || undecided || future;",
     replace:
       "const free = (core.vote === message.from || undecided || future) && " +
@@ -60,7 +60,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: "newcomer-begins-without-the-founders",
-    file: "raft/follower.ts",
+    file: "master/raft/follower.ts",
     find: "const outsider = core.membership.voters.length === 0 && prevLogIndex === 0;",
     replace: "const outsider = false;",
     seedsMax,
@@ -68,7 +68,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The member misses the changes in the snapshot, and counts the wrong quorum.
     name: "snapshot-leaves-the-old-members",
-    file: "raft/node.ts",
+    file: "master/raft/node.ts",
     find: "  core.membership = snapshot.membership;\n",
     replace: "",
     seedsMax,
@@ -76,7 +76,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The candidate counts votes in an outdated configuration.
     name: "campaign-before-a-committed-change-is-applied",
-    file: "raft/elections.ts",
+    file: "master/raft/elections.ts",
     find: "  if (hasUnappliedChange(core)) {\n    emit(",
     replace: "  if (core.log.applied < 0) {\n    emit(",
     seedsMax,
@@ -84,21 +84,21 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The second entry tries to leave a configuration that is no longer joint.
     name: "joint-configuration-is-left-many-times",
-    file: "raft/leader.ts",
+    file: "master/raft/leader.ts",
     find: "if (refuseChange(core, leaveJointChange) !== undefined) return;",
     replace: "",
     seedsMax,
   },
   {
     name: "longer-log-of-an-older-term-may-lead",
-    file: "raft/log.ts",
+    file: "master/raft/log.ts",
     find: "if (lastTerm !== this.lastTerm) return lastTerm > this.lastTerm;",
     replace: "",
     seedsMax,
   },
   {
     name: "outgoing-half-does-not-count-for-commit",
-    file: "raft/quorum.ts",
+    file: "master/raft/quorum.ts",
     find: "if (votersOutgoing.length === 0) return incoming;",
     replace: "if (votersOutgoing.length >= 0) return incoming;",
     seedsMax,
@@ -107,7 +107,7 @@ export const coreMutants: readonly Mutant[] = [
     name: "outgoing-half-does-not-vote",
     alsoMode: "lost-masters",
     foundBy: "core alone: one leader in",
-    file: "raft/quorum.ts",
+    file: "master/raft/quorum.ts",
     find: "const outgoing = majorityVote(votersOutgoing, voteOf);",
     replace: "const outgoing = incoming;",
     seedsMax,
@@ -115,7 +115,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // A leader may send a snapshot from an earlier term. Its members must apply, too.
     name: "snapshot-of-an-older-term-brings-no-members",
-    file: "raft/node.ts",
+    file: "master/raft/node.ts",
     find: "if (batch.snapshot !== undefined) onSnapshotInstalled(core, batch.snapshot);",
     replace: "if (batch.snapshot?.term === core.term) onSnapshotInstalled(core, batch.snapshot);",
     seedsMax,
@@ -123,7 +123,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // The only electable member keeps an old term, and never wins a pre-vote.
     name: "refused-pre-candidate-learns-no-term",
-    file: "raft/step.ts",
+    file: "master/raft/step.ts",
     find: "      if (message.reject) becomeFollower(core, message.term, noMember);\n",
     replace: "",
     // One seed in eight hundred.
@@ -132,14 +132,14 @@ export const coreMutants: readonly Mutant[] = [
   {
     // After a crash, the applied state can be ahead of the log.
     name: "entries-are-applied-before-they-are-durable",
-    file: "raft/log.ts",
+    file: "master/raft/log.ts",
     find: "const end = Math.min(this.#commit, this.stable);",
     replace: "const end = this.#commit;",
     seedsMax,
   },
   {
     name: "append-behind-another-term",
-    file: "raft/log.ts",
+    file: "master/raft/log.ts",
     find: "if (this.termAt(prevLogIndex) !== prevLogTerm) return undefined;",
     replace: "if ((this.termAt(prevLogIndex) ?? -1) < 0 * prevLogTerm) return undefined;",
     seedsMax,
@@ -147,7 +147,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     // A member with a higher term ignores the leader, and can never rejoin.
     name: "old-leader-learns-no-term",
-    file: "raft/step.ts",
+    file: "master/raft/step.ts",
     find: '(kind === "heartbeat" || kind === "append") && (checkQuorum || preVote)',
     replace: '(kind === "heartbeat" || kind === "append") && (checkQuorum && !checkQuorum)',
     seedsMax: 500,

@@ -4,14 +4,14 @@ import type { Mutant } from "./mutant.js";
 const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "count-waits-for-one-node",
-    file: "data-nodes/health/fresh-reports.ts",
+    file: "master/leader/health/fresh-reports.ts",
     find: "if (missing.size > 0) return;",
     replace: "resolve();",
     foundBy: "fresh count",
   },
   {
     name: "count-waits-for-a-silent-node",
-    file: "data-nodes/health/fresh-reports.ts",
+    file: "master/leader/health/fresh-reports.ts",
     find: "clock.after(limits.freshReportWaitMs,",
     replace: "clock.after(1e9,",
     foundBy: "count deadline",

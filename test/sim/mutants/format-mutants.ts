@@ -5,7 +5,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "switch-ignores-replicas",
     needs: "mastersLast",
-    file: "data-nodes/format-switcher.ts",
+    file: "master/leader/format-switcher.ts",
     find: "entry?.diskFormat === 2",
     replace: 'entry?.diskFormat === 2 || copy.role === "replica"',
     foundBy: "switch",
@@ -13,7 +13,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "conversion-precedes-the-mark",
     needs: "mastersLast",
-    file: "node-library/replication/conversions.ts",
+    file: "node/library/replication/conversions.ts",
     find: "await directory.mark();",
     replace: "",
     foundBy: "directory mark",
@@ -21,7 +21,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "failed-conversion-is-not-repeated",
     needs: "mastersLast",
-    file: "node-library/replication/conversions.ts",
+    file: "node/library/replication/conversions.ts",
     find: "retryAtMs(copy) <= nowMs",
     replace: "retryAtMs(copy) === 0",
     foundBy: "format healing",
@@ -29,7 +29,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "format-ignores-older-nodes",
     needs: "nodesLast",
-    file: "state/nodes/disk-formats.ts",
+    file: "master/state/nodes/disk-formats.ts",
     find: "awaited.get(node.engineKind)?.push(node.nodeId);",
     replace: "",
     foundBy: "way back",
@@ -37,7 +37,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "older-node-gets-a-switched-copy",
     needs: "newCluster",
-    file: "state/nodes/disk-formats.ts",
+    file: "master/state/nodes/disk-formats.ts",
     find: "&& !hasFormat2(node)",
     replace: "&& false",
     foundBy: "older node",
@@ -45,7 +45,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "later-guess-wins",
     needs: "newCluster",
-    file: "state/mappings/growing-mapping.ts",
+    file: "master/state/mappings/growing-mapping.ts",
     find: "return guess.isMixed && this.#markAsMixed(known);",
     replace: 'return guess.mapping !== "" && this.#insert(parent, path.slice(at), guess);',
     foundBy: "guess",
@@ -53,7 +53,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "store-is-scanned-only-once",
     needs: "newCluster",
-    file: "node-library/replication/guessed-fields.ts",
+    file: "node/library/replication/guessed-fields.ts",
     find: "last.generation !== queue.generation",
     replace: "false",
     foundBy: "format healing",
@@ -61,7 +61,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "adoption-forgets-the-format",
     needs: "newCluster",
-    file: "api/operations/adoption-plan.ts",
+    file: "master/api/operations/adoption-plan.ts",
     find: "...(formats && { formats }),",
     replace: "",
     foundBy: "format healing",
@@ -69,7 +69,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "stored-snapshot-skips-entries",
     needs: "newCluster",
-    file: "node-library/replication/shard-log.ts",
+    file: "node/library/replication/shard-log.ts",
     find: "if (storedCursor !== undefined) return false;",
     replace: "",
     foundBy: "copies",
@@ -77,7 +77,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "stored-snapshot-keeps-old-documents",
     needs: "newCluster",
-    file: "node-library/replication/recovery.ts",
+    file: "node/library/replication/recovery.ts",
     find: ' && (await store.scan("", 1)).length === 0',
     replace: "",
     foundBy: "copies",
@@ -85,7 +85,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "first-write-precedes-its-record",
     needs: "newCluster",
-    file: "node-library/replication/stored-copy.ts",
+    file: "node/library/replication/stored-copy.ts",
     find: " && this.#isStoreRecorded === this.#hasStore",
     replace: "",
     also: { find: "this.#isStoreRecorded || this.removed", replace: "true" },
@@ -94,7 +94,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "new-folder-is-not-synced",
     needs: "newCluster",
-    file: "node-library/replication/stored-copy.ts",
+    file: "node/library/replication/stored-copy.ts",
     find: "files.syncDirectory(dirname(this.folder)),",
     replace: "",
     foundBy: "store record",
@@ -102,7 +102,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "empty-copy-claims-a-store",
     needs: "newCluster",
-    file: "node-library/replication/stored-copy.ts",
+    file: "node/library/replication/stored-copy.ts",
     find: "hasStore ? record : { ...record, hasStore }",
     replace: "record",
     foundBy: "copies",

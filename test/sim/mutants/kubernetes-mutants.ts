@@ -4,7 +4,7 @@
  */
 import type { Mutant } from "./mutant.js";
 
-const folder = "kubernetes/log";
+const folder = "master/kubernetes/log";
 
 const bugs: readonly Omit<Mutant, "mode">[] = [
   {

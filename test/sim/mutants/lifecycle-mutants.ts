@@ -6,7 +6,7 @@ type Bug = Omit<Mutant, "mode" | "seedsMax">;
 const ofProtections: readonly Bug[] = [
   {
     name: "policy-deletes-write-index",
-    file: "state/policies/actions.ts",
+    file: "master/state/policies/actions.ts",
     find: ' || kind === "delete"',
     replace: "",
     foundBy: "write index",
@@ -14,14 +14,14 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "policy-blocks-write-index",
-    file: "state/policies/actions.ts",
+    file: "master/state/policies/actions.ts",
     find: 'kind === "read_only" || kind === "force_merge" || kind === "close" || ',
     replace: "",
     foundBy: "write index",
   },
   {
     name: "policy-ignores-rollover-alias",
-    file: "state/policies/write-index.ts",
+    file: "master/state/policies/write-index.ts",
     find: "alias !== undefined && writesTo(state, alias, index)",
     replace: "false",
     foundBy: "write index",
@@ -29,7 +29,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "policy-ignores-delete-block",
-    file: "state/draft.ts",
+    file: "master/state/draft.ts",
     find: 'index.settings.custom[key] !== "true"',
     replace: "true",
     foundBy: "delete block",
@@ -37,14 +37,14 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "policy-deletes-without-tombstone",
-    file: "state/draft.ts",
+    file: "master/state/draft.ts",
     find: "isRestorable ? {",
     replace: "isRestorable && !index.lifecycle ? {",
     foundBy: "tombstone",
   },
   {
     name: "age-includes-overdue-rollover",
-    file: "state/lifecycle/conditions.ts",
+    file: "master/state/lifecycle/conditions.ts",
     find: "(rolledAtMs ?? 0) - rolloverAgeMs(policy.states)",
     replace: "0",
     foundBy: "early",
@@ -52,7 +52,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "undeleted-index-is-not-paused",
-    file: "state/commands/deleted-indices.ts",
+    file: "master/state/commands/deleted-indices.ts",
     find: "pausedLifecycle(index.lifecycle)",
     replace: "index.lifecycle",
     foundBy: "paused",
@@ -60,7 +60,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "restored-index-is-not-paused",
-    file: "state/policies/attaching.ts",
+    file: "master/state/policies/attaching.ts",
     find: "...pausedLifecycle(record)",
     replace: "...record",
     foundBy: "paused",
@@ -68,7 +68,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "lost-block-does-not-pause",
-    file: "data-nodes/restore/newer-records.ts",
+    file: "master/leader/restore/newer-records.ts",
     find: "pauseAfterLoss(index, command)",
     replace: "{}",
     foundBy: "paused",
@@ -76,7 +76,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "lost-undelete-does-not-pause",
-    file: "state/commands/reconcile.ts",
+    file: "master/state/commands/reconcile.ts",
     find: "wasPaused ?? ",
     replace: "",
     foundBy: "paused",
@@ -84,7 +84,7 @@ const ofProtections: readonly Bug[] = [
   },
   {
     name: "alias-move-is-no-rollover",
-    file: "state/indices/rollover-records.ts",
+    file: "master/state/indices/rollover-records.ts",
     find: "draft.setMetadata(name, { rollovers });",
     replace: "",
     foundBy: "early",
@@ -95,7 +95,7 @@ const ofProtections: readonly Bug[] = [
 const ofLateness: readonly Bug[] = [
   {
     name: "deletion-ignores-clock-jump",
-    file: "state/lifecycle/late-deletion.ts",
+    file: "master/state/lifecycle/late-deletion.ts",
     find: "atMs - dueAtMs > deletionLatenessMsMax",
     replace: "false",
     foundBy: "late",
@@ -103,7 +103,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "deletion-ignores-recent-edit",
-    file: "state/lifecycle/late-deletion.ts",
+    file: "master/state/lifecycle/late-deletion.ts",
     find: "dueAtMs <= changedAtMs(subject)",
     replace: "false",
     foundBy: "late",
@@ -111,7 +111,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "announcement-has-no-delay",
-    file: "state/lifecycle/late-deletion.ts",
+    file: "master/state/lifecycle/late-deletion.ts",
     find: "record.announced.atMs + facts.lateDeleteDelayMs",
     replace: "record.announced.atMs",
     foundBy: "late",
@@ -119,7 +119,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "announcement-never-expires",
-    file: "state/lifecycle/late-deletion.ts",
+    file: "master/state/lifecycle/late-deletion.ts",
     find: "nowMs - endMs > deletionLatenessMsMax",
     replace: "false",
     foundBy: "late",
@@ -127,7 +127,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "announcement-survives-edit",
-    file: "state/lifecycle/late-deletion.ts",
+    file: "master/state/lifecycle/late-deletion.ts",
     find: "record.announced?.policyVersion !== policy.version",
     replace: "!record.announced",
     foundBy: "late",
@@ -135,7 +135,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "announcement-follows-transition",
-    file: "state/lifecycle/next-step.ts",
+    file: "master/state/lifecycle/next-step.ts",
     find: "!isLate(subject, deletion)",
     replace: "true",
     foundBy: "late",
@@ -143,7 +143,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "late-proof-is-not-announced",
-    file: "state/lifecycle/next-step.ts",
+    file: "master/state/lifecycle/next-step.ts",
     find: "endMs === undefined && isLate(subject, deletion)",
     replace: "false",
     foundBy: "late",
@@ -151,7 +151,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "deletion-ignores-raised-age",
-    file: "state/lifecycle/next-step.ts",
+    file: "master/state/lifecycle/next-step.ts",
     find: "raisedAges(subject)",
     replace: "[]",
     foundBy: "late",
@@ -159,7 +159,7 @@ const ofLateness: readonly Bug[] = [
   },
   {
     name: "transition-ignores-raised-age",
-    file: "state/lifecycle/next-step.ts",
+    file: "master/state/lifecycle/next-step.ts",
     find: "raisedAges(subject, due.condition)",
     replace: "[]",
     foundBy: "early",
@@ -170,7 +170,7 @@ const ofLateness: readonly Bug[] = [
 const ofProofs: readonly Bug[] = [
   {
     name: "deletion-needs-no-proof",
-    file: "state/commands/lifecycle-step.ts",
+    file: "master/state/commands/lifecycle-step.ts",
     find: "{ ...advanced, snapshot: step.snapshot }",
     replace: "advanced",
     foundBy: "archive",
@@ -178,7 +178,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "new-policy-forgets-snapshot",
-    file: "state/commands/managed-indices.ts",
+    file: "master/state/commands/managed-indices.ts",
     find: "}), paused, snapshot }",
     replace: "}), paused }",
     foundBy: "archive",
@@ -186,7 +186,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-ignores-marks",
-    file: "node-library/snapshots/archive-check.ts",
+    file: "node/library/snapshots/archive-check.ts",
     find: "!isSameMark(stored.mark, mark)",
     replace: "false",
     foundBy: "archive",
@@ -194,7 +194,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-accepts-chain-with-log",
-    file: "node-library/snapshots/archive-check.ts",
+    file: "node/library/snapshots/archive-check.ts",
     find: "!isSameMark(head.start, stored.mark)",
     replace: "false",
     foundBy: "archive",
@@ -202,7 +202,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-reads-no-chain",
-    file: "node-library/snapshots/archive-check.ts",
+    file: "node/library/snapshots/archive-check.ts",
     find: "this.#findDefectOfChain(folder, stored, mark)",
     replace: '""',
     foundBy: "archive",
@@ -210,7 +210,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-ignores-count",
-    file: "node-library/snapshots/archive-check.ts",
+    file: "node/library/snapshots/archive-check.ts",
     find: "other !== count",
     replace: "false",
     foundBy: "archive",
@@ -218,7 +218,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-precedes-write-block",
-    file: "node-library/replication/upload-source.ts",
+    file: "node/library/replication/upload-source.ts",
     find: "!copy.writeBlocked",
     replace: "false",
     foundBy: "archive",
@@ -226,7 +226,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-survives-change-of-index",
-    file: "state/draft.ts",
+    file: "master/state/draft.ts",
     find: "...unproven, ",
     replace: "",
     foundBy: "state",
@@ -234,7 +234,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-survives-its-snapshot",
-    file: "state/commands/snapshots.ts",
+    file: "master/state/commands/snapshots.ts",
     find: "dropProofs(draft, ({ id }) => names.has(id));",
     replace: "",
     foundBy: "archive",
@@ -242,7 +242,7 @@ const ofProofs: readonly Bug[] = [
   },
   {
     name: "proof-never-expires",
-    file: "data-nodes/snapshots/archives.ts",
+    file: "master/leader/snapshots/archives.ts",
     find: "nowMs - provenAtMs > delayMs + limits.proofLifeMs",
     replace: "false",
     foundBy: "archive",
@@ -253,21 +253,21 @@ const ofProofs: readonly Bug[] = [
 const ofSteps: readonly Bug[] = [
   {
     name: "step-is-not-recorded",
-    file: "state/commands/lifecycle-step.ts",
+    file: "master/state/commands/lifecycle-step.ts",
     find: "record.nextAction + 1",
     replace: "record.nextAction",
     foundBy: "record",
   },
   {
     name: "rollover-drops-policy",
-    file: "state/policies/attaching.ts",
+    file: "master/state/policies/attaching.ts",
     find: "previous && policyOf(before, previous)",
     replace: "undefined",
     foundBy: "effect",
   },
   {
     name: "preview-keeps-state-age",
-    file: "state/lifecycle/preview.ts",
+    file: "master/state/lifecycle/preview.ts",
     find: "newLifecycle(policy, nowMs, step.to)",
     replace: "newLifecycle(policy, record.enteredAtMs, step.to)",
     foundBy: "preview",

@@ -8,7 +8,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "spare-that-is-behind-gets-a-vote",
     mode,
     foundBy: "complete log of new voters",
-    file: "cluster/raft-backend/membership/replacement.ts",
+    file: "master/cluster/raft-backend/membership/replacement.ts",
     find: "return keepsUp && steadyChecks >= Math.min(",
     replace: "return steadyChecks >= 0 * Math.min(",
     seedsMax: 200,
@@ -17,7 +17,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "absences-count-on-after-a-change",
     mode,
     foundBy: "pause between changes",
-    file: "cluster/raft-backend/membership/member-watch.ts",
+    file: "master/cluster/raft-backend/membership/member-watch.ts",
     find: "isChanged ? { ...counts, awayChecks: 0 } : counts",
     replace: "counts",
     seedsMax: 200,
@@ -26,7 +26,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "live-voter-loses-its-vote",
     mode,
     foundBy: "absent members only",
-    file: "cluster/raft-backend/membership/replacement.ts",
+    file: "master/cluster/raft-backend/membership/replacement.ts",
     find: "const records = lost.slice(0, count).map(({ record }) => record);",
     replace:
       "const records = members\n" +
@@ -39,7 +39,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "two-voters-are-left",
     mode,
     foundBy: "enough voters",
-    file: "cluster/raft-backend/membership/replacement.ts",
+    file: "master/cluster/raft-backend/membership/replacement.ts",
     find: "const count = votersCount % 2 === 0 ? 1 : 2;",
     replace: "const count = 1;",
     also: { find: " || votersCount - count < automaticVotersMin", replace: "" },
@@ -49,7 +49,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "late-check-counts-all-seconds",
     mode,
     foundBy: "absent members only",
-    file: "cluster/raft-backend/membership/leader-admin.ts",
+    file: "master/cluster/raft-backend/membership/leader-admin.ts",
     find: "    this.#watch.check(observed, { term, lastLogIndex, voters, lostAfterChecks });\n",
     replace:
       "    const nowMs = this.#deps.clock.monotonicMs();\n" +
@@ -64,7 +64,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "erased-member-keeps-its-id",
     mode,
     foundBy: "erased disk",
-    file: "cluster/raft-backend/recovery/data-trust.ts",
+    file: "master/cluster/raft-backend/recovery/data-trust.ts",
     find: "const identity = { memberId: newId(), nodeId, createdMs: clock.wallMs() };",
     replace:
       "const memberId = Number(nodeId.slice(1)) + 1;\n" +
@@ -75,7 +75,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "cluster-is-founded-without-delay",
     mode,
     foundBy: "one cluster",
-    file: "cluster/raft-backend/recovery/existing-cluster.ts",
+    file: "master/cluster/raft-backend/recovery/existing-cluster.ts",
     find: "return nowMs - this.#agreed.sinceMs >= foundingDelayMs;",
     replace: "return true;",
     seedsMax: 200,
@@ -84,7 +84,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     name: "replacement-adds-a-voter",
     mode,
     foundBy: "voters replaced",
-    file: "cluster/raft-backend/membership/membership-rules.ts",
+    file: "master/cluster/raft-backend/membership/membership-rules.ts",
     find: "  if (old !== undefined) return takePlace(view, record, old);\n",
     replace: "",
     seedsMax: 400,

@@ -5,7 +5,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-decides-before-it-waits",
     mode: "move",
-    file: "kubernetes/moving/takeover.ts",
+    file: "master/kubernetes/moving/takeover.ts",
     find: "        const step = this.#nextStep();\n",
     replace:
       "        const next = this.#nextStep();\n" +
@@ -16,7 +16,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "damaged-member-takes-over-again",
     mode: "move",
-    file: "cluster/raft-backend/raft-member.ts",
+    file: "master/cluster/raft-backend/raft-member.ts",
     find: "takeOver !== undefined && this.#identity.replaces === undefined",
     replace: "takeOver !== undefined",
     seedsMax: 200,
@@ -24,7 +24,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "move-continues-during-a-cancellation",
     mode: "move",
-    file: "kubernetes/moving/move-runner.ts",
+    file: "master/kubernetes/moving/move-runner.ts",
     find: "    if (this.#isRunning) return;\n    this.#isRunning = true;\n    this.#run()\n",
     replace:
       "    const isSecond = this.#isRunning;\n" +
@@ -40,7 +40,7 @@ export const moveMutants: readonly Mutant[] = [
     name: "timed-out-reopening-counts-as-failed",
     needs: "stallReopening",
     mode: "move",
-    file: "kubernetes/moving/move-steps.ts",
+    file: "master/kubernetes/moving/move-steps.ts",
     find: "  if (isCancelled || raft",
     replace: '  if (isCancelled) return { kind: "handOver" };\n  if (raft',
     seedsMax: 400,
@@ -48,7 +48,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "claim-without-a-snapshot-is-overwritten",
     mode: "move",
-    file: "kubernetes/log/log-fences.ts",
+    file: "master/kubernetes/log/log-fences.ts",
     find: "  const first = highest + 1 + ",
     replace:
       '  const isClaim = slotFor(survey, highest)?.marker?.kind === "move";\n' +
@@ -60,7 +60,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "deleted-end-of-the-log-is-written-again",
     mode: "disaster",
-    file: "kubernetes/log/log-ring.ts",
+    file: "master/kubernetes/log/log-ring.ts",
     find: "    ...(uid !== undefined && { next: { uid, resourceVersion } }),\n",
     replace: "",
     seedsMax: 600,
@@ -68,7 +68,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "master-continues-at-once-after-an-outage",
     mode: "disaster",
-    file: "kubernetes/log/outage-watch.ts",
+    file: "master/kubernetes/log/outage-watch.ts",
     find: "isOutage ?",
     replace: "this.#contactMs === -Infinity ?",
     seedsMax: 600,
@@ -76,7 +76,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "fast-restore-is-no-outage",
     mode: "disaster",
-    file: "kubernetes/log/outage-watch.ts",
+    file: "master/kubernetes/log/outage-watch.ts",
     find: "isOutage = wasBroken || ",
     replace: "isOutage = ",
     seedsMax: 600,
@@ -84,7 +84,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-trusts-a-restored-request",
     mode: "disaster",
-    file: "kubernetes/moving/takeover.ts",
+    file: "master/kubernetes/moving/takeover.ts",
     find: "    return wasOpen ? Number.NEGATIVE_INFINITY : witnessedAtMs;",
     replace: "    return Number.NEGATIVE_INFINITY;",
     seedsMax: 600,
@@ -92,7 +92,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "new-leader-ignores-a-requested-move",
     mode: "move",
-    file: "kubernetes/moving/move-to-kubernetes.ts",
+    file: "master/kubernetes/moving/move-to-kubernetes.ts",
     find: "      this.#runner.wake();\n      this.#wakeRegularly();\n",
     replace: "      if (this.wasRequested) this.#runner.wake();\n      this.#wakeRegularly();\n",
     also: {
@@ -106,7 +106,7 @@ export const moveMutants: readonly Mutant[] = [
     name: "old-leader-repeats-a-cancelled-move",
     mode: "move",
     needs: "reelectAfterCancellation",
-    file: "kubernetes/moving/move-to-kubernetes.ts",
+    file: "master/kubernetes/moving/move-to-kubernetes.ts",
     find: "      this.#runner.wake();\n      this.#wakeRegularly();\n",
     replace:
       '      if (this.#deps.side.epoch() > this.requestEpoch) this.move("kubernetes", {}).catch(() => {});\n' +
@@ -121,7 +121,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-is-never-marked-as-finished",
     mode: "move",
-    file: "cluster/raft-backend/takeover.ts",
+    file: "master/cluster/raft-backend/takeover.ts",
     find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
     replace: "",
     also: {
@@ -134,7 +134,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-deletes-the-previous-data",
     mode: "move",
-    file: "cluster/raft-backend/takeover.ts",
+    file: "master/cluster/raft-backend/takeover.ts",
     find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
     replace: "",
     also: {
@@ -147,7 +147,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "rewrite-ignores-later-entries",
     mode: "disaster",
-    file: "kubernetes/log/log-rewrite.ts",
+    file: "master/kubernetes/log/log-rewrite.ts",
     find: "...known }, survey);",
     replace:
       "}, { ...survey, masters: [], leasePosition: 0,\n" +
@@ -159,7 +159,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "rewrite-waits-for-no-witness",
     mode: "disaster",
-    file: "kubernetes/log/log-rewrite.ts",
+    file: "master/kubernetes/log/log-rewrite.ts",
     find: "    await pause(clock, leaseWitnessMs, signal);\n",
     replace: "",
     also: { find: "if (acceptsDataLoss) return basis;", replace: "return basis;" },
@@ -169,7 +169,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "rewrite-ignores-a-master-that-is-cut-off",
     mode: "disaster",
-    file: "kubernetes/log/log-rewrite.ts",
+    file: "master/kubernetes/log/log-rewrite.ts",
     find: "basis.missing.length > 0",
     replace: "false",
     foundBy: "one history",
@@ -178,7 +178,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "late-write-satisfies-the-lease",
     mode: "disaster",
-    file: "kubernetes/log/known-slots.ts",
+    file: "master/kubernetes/log/known-slots.ts",
     find: "    this.#recorded = recorded;\n",
     replace: "    recorded = undefined;\n",
     foundBy: "one history",
@@ -187,7 +187,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "late-write-waits-for-no-witness",
     mode: "disaster",
-    file: "kubernetes/log/log-writer.ts",
+    file: "master/kubernetes/log/log-writer.ts",
     find: "if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(budget);",
     replace: "",
     foundBy: "one history",
@@ -196,7 +196,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "restored-log-ignores-the-raft-masters",
     mode: "disaster",
-    file: "kubernetes/log/log-follower.ts",
+    file: "master/kubernetes/log/log-follower.ts",
     find: "    return isObsolete(cluster, leader, marks);",
     replace: "    return false;",
     foundBy: "one history",
@@ -205,7 +205,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "closed-masters-ignore-the-mark",
     mode: "disaster",
-    file: "kubernetes/moving/move-steps.ts",
+    file: "master/kubernetes/moving/move-steps.ts",
     find: "if (isMarkedByOthers(raft, log)) return true;",
     replace: "",
     seedsMax: 400,
@@ -213,7 +213,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "no-mark-after-a-restored-backup",
     mode: "disaster",
-    file: "kubernetes/log/raft-mark.ts",
+    file: "master/kubernetes/log/raft-mark.ts",
     find: '  if (clusterUuid === "" || ',
     replace: "  if (cluster.backendMove === undefined || ",
     foundBy: "one history",
@@ -222,7 +222,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "no-mark-during-a-later-move",
     mode: "disaster",
-    file: "kubernetes/log/raft-mark.ts",
+    file: "master/kubernetes/log/raft-mark.ts",
     find: "return { clusterUuid, version: move.id };",
     replace: "return undefined;",
     foundBy: "one history",
@@ -231,7 +231,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "cancellation-with-loss-reuses-versions",
     mode: "disaster",
-    file: "state/commands/cluster.ts",
+    file: "master/state/commands/cluster.ts",
     find: "draft.skipVersions(lostVersionsCount({ version, nowMs: context.nowMs }))",
     replace: "draft.skipVersions(0)",
     foundBy: "one history",
@@ -240,7 +240,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "deleted-lease-stays-without-a-mark",
     mode: "disaster",
-    file: "kubernetes/moving/log-guard.ts",
+    file: "master/kubernetes/moving/log-guard.ts",
     find: "last?.hasLease !== false",
     replace: "last === undefined",
     foundBy: "one history",
@@ -249,7 +249,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "return-to-raft-ignores-the-data-nodes",
     mode: "disaster",
-    file: "kubernetes/moving/move-to-kubernetes.ts",
+    file: "master/kubernetes/moving/move-to-kubernetes.ts",
     find: "if (acceptsDataLoss) await this.#requireNoDataNodes();",
     replace: "",
     foundBy: "fencing",
@@ -258,7 +258,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "copy-starts-below-the-lease",
     mode: "disaster",
-    file: "kubernetes/log/log-fences.ts",
+    file: "master/kubernetes/log/log-fences.ts",
     find: "one > base), ...reportedBy(survey)];",
     replace: "one > base)];",
     also: { find: "[...written, ...reportedBy(survey)].some(", replace: "written.some(" },

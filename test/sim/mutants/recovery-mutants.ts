@@ -9,7 +9,7 @@ const bugs: readonly Bug[] = [
   {
     name: "adoption-takes-most-documents",
     needs: "eraseMastersAndStopNewestNode",
-    file: "api/operations/adoption-plan.ts",
+    file: "master/api/operations/adoption-plan.ts",
     find: "const [best, ...others] = choice.ranked;",
     replace: `const [best, ...others] = choice.ranked.${byDocuments};`,
   },
@@ -24,7 +24,7 @@ const bugs: readonly Bug[] = [
   {
     name: "advice-names-most-documents",
     needs: "loseNewestNode",
-    file: "placement/view/remaining-copies.ts",
+    file: "master/placement/view/remaining-copies.ts",
     find: "chooseCopy(copies).ranked",
     replace: `chooseCopy(copies).ranked.${byDocuments}`,
     foundBy: "advice",
@@ -32,7 +32,7 @@ const bugs: readonly Bug[] = [
   {
     name: "comparison-finds-no-documents",
     needs: "restoreBeforeNewestNode",
-    file: "node-library/replication/record-calls.ts",
+    file: "node/library/replication/record-calls.ts",
     find: "if (position === end.position) return [];",
     replace: "return [];",
     foundBy: "lost",
@@ -40,7 +40,7 @@ const bugs: readonly Bug[] = [
   {
     name: "restore-overwrites-a-late-copy",
     needs: "restoreBeforeNewestNode",
-    file: "placement/view/copy-choice.ts",
+    file: "master/placement/view/copy-choice.ts",
     find: "return term - primaryTerm >= limits.restoredTermGapCount / 2;",
     replace: "return false;",
     foundBy: "lost",
@@ -48,7 +48,7 @@ const bugs: readonly Bug[] = [
   {
     name: "restarted-replica-is-not-checked",
     needs: "oldDisk",
-    file: "node-library/replication/restart-check.ts",
+    file: "node/library/replication/restart-check.ts",
     find: "if (isRunning) return;",
     replace: "return;",
     foundBy: "lost",
@@ -56,7 +56,7 @@ const bugs: readonly Bug[] = [
   {
     name: "restarted-replica-overwrites-a-longer-log",
     needs: "oldDisk",
-    file: "node-library/replication/replica-group.ts",
+    file: "node/library/replication/replica-group.ts",
     find: "this.copy.mayBeReset && position === this.#firstPosition",
     replace: "false",
     foundBy: "lost",
@@ -64,7 +64,7 @@ const bugs: readonly Bug[] = [
   {
     name: "restarted-replica-ignores-a-large-gap",
     needs: "oldDisk",
-    file: "node-library/replication/replica.ts",
+    file: "node/library/replication/replica.ts",
     find: "request.may_be_reset === true",
     replace: "false",
     foundBy: "lost",
@@ -72,7 +72,7 @@ const bugs: readonly Bug[] = [
   {
     name: "full-primary-fails-with-other-peers",
     needs: "fullPrimary",
-    file: "node-library/copies/shard-requests.ts",
+    file: "node/library/copies/shard-requests.ts",
     find: "copy.changeIfPossible(patch)",
     replace: "copy.change(patch)",
     foundBy: "full disk",
@@ -80,7 +80,7 @@ const bugs: readonly Bug[] = [
   {
     name: "restore-keeps-the-old-mapping",
     needs: "mapField",
-    file: "data-nodes/restore/newer-records.ts",
+    file: "master/leader/restore/newer-records.ts",
     find: "{ ...index, mappings, version }",
     replace: "{ ...index, version }",
     foundBy: "mapping",
@@ -88,7 +88,7 @@ const bugs: readonly Bug[] = [
   {
     name: "changed-index-loses-late-fields",
     needs: "restoreBeforeNodes",
-    file: "data-nodes/restore/late-records.ts",
+    file: "master/leader/restore/late-records.ts",
     find: "hasReturned && mayPrecedeRestore(version, index)",
     replace: "false",
     foundBy: "mapping",

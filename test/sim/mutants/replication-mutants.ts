@@ -155,7 +155,7 @@ const bugs: readonly Bug[] = [
 
 export const replicationMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
-  file: `node-library/${bug.file}`,
+  file: `node/library/${bug.file}`,
   mode: "documents",
   seedsMax: 600,
 }));

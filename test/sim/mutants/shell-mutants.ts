@@ -8,7 +8,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A crash can lose a vote or an entry that the member has confirmed.
     name: "driver-replies-before-disk",
-    file: "cluster/raft-backend/replica/driver.ts",
+    file: "master/cluster/raft-backend/replica/driver.ts",
     find: "    const messages = ready.sendAfterPersist;\n",
     replace: "    this.#send(ready.sendAfterPersist);\n    const messages: Message[] = [];\n",
     seedsMax: 10,
@@ -16,7 +16,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A sync also confirms the next batch, which a crash can still lose.
     name: "driver-counts-unsynced-as-durable",
-    file: "cluster/raft-backend/replica/driver.ts",
+    file: "master/cluster/raft-backend/replica/driver.ts",
     find: "mark > seq && !isEmpty",
     replace: "mark > seq + 1 && !isEmpty",
     seedsMax: 20,
@@ -24,7 +24,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A power loss drops entries that were reported as durable.
     name: "wal-batch-not-synced",
-    file: "storage/wal/writer.ts",
+    file: "master/storage/wal/writer.ts",
     find: 'openFile(path, "durable")',
     replace: 'openFile(path, "readWrite")',
     seedsMax: 50,
@@ -32,7 +32,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A vote without entries is not written, so the member can vote twice after a restart.
     name: "wal-vote-left-out",
-    file: "storage/wal/record.ts",
+    file: "master/storage/wal/record.ts",
     find: "voteFrom: group === 0 ? batch.hardState : undefined,",
     replace: "voteFrom: group === 0 && entries.length > 0 ? batch.hardState : undefined,",
     seedsMax: 50,
@@ -41,7 +41,7 @@ export const shellMutants: readonly Mutant[] = [
     name: "wal-commit-in-the-last-record-only",
     alsoMode: "lost-masters",
     foundBy: "membership commits on disk",
-    file: "storage/wal/record.ts",
+    file: "master/storage/wal/record.ts",
     find: "commit: commitWith(entries, batch.hardState),",
     replace: "commit: group === lastGroup ? batch.hardState?.commit : undefined,",
     seedsMax: 200,
@@ -49,7 +49,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A power loss can remove a new segment with its synced entries.
     name: "wal-segment-name-not-synced",
-    file: "storage/wal/segment.ts",
+    file: "master/storage/wal/segment.ts",
     find: "    yield (disk) => disk.syncDirectory(this.#directory);\n",
     replace: "",
     seedsMax: 100,
@@ -57,7 +57,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A restart finds a gap between the snapshot and the log.
     name: "wal-deletes-needed-segments",
-    file: "storage/wal/writer.ts",
+    file: "master/storage/wal/writer.ts",
     find: "if (segment.highestLogIndex > this.#state.floorLogIndex) break;",
     replace: "if (segment.highestLogIndex > this.#state.floorLogIndex + 20) break;",
     seedsMax: 50,
@@ -65,7 +65,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A crash between the two steps leaves neither the entries nor the snapshot.
     name: "snapshot-after-compaction",
-    file: "cluster/raft-backend/persistence/persistence.ts",
+    file: "master/cluster/raft-backend/persistence/persistence.ts",
     find: "    const bytes = await this.#write(state);\n",
     replace: "    wal.truncatePrefix(logIndex);\n    const bytes = await this.#write(state);\n",
     seedsMax: 400,
@@ -73,7 +73,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A power loss can damage the snapshot after the log was compacted.
     name: "snapshot-not-synced",
-    file: "storage/snapshot/snapshot-store.ts",
+    file: "master/storage/snapshot/snapshot-store.ts",
     find:
       '    assert(this.#isOpen, "a snapshot is completed once");\n    try {\n' +
       "      await this.#disk.background.fdatasync(this.#file);\n",
@@ -85,7 +85,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A restart applies uncommitted entries, which a leader can still replace.
     name: "restore-commits-what-is-there",
-    file: "cluster/raft-backend/persistence/restore.ts",
+    file: "master/cluster/raft-backend/persistence/restore.ts",
     find: "Math.max(Math.min(hardState.commit, last), machine.logIndex)",
     replace: "Math.max(last, machine.logIndex)",
     seedsMax: 100,
@@ -93,21 +93,21 @@ export const shellMutants: readonly Mutant[] = [
   {
     // After a restart, the member can vote again in the same term.
     name: "restore-forgets-vote",
-    file: "cluster/raft-backend/persistence/restore.ts",
+    file: "master/cluster/raft-backend/persistence/restore.ts",
     find: "known ? hardState :",
     replace: "known ? { term: hardState.term, vote: noMember } :",
     seedsMax: 400,
   },
   {
     name: "proposal-tag-not-checked",
-    file: "cluster/raft-backend/replica/proposals.ts",
+    file: "master/cluster/raft-backend/replica/proposals.ts",
     find: "    if (this.#appendedTags.has(tag)) return { accepted: true };\n",
     replace: "",
     seedsMax: 20,
   },
   {
     name: "proposal-offered-before-decided",
-    file: "cluster/raft-backend/replica/proposals.ts",
+    file: "master/cluster/raft-backend/replica/proposals.ts",
     find: "        if (this.#route?.leader()?.epoch !== call.epoch) continue;\n",
     replace: "",
     foundBy: "once only",
@@ -115,7 +115,7 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "proposal-hidden-counts-as-lost",
-    file: "cluster/raft-backend/replica/proposals.ts",
+    file: "master/cluster/raft-backend/replica/proposals.ts",
     find: 'if (call.epoch !== 0) finish(call, { kind: "hidden" });',
     replace: 'if (call.epoch !== 0) finish(call, { kind: "lost" });',
     seedsMax: 300,
@@ -123,7 +123,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The read misses committed writes that the member has not applied yet.
     name: "read-before-applied",
-    file: "cluster/raft-backend/replica/reads.ts",
+    file: "master/cluster/raft-backend/replica/reads.ts",
     find: "if (response.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {",
     replace: "if (response.logIndex > 0) {",
     seedsMax: 50,
@@ -131,7 +131,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // After a snapshot, a watch delivers a version that it has already delivered.
     name: "watch-repeats-after-install",
-    file: "cluster/machine/watch-hub.ts",
+    file: "master/cluster/machine/watch-hub.ts",
     find: "if (!this.#watchers.has(watcher) || state.version <= watcher.version) continue;",
     replace: "if (!this.#watchers.has(watcher)) continue;",
     seedsMax: 100,
@@ -139,7 +139,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A resumed watch skips one version.
     name: "watch-loses-one-on-resume",
-    file: "cluster/machine/watch-hub.ts",
+    file: "master/cluster/machine/watch-hub.ts",
     find: "const first = this.#historyStart + (watcher.version - oldest);",
     replace:
       "const first = this.#historyStart + (watcher.version - oldest) + 1;\n" +
@@ -149,7 +149,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The member never accepts writes again after its disk was full.
     name: "writes-stay-refused-when-there-is-room",
-    file: "cluster/raft-backend/replica/disk-watch.ts",
+    file: "master/cluster/raft-backend/replica/disk-watch.ts",
     find: 'this.#refusal = action.kind === "refuse" ? this.#describe(disks) : undefined;',
     replace: 'if (action.kind === "refuse") this.#refusal = this.#describe(disks);',
     seedsMax: 400,
@@ -157,7 +157,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The result depends on the memory layout of the entry, so the states diverge.
     name: "members-apply-one-entry-differently",
-    file: "cluster/machine/machine.ts",
+    file: "master/cluster/machine/machine.ts",
     find: "steps: this.#outcomeOf(command, envelope)",
     replace:
       "steps: this.#outcomeOf(command, " +
@@ -166,28 +166,28 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "swap-keeps-primary-term",
-    file: "state/indices/shard-copies.ts",
+    file: "master/state/indices/shard-copies.ts",
     find: "return { ...promoted, primaryTerm: shard.primaryTerm + 1 };",
     replace: "return promoted;",
     seedsMax: 100,
   },
   {
     name: "promotes-copy-that-recovers",
-    file: "state/indices/shard-copies.ts",
+    file: "master/state/indices/shard-copies.ts",
     find: "    (copy) => isActive(copy) && shard.inSync.includes(copy.allocationId),\n",
     replace: '    (copy) => copy.state === "INITIALIZING" && copy.role === "replica",\n',
     seedsMax: 400,
   },
   {
     name: "lost-copy-stays-in-sync",
-    file: "state/indices/shard-copies.ts",
+    file: "master/state/indices/shard-copies.ts",
     find: "return promoteIfNeeded(dropInSync(lost, copy.allocationId));",
     replace: "return promoteIfNeeded(lost);",
     seedsMax: 400,
   },
   {
     name: "late-empty-replica-becomes-in-sync",
-    file: "state/commands/shard-reports.ts",
+    file: "master/state/commands/shard-reports.ts",
     find: "      for (const item of items) cancelLateReplicas(draft, item);\n",
     replace: "",
     also: {
@@ -198,7 +198,7 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "primary-accepts-before-it-knows-its-replicas",
-    file: "node-library/copies/shard-requests.ts",
+    file: "node/library/copies/shard-requests.ts",
     find: "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n",
     replace:
       "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n" +
@@ -211,7 +211,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The states of the followers fall behind without an error.
     name: "followers-never-apply",
-    file: "cluster/raft-backend/replica/driver.ts",
+    file: "master/cluster/raft-backend/replica/driver.ts",
     find: "    this.#unapplied.push(...ready.committed);\n",
     replace:
       '    if (this.#softState.role === "leader") this.#unapplied.push(...ready.committed);\n',

@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.js";
 export const timelineMutants: readonly Mutant[] = [
   {
     name: "journal-copies-nothing",
-    file: "api/timeline/recorder.ts",
+    file: "master/api/timeline/recorder.ts",
     find: "    this.#copyFromPeers(view);\n",
     replace: "",
     foundBy: "complete journals",
@@ -12,7 +12,7 @@ export const timelineMutants: readonly Mutant[] = [
   },
   {
     name: "journal-claims-skipped-versions",
-    file: "api/timeline/recorder.ts",
+    file: "master/api/timeline/recorder.ts",
     find: "previous === until ? after : previous",
     replace: "0",
     foundBy: "complete journals",
@@ -20,7 +20,7 @@ export const timelineMutants: readonly Mutant[] = [
   },
   {
     name: "journal-uses-the-local-time",
-    file: "api/timeline/recorder.ts",
+    file: "master/api/timeline/recorder.ts",
     find: "delta.atMs ?? controlPlane.nowMs()",
     replace: "controlPlane.nowMs()",
     foundBy: "true events",
@@ -28,7 +28,7 @@ export const timelineMutants: readonly Mutant[] = [
   },
   {
     name: "journal-keeps-duplicates",
-    file: "api/event-journal.ts",
+    file: "master/api/event-journal.ts",
     find: "    if (order === 0) return undefined;\n",
     replace: "",
     foundBy: "events once",
@@ -37,7 +37,7 @@ export const timelineMutants: readonly Mutant[] = [
   {
     name: "timeline-repeats-the-records",
     mode: "system",
-    file: "api/dashboard/timeline.ts",
+    file: "master/api/dashboard/timeline.ts",
     find: "if (!recorded.has(keyOf(event))) ",
     replace: "",
     foundBy: "timeline",
@@ -46,7 +46,7 @@ export const timelineMutants: readonly Mutant[] = [
   {
     name: "zone-of-offline-nodes-is-not-lost",
     mode: "system",
-    file: "api/dashboard/zone-map.ts",
+    file: "master/api/dashboard/zone-map.ts",
     find: "new Set(rows.filter(isDown)",
     replace: 'new Set(rows.filter(({ status }) => status === "stopped")',
     foundBy: "dashboard: the lost zones",

@@ -1,13 +1,13 @@
 /** Clients that write, read and search through the real router, with outdated routing. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { Random } from "../../../src/base/random.js";
-import type { Documents, Outcome, ReadResult } from "../../../src/node-library/documents.js";
-import type { Tuning } from "../../../src/node-library/replication/limits.js";
-import { withOwnReplica } from "../../../src/node-library/routing/own-replica.js";
-import { Router } from "../../../src/node-library/routing/router.js";
-import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
-import { neverReturned, type Operation } from "../../linearizability/model.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Documents, Outcome, ReadResult } from "../../../src/node/library/documents.js";
+import type { Tuning } from "../../../src/node/library/replication/limits.js";
+import { withOwnReplica } from "../../../src/node/library/routing/own-replica.js";
+import { Router } from "../../../src/node/library/routing/router.js";
+import type { ClusterState, IndexRecord } from "../../../src/common/model/model.js";
+import { neverReturned, type Operation } from "../../faults/linearizability/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";

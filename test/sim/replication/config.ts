@@ -1,5 +1,5 @@
 /** Draws the cluster and the faults of a run in the mode `documents`. */
-import { defaultTuning, type Tuning } from "../../../src/node-library/replication/limits.js";
+import { defaultTuning, type Tuning } from "../../../src/node/library/replication/limits.js";
 import type { Drawn } from "../mode.js";
 import type { Fault } from "../plan.js";
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";

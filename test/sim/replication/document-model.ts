@@ -1,5 +1,5 @@
 /** The behaviour of one document if all calls ran one after another. */
-import type { Model } from "../../linearizability/model.js";
+import type { Model } from "../../faults/linearizability/model.js";
 
 export interface DocumentCall {
   readonly action: "read" | "index" | "create" | "update" | "upsert" | "delete";

@@ -4,24 +4,24 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import { snapshotEvents } from "../../../src/api/grpc/watch-events.js";
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import { messages } from "../../../src/net/protocol/load.js";
-import { CallError } from "../../../src/node-library/call-error.js";
-import type { Operation } from "../../../src/node-library/documents.js";
+import { snapshotEvents } from "../../../src/master/api/grpc/watch-events.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { messages } from "../../../src/common/net/protocol/load.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import type { Operation } from "../../../src/node/library/documents.js";
 import {
   callGraceMs,
   logAgeMsMin,
   termAgeMsMax,
   trimIntervalMs,
-} from "../../../src/node-library/replication/limits.js";
-import { withOwnReplica } from "../../../src/node-library/routing/own-replica.js";
-import { Router } from "../../../src/node-library/routing/router.js";
-import { shardOf } from "../../../src/node-library/routing/routing.js";
-import type { RouterDeps } from "../../../src/node-library/routing/shard-calls.js";
-import { StateWatch, type Watch } from "../../../src/node-library/routing/state-watch.js";
-import { isActive, primaryOf, type ShardRecord } from "../../../src/state/model/model.js";
+} from "../../../src/node/library/replication/limits.js";
+import { withOwnReplica } from "../../../src/node/library/routing/own-replica.js";
+import { Router } from "../../../src/node/library/routing/router.js";
+import { shardOf } from "../../../src/node/library/routing/routing.js";
+import type { RouterDeps } from "../../../src/node/library/routing/shard-calls.js";
+import { StateWatch, type Watch } from "../../../src/node/library/routing/state-watch.js";
+import { isActive, primaryOf, type ShardRecord } from "../../../src/common/model/model.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";

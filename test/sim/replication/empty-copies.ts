@@ -1,8 +1,8 @@
 /** Copies without a store in the mode `documents`: their invariant, and faults in a first write. */
 import { join } from "node:path";
 
-import type { Random } from "../../../src/base/random.js";
-import type { Router } from "../../../src/node-library/routing/router.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Router } from "../../../src/node/library/routing/router.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { storeFile } from "../../support/node-library/memory-engine.js";
 import { between, pick } from "../seeded.js";

@@ -1,7 +1,7 @@
 /** The faults of the mode `documents`. Each one ends without help. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { logAgeMsMin } from "../../../src/node-library/replication/limits.js";
-import { primaryOf } from "../../../src/state/model/model.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { logAgeMsMin } from "../../../src/node/library/replication/limits.js";
+import { primaryOf } from "../../../src/common/model/model.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import type { Fault } from "../plan.js";
 import { indexName, type Scene } from "./scene.js";

@@ -1,12 +1,12 @@
 /** Disk format 2 and guessed fields in the mode `documents`: their steps and their checks. */
-import { hashOf } from "../../../src/base/persistent-map.js";
-import type { Random } from "../../../src/base/random.js";
-import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
-import type { Change } from "../../../src/state/changes.js";
-import { markOf } from "../../../src/state/mappings/guess-marks.js";
-import { typeOf } from "../../../src/state/mappings/mapping.js";
-import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
-import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
+import { hashOf } from "../../../src/common/base/persistent-map.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { StoredCopy } from "../../../src/node/library/replication/stored-copy.js";
+import type { Change } from "../../../src/master/state/changes.js";
+import { markOf } from "../../../src/master/state/mappings/guess-marks.js";
+import { typeOf } from "../../../src/master/state/mappings/mapping.js";
+import { type IndexRecord, isActive } from "../../../src/common/model/model.js";
+import { featureVersionMax, featureVersions } from "../../../src/master/state/versions.js";
 import { lackedFields, mappedFields } from "../../support/node-library/guessing.js";
 import { LibraryNode } from "../../support/node-library/library-node.js";
 import { between, chance, pick, streamOf } from "../seeded.js";

@@ -1,5 +1,5 @@
 /** Checks that the writes and reads of each document are linearizable. */
-import { checkLinearizable } from "../../linearizability/checker.js";
+import { checkLinearizable } from "../../faults/linearizability/checker.js";
 import type { Findings } from "../violation.js";
 import type { History } from "./clients.js";
 import { documentModel } from "./document-model.js";

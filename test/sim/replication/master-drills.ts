@@ -1,7 +1,7 @@
 /** Drills for the choice of a master. They run after the disaster. */
-import type { Random } from "../../../src/base/random.js";
-import { Masters } from "../../../src/node-library/network/masters.js";
-import { StateWatch, type Watch } from "../../../src/node-library/routing/state-watch.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { Masters } from "../../../src/node/library/network/masters.js";
+import { StateWatch, type Watch } from "../../../src/node/library/routing/state-watch.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { MasterFront } from "../../support/node-library/master-front.js";
 import { between, chance, pick } from "../seeded.js";

@@ -1,6 +1,6 @@
 /** Counts the responses and log lines of the library's nodes, and runs faults that wait for one. */
-import type { LogFields, Logger } from "../../../src/base/log.js";
-import type { Request, Response } from "../../../src/node-library/replication/messages.js";
+import type { LogFields, Logger } from "../../../src/common/base/log.js";
+import type { Request, Response } from "../../../src/node/library/replication/messages.js";
 import type { LibraryNodeOptions } from "../../support/node-library/library-node.js";
 import type { Coverage, Findings } from "../violation.js";
 

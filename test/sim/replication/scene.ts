@@ -1,8 +1,8 @@
 /** The cluster of a run in the mode `documents`, and what the run has seen. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Request, Response } from "../../../src/node-library/replication/messages.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Request, Response } from "../../../src/node/library/replication/messages.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { LibraryNode } from "../../support/node-library/library-node.js";
 import { ControllerRun } from "../controller-run.js";

@@ -3,9 +3,9 @@
  * write, delete and read under faults. Their history must be linearizable, and all copies must end
  * with the same documents. A drill then checks the reaction to one slow, hanging or isolated node.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
 import type { Drawn, Outcome, SimMode } from "../mode.js";

@@ -1,6 +1,6 @@
 /** Faults for the short windows of a protocol. Other parts draw them with a trigger. */
-import type { Random } from "../../../src/base/random.js";
-import type { Backend } from "../../../src/state/model/model.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { between, chance, exponential, pick, streamOf } from "../seeded.js";
 import { type ActivePart, drawStep, type Effect, once, type Part, type Step } from "./part.js";

@@ -3,10 +3,10 @@
  * target: `raft.` a Raft machine, `pod.` a pod or the API server, and `link.` the connection of a
  * Raft master to the API server.
  */
-import type { Random } from "../../../src/base/random.js";
-import { emptyMembership } from "../../../src/raft/membership.js";
-import type { Membership } from "../../../src/raft/types.js";
-import { type ClusterState, initialState } from "../../../src/state/model/model.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { emptyMembership } from "../../../src/master/raft/membership.js";
+import type { Membership } from "../../../src/master/raft/types.js";
+import { type ClusterState, initialState } from "../../../src/common/model/model.js";
 import { noFaults } from "../../support/kubernetes/model-client.js";
 import { seenAs } from "../coverage.js";
 import { faultKinds, memberKinds } from "../fault-kinds.js";

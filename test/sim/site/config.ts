@@ -1,5 +1,5 @@
 /** The configuration of a run with both kinds of masters, drawn from its seed. */
-import type { Backend } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import { chance, pick, streamOf, wholeBetween } from "../seeded.js";
 

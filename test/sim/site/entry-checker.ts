@@ -2,7 +2,7 @@
  * Checks that equal term and position mean an equal entry and an equal state. Each takeover starts
  * a separate Raft log (a lineage), because the closed masters of the previous one may still run.
  */
-import type { Entry } from "../../../src/raft/types.js";
+import type { Entry } from "../../../src/master/raft/types.js";
 import type { WatchedBatch } from "../raft-checker.js";
 import type { Pod } from "./pod.js";
 import type { RaftMachine } from "./raft-machine.js";

@@ -4,7 +4,7 @@
  * one. So a state shows exactly which writes precede it, and the check needs no log and no
  * knowledge of the side that may write.
  */
-import type { ClusterState } from "../../../src/state/model/model.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import type { Findings } from "../violation.js";
 import type { SiteMaster } from "./site-master.js";
 

@@ -1,5 +1,5 @@
 /** A mode with both kinds of masters is a list of parts. Each part adds faults and remedies. */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import type { Exit } from "../master.js";
 import type { Fault } from "../plan.js";
 import type { SiteConfig } from "./config.js";

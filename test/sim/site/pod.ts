@@ -1,10 +1,10 @@
 /** A master in Kubernetes mode that runs only while an operator has deployed it. */
-import type { LogFields } from "../../../src/base/log.js";
-import type { MoveAdmin } from "../../../src/cluster/member.js";
-import { failureOf } from "../../../src/host/exit.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { KubeApi } from "../../../src/kubernetes/client/types.js";
-import type { KubernetesMemberOptions } from "../../../src/kubernetes/log/kubernetes-member.js";
+import type { LogFields } from "../../../src/common/base/log.js";
+import type { MoveAdmin } from "../../../src/master/cluster/member.js";
+import { failureOf } from "../../../src/common/host/exit.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { KubeApi } from "../../../src/master/kubernetes/client/types.js";
+import type { KubernetesMemberOptions } from "../../../src/master/kubernetes/log/kubernetes-member.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { KubernetesMaster, type LogLevel } from "../kubernetes/master.js";
 import type { EventLoop } from "../event-loop.js";

@@ -3,8 +3,8 @@
  * its leadership before its last entries arrive. The second writes a claim, and loses it before its
  * snapshot arrives. The claim of the third arrives after that snapshot.
  */
-import type { Random } from "../../../src/base/random.js";
-import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { leaseWitnessMs } from "../../../src/master/kubernetes/limits.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { between } from "../seeded.js";
 import type { WriteKind } from "./site-context.js";

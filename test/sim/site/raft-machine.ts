@@ -1,15 +1,18 @@
-/** A machine for a Raft master that can move its cluster, wired like src/daemon/raft-mode.ts. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { exitCode } from "../../../src/base/errors.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
-import type { MemberOptions, OpenDeps } from "../../../src/cluster/raft-backend/member-options.js";
-import type { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
-import { ApiLog } from "../../../src/kubernetes/moving/api-log.js";
-import { MoveToKubernetes } from "../../../src/kubernetes/moving/move-to-kubernetes.js";
-import { raftSideOf } from "../../../src/kubernetes/moving/raft-side.js";
-import { takeOver } from "../../../src/kubernetes/moving/takeover.js";
-import { dataPaths } from "../../../src/storage/data-directory.js";
-import type { Disk } from "../../../src/storage/disk.js";
+/** A machine for a Raft master that can move its cluster, wired like src/master/daemon/raft-mode.ts. */
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import type { LogFields, Logger } from "../../../src/common/base/log.js";
+import type {
+  MemberOptions,
+  OpenDeps,
+} from "../../../src/master/cluster/raft-backend/member-options.js";
+import type { RaftMember } from "../../../src/master/cluster/raft-backend/raft-member.js";
+import { ApiLog } from "../../../src/master/kubernetes/moving/api-log.js";
+import { MoveToKubernetes } from "../../../src/master/kubernetes/moving/move-to-kubernetes.js";
+import { raftSideOf } from "../../../src/master/kubernetes/moving/raft-side.js";
+import { takeOver } from "../../../src/master/kubernetes/moving/takeover.js";
+import { dataPaths } from "../../../src/master/storage/data-directory.js";
+import type { Disk } from "../../../src/master/storage/disk.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { connect } from "../kubernetes/connect.js";

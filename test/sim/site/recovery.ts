@@ -2,11 +2,11 @@
  * Checks liveness after the faults. If the cluster makes no progress, an operator reads the
  * messages of the masters, and runs only commands that these messages name.
  */
-import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
-import { masterFindings } from "../../../src/api/findings/master-findings.js";
-import type { ClusterFacts } from "../../../src/api/findings/facts.js";
-import { limits as nodeLimits } from "../../../src/data-nodes/limits.js";
-import { backendOf } from "../../../src/state/model/model.js";
+import { clusterFindings } from "../../../src/master/api/findings/cluster-findings.js";
+import { masterFindings } from "../../../src/master/api/findings/master-findings.js";
+import type { ClusterFacts } from "../../../src/master/api/findings/facts.js";
+import { limits as nodeLimits } from "../../../src/master/leader/limits.js";
+import { backendOf } from "../../../src/common/model/model.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 

@@ -2,7 +2,7 @@
  * One run with both kinds of masters. First the steps of all parts run while clients write and
  * read. Then the faults end, and the cluster must accept writes, also after all masters restart.
  */
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { libraryPrimary } from "../data-nodes.js";
 import type { Drawn, ModeName, SimMode } from "../mode.js";
 import { drawPlan, type Request } from "../plan.js";

@@ -1,7 +1,7 @@
 /** Clients that write and read at the masters of both sides, and report to the history. */
-import type { ControlPlane } from "../../../src/cluster/control-plane.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { Backend } from "../../../src/state/model/model.js";
+import type { ControlPlane } from "../../../src/master/cluster/control-plane.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { nothingProposed } from "../client-checker.js";
 import type { Request } from "../plan.js";

@@ -1,6 +1,6 @@
 /** The view that masters, clients and checkers have of their `Site` (site.ts). */
-import type { MasterError } from "../../../src/base/errors.js";
-import type { AdministerOptions, ClusterMember } from "../../../src/cluster/member.js";
+import type { MasterError } from "../../../src/common/base/errors.js";
+import type { AdministerOptions, ClusterMember } from "../../../src/master/cluster/member.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import type { KubernetesMasterDeps } from "../kubernetes/master.js";
 import type { ClockFaults } from "../event-loop.js";

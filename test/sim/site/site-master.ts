@@ -1,6 +1,6 @@
 /** The interface that both kinds of simulated masters have for clients and operators. */
-import type { ClusterMember, MoveAdmin } from "../../../src/cluster/member.js";
-import type { Backend } from "../../../src/state/model/model.js";
+import type { ClusterMember, MoveAdmin } from "../../../src/master/cluster/member.js";
+import type { Backend } from "../../../src/common/model/model.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { EventLoop } from "../event-loop.js";
 import type { Exit } from "../master.js";

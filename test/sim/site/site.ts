@@ -2,9 +2,9 @@
  * The simulated installation of the modes `move` and `disaster`: machines for Raft masters, masters
  * in Kubernetes mode (pods), the API server, data nodes, clients and checkers, all on one clock.
  */
-import { MasterError } from "../../../src/base/errors.js";
-import { type Backend, backendOf } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import { type Backend, backendOf } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
 import { DataNodes, usesDevnode } from "../data-nodes.js";

@@ -1,6 +1,6 @@
 /** The part that founds a cluster with an older feature version, and raises it later. */
-import type { Random } from "../../../src/base/random.js";
-import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { featureVersionMax, featureVersions } from "../../../src/master/state/versions.js";
 import { between, exponential } from "../seeded.js";
 import type { SiteConfig } from "./config.js";
 import { type ActivePart, drawStep, once, type Part, type Step } from "./part.js";

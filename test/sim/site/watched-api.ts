@@ -1,5 +1,5 @@
 /** Lets faults select single writes of a master to the log and to its snapshots. */
-import type { KubeApi } from "../../../src/kubernetes/client/types.js";
+import type { KubeApi } from "../../../src/master/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { isReserved } from "../disaster/stored-objects.js";
 import type { EventLoop } from "../event-loop.js";

@@ -1,6 +1,6 @@
 /** Drills for marks, chains and restores. Each one begins without faults. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { primaryOf } from "../../../src/state/model/model.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { primaryOf } from "../../../src/common/model/model.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { indexName } from "../replication/scene.js";

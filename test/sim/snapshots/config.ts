@@ -1,8 +1,8 @@
 /** Draws the clusters, the faults and the drills of a run in the mode `snapshots`. */
-import type { Random } from "../../../src/base/random.js";
-import type { SnapshotTuning as LeaderTuning } from "../../../src/data-nodes/snapshots/limits.js";
-import { defaultTuning } from "../../../src/node-library/replication/limits.js";
-import type { SnapshotTuning } from "../../../src/node-library/snapshots/limits.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { SnapshotTuning as LeaderTuning } from "../../../src/master/leader/snapshots/limits.js";
+import { defaultTuning } from "../../../src/node/library/replication/limits.js";
+import type { SnapshotTuning } from "../../../src/node/library/snapshots/limits.js";
 import type { Fault } from "../plan.js";
 import type { DocumentsConfig } from "../replication/config.js";
 import { between, chance, exponential, pick, streamOf } from "../seeded.js";

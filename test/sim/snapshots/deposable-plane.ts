@@ -1,8 +1,12 @@
 /** The control plane of a leader that can lose its quorum without noticing. */
-import type { Clock } from "../../../src/base/clock.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { ControlPlane, ReadView, Subscription } from "../../../src/cluster/control-plane.js";
-import { pause } from "../../../src/host/pause.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type {
+  ControlPlane,
+  ReadView,
+  Subscription,
+} from "../../../src/master/cluster/control-plane.js";
+import { pause } from "../../../src/common/host/pause.js";
 
 const quorumWaitMs = 1000;
 

@@ -1,8 +1,8 @@
 /** An object store that delays, loses and repeats requests. Each page of a list is one request. */
-import type { Clock } from "../../../src/base/clock.js";
-import type { Random } from "../../../src/base/random.js";
-import { pause } from "../../../src/host/pause.js";
-import { BadObjectError, type SealedStore } from "../../../src/repository/object-store.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { pause } from "../../../src/common/host/pause.js";
+import { BadObjectError, type SealedStore } from "../../../src/common/repository/object-store.js";
 import { MemoryStore } from "../../support/repository/memory-store.js";
 import { between, chance, pick } from "../seeded.js";
 import type { Coverage } from "../violation.js";

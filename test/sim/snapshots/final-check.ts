@@ -1,8 +1,8 @@
 /** After the faults, all work must end, snapshots must restore, and garbage must disappear. */
-import { endMark } from "../../../src/node-library/replication/history.js";
-import { formatKey } from "../../../src/repository/keys.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
-import { isRestoring } from "../../../src/state/model/restore-origin.js";
+import { endMark } from "../../../src/node/library/replication/history.js";
+import { formatKey } from "../../../src/common/repository/keys.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
+import { isRestoring } from "../../../src/common/model/restore-origin.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { documentIds } from "../replication/clients.js";
 import { pick } from "../seeded.js";

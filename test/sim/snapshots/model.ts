@@ -1,14 +1,14 @@
 /** The models of all shards of both clusters, and the check of each restored primary. */
 import { basename, dirname } from "node:path";
 
-import { assertDefined } from "../../../src/base/assert.js";
-import { folderName } from "../../../src/node-library/copies/copy-registry.js";
-import type { StoreBatch } from "../../../src/node-library/engine.js";
-import { endMark, runAt } from "../../../src/node-library/replication/history.js";
-import { decodeEntry, type Request } from "../../../src/node-library/replication/messages.js";
-import { isConsistent, type Progress } from "../../../src/node-library/replication/shard-log.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
-import type { RestoreOrigin } from "../../../src/state/model/restore-origin.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { folderName } from "../../../src/node/library/copies/copy-registry.js";
+import type { StoreBatch } from "../../../src/node/library/engine.js";
+import { endMark, runAt } from "../../../src/node/library/replication/history.js";
+import { decodeEntry, type Request } from "../../../src/node/library/replication/messages.js";
+import { isConsistent, type Progress } from "../../../src/node/library/replication/shard-log.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
+import type { RestoreOrigin } from "../../../src/common/model/restore-origin.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import type { MemoryStore } from "../../support/node-library/memory-engine.js";
 import type { Scene } from "../replication/scene.js";

@@ -1,7 +1,7 @@
 /** The requests of an operator. During the storm, each of them can fail. */
-import { clockSkewMs } from "../../../src/api/operations/snapshots/limits.js";
-import type { RequestOf, ResponseOf } from "../../../src/net/protocol/methods.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
+import { clockSkewMs } from "../../../src/master/api/operations/snapshots/limits.js";
+import type { RequestOf, ResponseOf } from "../../../src/common/net/protocol/methods.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
 import { anyTier, indexCreate } from "../../support/state/commands.js";
 import { coordinatorOf } from "../replication/queries/coordinator.js";
 import { ObservedChange } from "../replication/queries/observed-change.js";

@@ -3,19 +3,19 @@
  * when an object that it has used disappears. No other change can alter the result, because a key
  * never gets two contents.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import { textOf } from "../../../src/node-library/call-error.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { textOf } from "../../../src/node/library/call-error.js";
 import {
   chainFolder,
   clusterOfKey,
   founderOf,
   manifestHeadKey,
   parseSnapshotKey,
-} from "../../../src/repository/keys.js";
-import type { ManifestHead, StoredShard } from "../../../src/repository/manifest.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
-import type { SnapshotJob } from "../../../src/state/model/snapshot-job.js";
+} from "../../../src/common/repository/keys.js";
+import type { ManifestHead, StoredShard } from "../../../src/common/repository/manifest.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
+import type { SnapshotJob } from "../../../src/common/model/snapshot-job.js";
 import type { Scene } from "../replication/scene.js";
 import { keepDeletedMs } from "./config.js";
 import type { StoreRequest } from "./faulty-store.js";

@@ -2,10 +2,10 @@
  * The model of one shard: a tree of all entries that any copy has ever stored. It observes the
  * engines and the responses to writes, and uses no code for snapshots.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { StoredDocument } from "../../../src/node-library/engine.js";
-import { endMark, type History, runAt } from "../../../src/node-library/replication/history.js";
-import { type LogEntry, storedDocument } from "../../../src/node-library/replication/messages.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { StoredDocument } from "../../../src/node/library/engine.js";
+import { endMark, type History, runAt } from "../../../src/node/library/replication/history.js";
+import { type LogEntry, storedDocument } from "../../../src/node/library/replication/messages.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import type { Findings } from "../violation.js";
 

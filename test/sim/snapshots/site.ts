@@ -1,15 +1,19 @@
 /** A cluster with real handlers. Two of them can share the clock, violations and timeline. */
 import { status } from "@grpc/grpc-js";
 
-import { firstNumberOf } from "../../../src/base/unused-numbers.js";
-import type { Controller } from "../../../src/data-nodes/controller.js";
-import type { RequestOf, ResponseOf, UnaryMethod } from "../../../src/net/protocol/methods.js";
-import { statusOf, textOf } from "../../../src/node-library/call-error.js";
-import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
-import { withoutUnfinishedSnapshots } from "../../../src/state/snapshots/outdated-jobs.js";
+import { firstNumberOf } from "../../../src/common/base/unused-numbers.js";
+import type { Controller } from "../../../src/master/leader/controller.js";
+import type {
+  RequestOf,
+  ResponseOf,
+  UnaryMethod,
+} from "../../../src/common/net/protocol/methods.js";
+import { statusOf, textOf } from "../../../src/node/library/call-error.js";
+import type { ClusterState, IndexRecord } from "../../../src/common/model/model.js";
+import { withoutUnfinishedSnapshots } from "../../../src/master/state/snapshots/outdated-jobs.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
-import type { Logger } from "../../../src/base/log.js";
+import type { Logger } from "../../../src/common/base/log.js";
 import { Client, documentIds, type History } from "../replication/clients.js";
 import type { DocumentsConfig } from "../replication/config.js";
 import { Scene } from "../replication/scene.js";

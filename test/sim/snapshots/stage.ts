@@ -1,9 +1,9 @@
 /** Two clusters with one repository, connected to the model and the checker. */
-import type { Random } from "../../../src/base/random.js";
-import type { Change } from "../../../src/state/changes.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { Change } from "../../../src/master/state/changes.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { openCluster } from "../controller-run.js";
 import { documentIds, type History } from "../replication/clients.js";
 import { indexName } from "../replication/scene.js";

@@ -1,11 +1,11 @@
 /** Reads manifests and chains at once, independently of the readers of the product. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { StoredDocument } from "../../../src/node-library/engine.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { StoredDocument } from "../../../src/node/library/engine.js";
 import {
   decodeEntry,
   type LogEntry,
   storedDocument,
-} from "../../../src/node-library/replication/messages.js";
+} from "../../../src/node/library/replication/messages.js";
 import {
   decodeChainHead,
   decodeItems,
@@ -14,9 +14,9 @@ import {
   parseLogName,
   partName,
   runTag,
-} from "../../../src/node-library/snapshots/chain-format.js";
-import { manifestHeadKey } from "../../../src/repository/keys.js";
-import type { IndexShards, ManifestHead } from "../../../src/repository/manifest.js";
+} from "../../../src/node/library/snapshots/chain-format.js";
+import { manifestHeadKey } from "../../../src/common/repository/keys.js";
+import type { IndexShards, ManifestHead } from "../../../src/common/repository/manifest.js";
 import { linesAfter, nameOf, pathTo, type Point } from "./shard-model.js";
 
 export interface StoredManifest {

@@ -1,5 +1,5 @@
 /** Runs the commands that `status` suggests, with the real quidditch-admin. */
-import type { Finding } from "../../../src/base/finding.js";
+import type { Finding } from "../../../src/common/base/finding.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import type { HeldShard } from "../../support/devnode/simulated-node.js";
 import { pick } from "../seeded.js";

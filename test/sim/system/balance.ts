@@ -2,11 +2,11 @@
  * Checks that balancing resumes when the settings allow it again. The check covers primary roles
  * only: moves of copies also depend on their sizes and on earlier moves.
  */
-import { decideRemain } from "../../../src/placement/rules/decider.js";
-import { questionsOf } from "../../../src/placement/rules/decision.js";
-import { shardKey } from "../../../src/placement/view/cluster-view.js";
-import { Loads } from "../../../src/placement/view/loads.js";
-import { type ClusterState, type IndexRecord, primaryOf } from "../../../src/state/model/model.js";
+import { decideRemain } from "../../../src/master/placement/rules/decider.js";
+import { questionsOf } from "../../../src/master/placement/rules/decision.js";
+import { shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import { Loads } from "../../../src/master/placement/view/loads.js";
+import { type ClusterState, type IndexRecord, primaryOf } from "../../../src/common/model/model.js";
 import { type Scene, shardsOf } from "./scene.js";
 
 export const allowRebalanceKey = "cluster.routing.allocation.allow_rebalance";

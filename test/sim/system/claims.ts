@@ -1,11 +1,11 @@
 /** Compares what the product says with the truth, and then acts on it as an operator would. */
-import type { ListDeletedIndicesResponse__Output } from "../../../src/generated/quidditch/master/ListDeletedIndicesResponse.js";
-import type { ListNodeIntentsResponse__Output } from "../../../src/generated/quidditch/master/ListNodeIntentsResponse.js";
-import type { ListSettingsHistoryResponse__Output } from "../../../src/generated/quidditch/master/ListSettingsHistoryResponse.js";
-import type { PlanAllocationResponse__Output } from "../../../src/generated/quidditch/master/PlanAllocationResponse.js";
-import type { SafeToRestartResponse__Output } from "../../../src/generated/quidditch/master/SafeToRestartResponse.js";
-import { isActive } from "../../../src/state/model/model.js";
-import { recordPrefix } from "../../../src/state/model/rollout-record.js";
+import type { ListDeletedIndicesResponse__Output } from "../../../src/common/generated/quidditch/master/ListDeletedIndicesResponse.js";
+import type { ListNodeIntentsResponse__Output } from "../../../src/common/generated/quidditch/master/ListNodeIntentsResponse.js";
+import type { ListSettingsHistoryResponse__Output } from "../../../src/common/generated/quidditch/master/ListSettingsHistoryResponse.js";
+import type { PlanAllocationResponse__Output } from "../../../src/common/generated/quidditch/master/PlanAllocationResponse.js";
+import type { SafeToRestartResponse__Output } from "../../../src/common/generated/quidditch/master/SafeToRestartResponse.js";
+import { isActive } from "../../../src/common/model/model.js";
+import { recordPrefix } from "../../../src/common/model/rollout-record.js";
 import type { AcknowledgedWrite } from "../../support/devnode/dev-node-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";

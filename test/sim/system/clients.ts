@@ -1,6 +1,6 @@
 /** Clients that write during every fault, some with old routing, and some without the index UUID. */
-import type { Random } from "../../../src/base/random.js";
-import { isActive, primaryOf } from "../../../src/state/model/model.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { isActive, primaryOf } from "../../../src/common/model/model.js";
 import type { SimulatedNode } from "../../support/devnode/simulated-node.js";
 import { chance, exponential, pick } from "../seeded.js";
 import { isBlockDelivered, isClusterReadOnly } from "./protections.js";

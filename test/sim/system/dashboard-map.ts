@@ -1,16 +1,16 @@
 /** Compares the dashboard's map, its pages of nodes and its lists of changes with the state. */
 import { isDeepStrictEqual } from "node:util";
 
-import { deletedIndexPage, settingPage } from "../../../src/api/dashboard/changes.js";
-import { dataNodeRows, type NodeReports } from "../../../src/api/dashboard/data-nodes.js";
-import { nodeDetails } from "../../../src/api/dashboard/node-details.js";
-import type { Rows } from "../../../src/api/dashboard/paging.js";
-import type { CopyCounts } from "../../../src/api/dashboard/responses.js";
-import { countCopies, lostZones, zoneMap } from "../../../src/api/dashboard/zone-map.js";
-import { runToEnd } from "../../../src/base/steps.js";
-import { type ClusterState, intentKey } from "../../../src/state/model/model.js";
-import { recordPrefix } from "../../../src/state/model/rollout-record.js";
-import { isHiddenEntry } from "../../../src/state/settings/transient-settings.js";
+import { deletedIndexPage, settingPage } from "../../../src/master/api/dashboard/changes.js";
+import { dataNodeRows, type NodeReports } from "../../../src/master/api/dashboard/data-nodes.js";
+import { nodeDetails } from "../../../src/master/api/dashboard/node-details.js";
+import type { Rows } from "../../../src/master/api/dashboard/paging.js";
+import type { CopyCounts } from "../../../src/master/api/dashboard/responses.js";
+import { countCopies, lostZones, zoneMap } from "../../../src/master/api/dashboard/zone-map.js";
+import { runToEnd } from "../../../src/common/base/steps.js";
+import { type ClusterState, intentKey } from "../../../src/common/model/model.js";
+import { recordPrefix } from "../../../src/common/model/rollout-record.js";
+import { isHiddenEntry } from "../../../src/master/state/settings/transient-settings.js";
 import type { World } from "./world.js";
 
 export const requiredOfMap: readonly string[] = [

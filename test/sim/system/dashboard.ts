@@ -1,11 +1,14 @@
 /** Feeds a journal with the changes of the state, and compares the dashboard with the truth. */
-import type { TimelineRow } from "../../../src/api/dashboard/responses.js";
-import { timelinePage, type TimelineSelection } from "../../../src/api/dashboard/timeline.js";
-import { EventJournal } from "../../../src/api/event-journal.js";
-import { eventsOfDelta } from "../../../src/api/timeline/state-events.js";
-import { runToEnd } from "../../../src/base/steps.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
+import type { TimelineRow } from "../../../src/master/api/dashboard/responses.js";
+import {
+  timelinePage,
+  type TimelineSelection,
+} from "../../../src/master/api/dashboard/timeline.js";
+import { EventJournal } from "../../../src/master/api/event-journal.js";
+import { eventsOfDelta } from "../../../src/master/api/timeline/state-events.js";
+import { runToEnd } from "../../../src/common/base/steps.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import { keptAfterMs } from "../journal/journals.js";
 import { describes, type Fact, StateFacts, textOf } from "../journal/state-facts.js";
 import {

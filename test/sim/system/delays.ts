@@ -1,12 +1,12 @@
 /** Checks that the leader rebuilds no copy while the product says that it waits for its node. */
-import type { Finding } from "../../../src/base/finding.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import { canWaitLonger } from "../../../src/state/nodes/mass-loss.js";
+import type { Finding } from "../../../src/common/base/finding.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import { canWaitLonger } from "../../../src/master/state/nodes/mass-loss.js";
 import {
   type ClusterState,
   intentKey,
   type UnassignedCopy,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import type { Machines } from "./machines.js";
 import type { World } from "./world.js";
 

@@ -1,7 +1,7 @@
 /** Faults of data nodes, of the network and of the masters. */
-import { limits } from "../../../src/data-nodes/limits.js";
-import { danglingOn } from "../../../src/state/model/absence.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
+import { limits } from "../../../src/master/leader/limits.js";
+import { danglingOn } from "../../../src/master/state/nodes/absence.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import { pick } from "../seeded.js";
 import { gib } from "./machines.js";
 import { isBlockDelivered } from "./protections.js";

@@ -4,7 +4,7 @@ import {
   isActive,
   type NodeRecord,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { unevenPrimaries } from "./balance.js";
 import { protectedDocuments } from "./claims.js";
 import { LibraryMachine } from "./library-machine.js";

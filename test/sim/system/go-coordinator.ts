@@ -3,8 +3,8 @@
  * the backoff of gRPC, and calls only primaries. Without a connection to one, a search omits that
  * shard.
  */
-import type { Random } from "../../../src/base/random.js";
-import { isActive, primaryOf } from "../../../src/state/model/model.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { isActive, primaryOf } from "../../../src/common/model/model.js";
 import { between } from "../seeded.js";
 import { LibraryMachine } from "./library-machine.js";
 import type { Scene } from "./scene.js";

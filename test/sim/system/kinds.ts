@@ -1,6 +1,6 @@
 /** Checks that all copies of an index stay on one kind of node. */
-import type { StateDelta } from "../../../src/state/changes.js";
-import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import { type IndexRecord, isActive } from "../../../src/common/model/model.js";
 import type { Machines } from "./machines.js";
 import type { World } from "./world.js";
 

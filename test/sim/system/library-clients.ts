@@ -2,12 +2,12 @@
  * Clients of the indices on the library's nodes. They replace, delete, read and search documents
  * through the real router.
  */
-import type { Clock } from "../../../src/base/clock.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { attemptPauseMsMax } from "../../../src/node-library/replication/limits.js";
-import { shardOf } from "../../../src/node-library/routing/routing.js";
-import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
-import { neverReturned } from "../../linearizability/model.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { attemptPauseMsMax } from "../../../src/node/library/replication/limits.js";
+import { shardOf } from "../../../src/node/library/routing/routing.js";
+import { type IndexRecord, isActive } from "../../../src/common/model/model.js";
+import { neverReturned } from "../../faults/linearizability/model.js";
 import type { AcknowledgedWrite } from "../../support/devnode/dev-node-cluster.js";
 import { Client, documentIds, type History, idsIn, readerNumber } from "../replication/clients.js";
 import { checkHistory } from "../replication/history-check.js";

@@ -1,11 +1,11 @@
 /** Faults that aim at the replication of the library. */
-import type { Random } from "../../../src/base/random.js";
+import type { Random } from "../../../src/common/base/random.js";
 import {
   type IndexRecord,
   isActive,
   primaryOf,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { between, chance, pick } from "../seeded.js";
 import { writeEverywhere } from "./clients.js";
 import { crash, withFaults } from "./faults.js";

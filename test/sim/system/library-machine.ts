@@ -1,17 +1,17 @@
 /** A node of the library, with the pretended hardware and the faults of a reference node. */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock } from "../../../src/base/clock.js";
-import type { SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
-import type { Faults } from "../../../src/devnode/faults.js";
-import { pause } from "../../../src/host/pause.js";
-import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";
-import { CallError } from "../../../src/node-library/call-error.js";
-import type { StoredDocument } from "../../../src/node-library/engine.js";
-import type { HostLoad } from "../../../src/node-library/host-load.js";
-import type { Response } from "../../../src/node-library/replication/messages.js";
-import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
-import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { SimulatedHardware } from "../../../src/node/devnode/simulated-hardware.js";
+import type { Faults } from "../../../src/node/devnode/faults.js";
+import { pause } from "../../../src/common/host/pause.js";
+import type { PutDocumentRequest } from "../../../src/common/generated/quidditch/devnode/PutDocumentRequest.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import type { StoredDocument } from "../../../src/node/library/engine.js";
+import type { HostLoad } from "../../../src/node/library/host-load.js";
+import type { Response } from "../../../src/node/library/replication/messages.js";
+import { targetOf } from "../../../src/node/library/replication/replication-deps.js";
+import type { StoredCopy } from "../../../src/node/library/replication/stored-copy.js";
 import type { CrashKind } from "../../support/devnode/memory-files.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import {

@@ -2,10 +2,10 @@
  * The three masters as the findings see them. Consensus does not run in this mode, so this file
  * supplies the list of members, and the status of a master that waits with an empty disk.
  */
-import type { ServerDeps } from "../../../src/api/deps.js";
-import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
-import { type Heading, headingOf } from "../../../src/base/finding.js";
-import type { MembersView, MemberView, WaitingMaster } from "../../../src/cluster/member.js";
+import type { ServerDeps } from "../../../src/master/api/deps.js";
+import type { FindingsMonitor } from "../../../src/master/api/findings/monitor.js";
+import { type Heading, headingOf } from "../../../src/common/base/finding.js";
+import type { MembersView, MemberView, WaitingMaster } from "../../../src/master/cluster/member.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import type { World } from "./world.js";

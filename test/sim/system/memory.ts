@@ -1,9 +1,9 @@
 /** A master with little memory, and indices that share their mappings. */
 import { isDeepStrictEqual } from "node:util";
 
-import type { Capacity } from "../../../src/api/deps.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import { stateBytes } from "../../../src/state/encoding/state-size.js";
+import type { Capacity } from "../../../src/master/api/deps.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import { stateBytes } from "../../../src/master/state/encoding/state-size.js";
 import { keywordFields } from "../../support/state/commands.js";
 import type { Fault } from "../plan.js";
 import type { World } from "./world.js";

@@ -2,12 +2,12 @@
  * The actions of a careless operator. The tables are keyed by the methods of the API and by the
  * kinds of commands, so a new one does not compile without an entry.
  */
-import type { wire } from "../../../src/net/protocol/load.js";
-import type { ListSettingsHistoryResponse__Output } from "../../../src/generated/quidditch/master/ListSettingsHistoryResponse.js";
-import type { PlanAllocationResponse__Output } from "../../../src/generated/quidditch/master/PlanAllocationResponse.js";
-import type { MethodName } from "../../../src/net/protocol/methods.js";
-import type { Command } from "../../../src/state/commands.js";
-import { isActive } from "../../../src/state/model/model.js";
+import type { wire } from "../../../src/common/net/protocol/load.js";
+import type { ListSettingsHistoryResponse__Output } from "../../../src/common/generated/quidditch/master/ListSettingsHistoryResponse.js";
+import type { PlanAllocationResponse__Output } from "../../../src/common/generated/quidditch/master/PlanAllocationResponse.js";
+import type { MethodName } from "../../../src/common/net/protocol/methods.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { isActive } from "../../../src/common/model/model.js";
 import { SimulatedRollout } from "../../support/cli/simulated-rollout.js";
 import { aliasAdd, aliasRemove, indexAliases, tokenSet } from "../../support/state/commands.js";
 import { chance, pick, wholeBetween } from "../seeded.js";

@@ -1,6 +1,6 @@
 /** Checks the blocks of the cluster, its limit of shards, and replicas that follow the nodes. */
-import type { Change, StateDelta } from "../../../src/state/changes.js";
-import { type ClusterState, type IndexRecord, isActive } from "../../../src/state/model/model.js";
+import type { Change, StateDelta } from "../../../src/master/state/changes.js";
+import { type ClusterState, type IndexRecord, isActive } from "../../../src/common/model/model.js";
 import type { Scene } from "./scene.js";
 
 export const requiredOfProtections: readonly string[] = [

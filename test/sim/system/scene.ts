@@ -1,18 +1,18 @@
 /** The cluster of one run, and the means with which actions and checks reach it. */
 import { status } from "@grpc/grpc-js";
 
-import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
-import type { FindingsReport } from "../../../src/api/findings-report.js";
-import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { danglingOn } from "../../../src/state/model/absence.js";
-import type { Command } from "../../../src/state/commands.js";
+import type { FindingsMonitor } from "../../../src/master/api/findings/monitor.js";
+import type { FindingsReport } from "../../../src/master/api/findings-report.js";
+import { ShardAdvisor } from "../../../src/master/api/findings/shard-advice.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { danglingOn } from "../../../src/master/state/nodes/absence.js";
+import type { Command } from "../../../src/master/state/commands.js";
 import type {
   ClusterState,
   DanglingShard,
   IndexRecord,
   ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
 import type { AcknowledgedWrite, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";

@@ -2,8 +2,8 @@
  * The mode `system`: the real controller, placement, findings, rollout and data nodes under
  * faults, with a careless operator. The masters are one state in memory, whose leader changes.
  */
-import { requestMsMax } from "../../../src/node-library/replication/limits.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { requestMsMax } from "../../../src/node/library/replication/limits.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { openCluster } from "../controller-run.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { chance, pick, streamOf } from "../seeded.js";

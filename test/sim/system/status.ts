@@ -1,10 +1,10 @@
 /** Compares `status`, `node list` and the dashboard with the truth. */
-import type { FindingsReport } from "../../../src/api/findings-report.js";
-import { headingOf } from "../../../src/base/finding.js";
-import type { ListDataNodesResponse__Output } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
-import { isActive } from "../../../src/state/model/model.js";
-import { recordPrefix } from "../../../src/state/model/rollout-record.js";
-import { floodBlockSetting } from "../../../src/state/settings/settings-table.js";
+import type { FindingsReport } from "../../../src/master/api/findings-report.js";
+import { headingOf } from "../../../src/common/base/finding.js";
+import type { ListDataNodesResponse__Output } from "../../../src/common/generated/quidditch/master/ListDataNodesResponse.js";
+import { isActive } from "../../../src/common/model/model.js";
+import { recordPrefix } from "../../../src/common/model/rollout-record.js";
+import { floodBlockSetting } from "../../../src/common/model/settings-table.js";
 import { checkEmpty } from "./claims.js";
 import { type Scene, shardsOf } from "./scene.js";
 

@@ -1,5 +1,5 @@
 /** The part of a scene that its machines and its check of delays need. */
-import type { ClusterState } from "../../../src/state/model/model.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { Traps } from "../replication/node-events.js";
 import type { Coverage, Findings } from "../violation.js";

@@ -4,14 +4,14 @@
  */
 import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
-import { wire } from "../../../src/net/protocol/load.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import {
   methodDefinitions,
   type RequestOf,
   type ResponseOf,
   type UnaryMethod,
-} from "../../../src/net/protocol/methods.js";
-import type { WatchDrainResponse__Output } from "../../../src/generated/quidditch/master/WatchDrainResponse.js";
+} from "../../../src/common/net/protocol/methods.js";
+import type { WatchDrainResponse__Output } from "../../../src/common/generated/quidditch/master/WatchDrainResponse.js";
 
 interface CallOptions {
   /** Time from the start of the call to its deadline. Default: no deadline. */

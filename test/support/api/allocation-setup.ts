@@ -2,16 +2,16 @@
  * Commits nodes, indices and shard copies to a `FakeControlPlane` (the cluster state without Raft).
  * For API tests. A `slot` is the number of a copy within its shard. The initial primary has slot 0.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { NodeVerdict } from "../../../src/state/commands/nodes.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { NodeVerdict } from "../../../src/master/state/commands/nodes.js";
 import type {
   IndexSettings,
   ShardCopy,
   ShardRecord,
   ShardRef,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";

@@ -2,30 +2,30 @@
  * Calls the real gRPC handlers of one master as plain functions, in virtual time.
  * Simulated clients and data nodes use it in place of gRPC. Streams (watches) are not supported.
  */
-import { Admission } from "../../../src/api/admission.js";
-import type { CancelSignal } from "../../../src/base/cancel-signal.js";
+import { Admission } from "../../../src/master/api/admission.js";
+import type { CancelSignal } from "../../../src/common/base/cancel-signal.js";
 import { EventEmitter } from "node:events";
 
 import { Metadata, status, type ServiceError } from "@grpc/grpc-js";
 
-import { CallError } from "../../../src/node-library/call-error.js";
-import type { ServerDeps } from "../../../src/api/deps.js";
-import { Fragments } from "../../../src/api/operations/encoded-records.js";
-import { forwardedMarker } from "../../../src/rest/request-origin.js";
-import { withSharedCalls } from "../../../src/api/operations/allocation-deps.js";
-import { LateCapabilities } from "../../../src/api/operations/node-registration.js";
-import type { LeaderLink, ForwardedCall } from "../../../src/api/operations/leader-calls.js";
-import { StateResponses } from "../../../src/api/operations/cluster-state.js";
-import { Watches } from "../../../src/api/grpc/watch.js";
-import { heartbeatForwardMs } from "../../../src/api/limits.js";
-import { Reader } from "../../../src/api/read-policy.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import type { ServerDeps } from "../../../src/master/api/deps.js";
+import { Fragments } from "../../../src/master/api/operations/encoded-records.js";
+import { forwardedMarker } from "../../../src/common/rest/request-origin.js";
+import { withSharedCalls } from "../../../src/master/api/operations/allocation-deps.js";
+import { LateCapabilities } from "../../../src/master/api/operations/node-registration.js";
+import type { LeaderLink, ForwardedCall } from "../../../src/master/api/operations/leader-calls.js";
+import { StateResponses } from "../../../src/master/api/operations/cluster-state.js";
+import { Watches } from "../../../src/master/api/grpc/watch.js";
+import { heartbeatForwardMs } from "../../../src/master/api/limits.js";
+import { Reader } from "../../../src/master/api/read-policy.js";
 import { errorOf } from "../limited-call.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { inlineWhatIf } from "./inline-what-if.js";
-import { fromStatus } from "../../../src/api/grpc/call.js";
-import { DrainWatches } from "../../../src/api/grpc/drain-watches.js";
-import { serviceImplementation } from "../../../src/api/grpc/services.js";
-import { methodDefinitions } from "../../../src/net/protocol/methods.js";
+import { fromStatus } from "../../../src/master/api/grpc/call.js";
+import { DrainWatches } from "../../../src/master/api/grpc/drain-watches.js";
+import { serviceImplementation } from "../../../src/master/api/grpc/services.js";
+import { methodDefinitions } from "../../../src/common/net/protocol/methods.js";
 import type { NetworkCall } from "../devnode/node-network.js";
 
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {

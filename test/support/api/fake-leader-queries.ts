@@ -2,23 +2,23 @@
  * Fakes the queries for data that exists only in the leader's memory: node statistics, shard
  * reports and planned moves. Tests set the results in the public fields.
  */
-import { ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
-import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
+import { ClusterView, shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import type { UpcomingMoves } from "../../../src/master/placement/explain/explain.js";
 import {
   type LeaderStats,
   type ReportedNodeStats,
   noLeaderStats,
   type RecoveringCopy,
   type NodeReportedCopy,
-} from "../../../src/placement/view/leader-stats.js";
+} from "../../../src/master/placement/view/leader-stats.js";
 import type {
   LeaderLifecycle,
   LeaderQueries,
   LeaderSnapshots,
-} from "../../../src/data-nodes/controller.js";
-import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
-import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
-import type { ShardRef } from "../../../src/state/model/model.js";
+} from "../../../src/master/leader/controller.js";
+import { type PendingMoves, noMoves } from "../../../src/master/leader/allocation/pending-moves.js";
+import type { DataNodeClient } from "../../../src/master/leader/requests/data-node-calls.js";
+import type { ShardRef } from "../../../src/common/model/model.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {

@@ -2,15 +2,15 @@
  * Fakes `MemberAdmin`, which lists and changes the Raft members. The members are m1 (the leader),
  * m2 and m3. A test decides when a learner catches up, and how the next call fails.
  */
-import { MasterError } from "../../../src/base/errors.js";
+import { MasterError } from "../../../src/common/base/errors.js";
 import type {
   MemberAdmin,
   MemberOperation,
   MemberOutcome,
   MembersView,
   MemberView,
-} from "../../../src/cluster/member.js";
-import type { CallOptions } from "../../../src/cluster/control-plane.js";
+} from "../../../src/master/cluster/member.js";
+import type { CallOptions } from "../../../src/master/cluster/control-plane.js";
 
 /** Returns the leader's view of a member that is up to date. */
 function memberView(

@@ -1,16 +1,16 @@
 /** Fakes the leader's access to a repository. Tests add manifests, and set the public fields. */
 import { Readable } from "node:stream";
 
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import type {
   Coverage,
   LeaderSnapshots,
   ListedSnapshot,
   RestoreTestStatus,
   UnreadableSnapshot,
-} from "../../../src/data-nodes/controller.js";
-import type { StateLine } from "../../../src/repository/manifest.js";
-import type { IndexMetadata } from "../../../src/state/model/model.js";
+} from "../../../src/master/leader/controller.js";
+import type { StateLine } from "../../../src/common/repository/manifest.js";
+import type { IndexMetadata } from "../../../src/common/model/model.js";
 import { indexSettings } from "../state/commands.js";
 
 export function storedIndex(name: string, overrides: Partial<IndexMetadata> = {}): StateLine {

@@ -4,38 +4,38 @@
  */
 import { type ClientReadableStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
-import type { Clock } from "../../../src/base/clock.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
-import type { SelfCheckStats, MoveAdmin, MemberAdmin } from "../../../src/cluster/member.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { LogFields, Logger } from "../../../src/common/base/log.js";
+import type { SelfCheckStats, MoveAdmin, MemberAdmin } from "../../../src/master/cluster/member.js";
 import type {
   ReportedStats,
   ReportedShardStats,
-} from "../../../src/placement/view/leader-stats.js";
-import { Admission } from "../../../src/api/admission.js";
-import type { RaftStatus, ServerDeps } from "../../../src/api/deps.js";
-import type { NodeAddress } from "../../../src/data-nodes/controller.js";
-import { systemClock } from "../../../src/host/system-clock.js";
-import { GrpcMemberLink } from "../../../src/api/grpc/grpc-member-link.js";
-import type { MemberLink } from "../../../src/api/findings/member-link.js";
-import type { WithFindings } from "../../../src/api/findings/monitor.js";
-import { withFindings } from "../../../src/api/operations/with-findings.js";
-import type { AllocationDeps } from "../../../src/api/operations/allocation-deps.js";
-import { withLeaderLink } from "../../../src/api/grpc/leader-link.js";
-import { createGrpcServer, type GrpcApiServer } from "../../../src/api/grpc/server.js";
-import { createMetrics } from "../../../src/api/metrics.js";
-import { Reader } from "../../../src/api/read-policy.js";
-import { requestIdMaker } from "../../../src/rest/request-origin.js";
-import type { ClusterStateChange__Output } from "../../../src/generated/quidditch/master/ClusterStateChange.js";
-import type { ClusterStateEvent__Output } from "../../../src/generated/quidditch/master/ClusterStateEvent.js";
-import type { WatchClusterStateRequest } from "../../../src/generated/quidditch/master/WatchClusterStateRequest.js";
-import { descriptorSetFile, messages, wire } from "../../../src/net/protocol/load.js";
+} from "../../../src/master/placement/view/leader-stats.js";
+import { Admission } from "../../../src/master/api/admission.js";
+import type { RaftStatus, ServerDeps } from "../../../src/master/api/deps.js";
+import type { NodeAddress } from "../../../src/master/leader/controller.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
+import { GrpcMemberLink } from "../../../src/master/api/grpc/grpc-member-link.js";
+import type { MemberLink } from "../../../src/master/api/findings/member-link.js";
+import type { WithFindings } from "../../../src/master/api/findings/monitor.js";
+import { withFindings } from "../../../src/master/api/operations/with-findings.js";
+import type { AllocationDeps } from "../../../src/master/api/operations/allocation-deps.js";
+import { withLeaderLink } from "../../../src/master/api/grpc/leader-link.js";
+import { createGrpcServer, type GrpcApiServer } from "../../../src/master/api/grpc/server.js";
+import { createMetrics } from "../../../src/master/api/metrics.js";
+import { Reader } from "../../../src/master/api/read-policy.js";
+import { requestIdMaker } from "../../../src/common/rest/request-origin.js";
+import type { ClusterStateChange__Output } from "../../../src/common/generated/quidditch/master/ClusterStateChange.js";
+import type { ClusterStateEvent__Output } from "../../../src/common/generated/quidditch/master/ClusterStateEvent.js";
+import type { WatchClusterStateRequest } from "../../../src/common/generated/quidditch/master/WatchClusterStateRequest.js";
+import { descriptorSetFile, messages, wire } from "../../../src/common/net/protocol/load.js";
 import {
   methodDefinitions,
   type RequestOf,
   type ResponseOf,
   type UnaryMethod,
-} from "../../../src/net/protocol/methods.js";
-import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
+} from "../../../src/common/net/protocol/methods.js";
+import type { ConnectionSecurity } from "../../../src/common/net/protocol/security.js";
 import { assertValidLogCall } from "../log-lines.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeLeaderQueries } from "./fake-leader-queries.js";

@@ -1,5 +1,5 @@
 /** Builds the result of a master's periodic check of its disk and peers. Default: healthy. */
-import type { SelfCheckStats } from "../../../src/cluster/member.js";
+import type { SelfCheckStats } from "../../../src/master/cluster/member.js";
 
 export function healthySelfCheck(overrides: Partial<SelfCheckStats> = {}): SelfCheckStats {
   return {

@@ -1,10 +1,10 @@
 /** A master's real HTTP server on loopback, with the data nodes n1 and n2, but without Raft. */
-import type { Admission } from "../../../src/api/admission.js";
-import type { ServerDeps } from "../../../src/api/deps.js";
-import { Writer } from "../../../src/api/operations/indices.js";
-import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
-import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import type { Admission } from "../../../src/master/api/admission.js";
+import type { ServerDeps } from "../../../src/master/api/deps.js";
+import { Writer } from "../../../src/master/api/operations/indices.js";
+import { createHttpServer, type HttpServer } from "../../../src/master/api/http/server.js";
+import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/master/api/http/access.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { nodeRegister } from "../state/commands.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { testDeps } from "./grpc-harness.js";

@@ -1,7 +1,7 @@
 /** The permission that each HTTP route requires. Example key: `PUT /{index}`. */
-import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
-import { routes } from "../../../src/api/http/routes.js";
-import type { Permission } from "../../../src/security/access/callers.js";
+import { dashboardRoutes } from "../../../src/master/api/dashboard/routes.js";
+import { routes } from "../../../src/master/api/http/routes.js";
+import type { Permission } from "../../../src/common/security/access/callers.js";
 
 export const httpPermissions: ReadonlyMap<string, Permission> = new Map(
   [...routes, ...dashboardRoutes].flatMap(({ methods, paths, permission }) =>

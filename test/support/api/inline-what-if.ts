@@ -1,9 +1,9 @@
 /** Runs the what-if simulations of shard placement in the calling thread, not in a worker. */
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import { Planner } from "../../../src/placement/balancer/planner.js";
-import { checkLosses } from "../../../src/placement/explain/loss-check.js";
-import { planRebalance, planWhatIf } from "../../../src/placement/explain/what-if.js";
-import type { WhatIfRunner } from "../../../src/api/deps.js";
+import { ClusterView } from "../../../src/master/placement/view/cluster-view.js";
+import { Planner } from "../../../src/master/placement/balancer/planner.js";
+import { checkLosses } from "../../../src/master/placement/explain/loss-check.js";
+import { planRebalance, planWhatIf } from "../../../src/master/placement/explain/what-if.js";
+import type { WhatIfRunner } from "../../../src/master/api/deps.js";
 
 const fixedNowMs = 0;
 

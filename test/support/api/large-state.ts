@@ -1,12 +1,12 @@
 /** Builds cluster states of any size without applying commands, for tests of large responses. */
-import { PersistentMap } from "../../../src/base/persistent-map.js";
-import { carryTotals } from "../../../src/state/health.js";
+import { PersistentMap } from "../../../src/common/base/persistent-map.js";
+import { carryTotals } from "../../../src/master/state/health.js";
 import {
   type ClusterState,
   type IndexRecord,
   initialState,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { indexSettings } from "../state/commands.js";
 
 /** Each shard gets one started copy. The nodes appear only as IDs in these copies. */

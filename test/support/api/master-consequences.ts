@@ -1,6 +1,6 @@
 /** Computes what `quidditch-admin status` would report about masters, without an API server. */
-import { masterFindings } from "../../../src/api/findings/master-findings.js";
-import { initialState } from "../../../src/state/model/model.js";
+import { masterFindings } from "../../../src/master/api/findings/master-findings.js";
+import { initialState } from "../../../src/common/model/model.js";
 
 interface Master {
   readonly nodeId: string;

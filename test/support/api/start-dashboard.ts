@@ -1,10 +1,10 @@
 /** Serves the dashboard of a fake, fully upgraded cluster until the test ends. */
 import { expect, onTestFinished } from "vitest";
 
-import { EventJournal } from "../../../src/api/event-journal.js";
-import { createHttpServer } from "../../../src/api/http/server.js";
-import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { EventJournal } from "../../../src/master/api/event-journal.js";
+import { createHttpServer } from "../../../src/master/api/http/server.js";
+import type { NodeRegister } from "../../../src/master/state/commands/nodes.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { nodeRegister } from "../state/commands.js";
 import { VirtualClock } from "../virtual-clock.js";

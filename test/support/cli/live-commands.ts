@@ -5,7 +5,11 @@
  * {scratch} (a temporary directory), {plan} (the last plan's ID) and {nobody} (an unused address).
  * The masters m4 and m5 run, and wait to be added. m9, n8, n9 and "nope" never exist.
  */
-import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
+import {
+  exitCode,
+  type ExitCode,
+  refusedExit as refused,
+} from "../../../src/common/base/errors.js";
 
 /** A command that supports `--json` runs twice: first with text output, then with JSON. */
 export interface LiveCommand {

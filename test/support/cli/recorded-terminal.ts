@@ -1,5 +1,5 @@
 /** A terminal for quidditch-admin that records the output instead of printing it. */
-import { type ExitCode, FatalError } from "../../../src/base/errors.js";
+import { type ExitCode, FatalError } from "../../../src/common/base/errors.js";
 import type { Terminal } from "../../../src/cli/output/terminal.js";
 
 export class RecordedTerminal implements Terminal {

@@ -1,6 +1,6 @@
 /** Runs a command of quidditch-admin in this process, with a given clock and terminal. */
-import type { Clock } from "../../../src/base/clock.js";
-import type { ExitCode } from "../../../src/base/errors.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { ExitCode } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import type { ConnectionVariables } from "../../../src/cli/command-line/connection-arguments.js";
 import { runCommand } from "../../../src/cli/run.js";

@@ -1,16 +1,16 @@
 /** Runs quidditch-admin in virtual time, against the real API handlers of a simulated leader. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
-import type { ServerDeps } from "../../../src/api/deps.js";
-import type { Clock } from "../../../src/base/clock.js";
-import { exitCode, FatalError } from "../../../src/base/errors.js";
+import type { ServerDeps } from "../../../src/master/api/deps.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { exitCode, FatalError } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { changeFailure } from "../../../src/cli/connection/call-failures.js";
 import type { CommandContext } from "../../../src/cli/context.js";
 import type { MasterClient } from "../../../src/cli/connection/master-client.js";
-import type { Controller } from "../../../src/data-nodes/controller.js";
-import { CallError } from "../../../src/node-library/call-error.js";
-import { pause } from "../../../src/host/pause.js";
+import type { Controller } from "../../../src/master/leader/controller.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import { pause } from "../../../src/common/host/pause.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";
 import { silentLogger } from "../cluster/silent-logger.js";

@@ -2,13 +2,13 @@
  * Runs `quidditch-admin node rollout`, the rolling restart of data nodes, in virtual time with the
  * leader's real API handlers and controller.
  */
-import { FatalError } from "../../../src/base/errors.js";
+import { FatalError } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { type RolloutOptions, runRollout } from "../../../src/cli/nodes/rollout.js";
-import { pause } from "../../../src/host/pause.js";
-import type { Command } from "../../../src/state/commands.js";
-import { clusterHealth } from "../../../src/state/health.js";
-import { type ClusterState, isActive } from "../../../src/state/model/model.js";
+import { pause } from "../../../src/common/host/pause.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { clusterHealth } from "../../../src/master/state/health.js";
+import { type ClusterState, isActive } from "../../../src/common/model/model.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { anyTier, indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";

@@ -1,29 +1,29 @@
 /** Damages a stopped Raft member's data directory, as a disk fault or an operator's error would. */
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { assert, assertDefined } from "../../../src/base/assert.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import {
   buildMachineState,
   collectState,
   decodeMeta,
   encodeMeta,
   hashText,
-} from "../../../src/cluster/machine/machine-codec.js";
-import { apply, type Command } from "../../../src/state/commands.js";
-import { hashItems } from "../../../src/state/encoding/hash.js";
-import { itemsOf } from "../../../src/state/encoding/items.js";
-import { createDisk } from "../../../src/storage/disk.js";
+} from "../../../src/master/cluster/machine/machine-codec.js";
+import { apply, type Command } from "../../../src/master/state/commands.js";
+import { hashItems } from "../../../src/master/state/encoding/hash.js";
+import { itemsOf } from "../../../src/master/state/encoding/items.js";
+import { createDisk } from "../../../src/master/storage/disk.js";
 import {
   type DataPaths,
   readBootstrapRecord,
   readIdentity,
-} from "../../../src/storage/data-directory.js";
-import { openLevel } from "../../../src/storage/level-key-value.js";
-import { sectorBytes } from "../../../src/storage/limits.js";
-import { isRecord, readSmallFile, writeSmallFile } from "../../../src/storage/small-file.js";
-import { openStateStore, readBootId } from "../../../src/storage/state-store.js";
+} from "../../../src/master/storage/data-directory.js";
+import { openLevel } from "../../../src/common/host/level-key-value.js";
+import { sectorBytes } from "../../../src/master/storage/limits.js";
+import { isRecord, readSmallFile, writeSmallFile } from "../../../src/master/storage/small-file.js";
+import { openStateStore, readBootId } from "../../../src/master/storage/state-store.js";
 import { loadItems } from "../storage/load-items.js";
-import { encodeAppend } from "../../../src/storage/wal/record.js";
+import { encodeAppend } from "../../../src/master/storage/wal/record.js";
 import { openBlockingLog } from "../storage/wal-fixtures.js";
 
 /** Writes garbage into the sector after the end of the Raft log. No power loss can cause this. */

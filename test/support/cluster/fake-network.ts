@@ -3,10 +3,10 @@
  * A subclass decides when a frame (a batch of messages) arrives, and which faults occur. In
  * `MemoryNetwork` the test injects faults, and in `SimNetwork` a seed selects them.
  */
-import type { Clock } from "../../../src/base/clock.js";
-import type { MasterError } from "../../../src/base/errors.js";
-import type { MemberId, Message } from "../../../src/raft/types.js";
-import type { ClusterPeers, ForwardRequest } from "../../../src/net/peers/types.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { MasterError } from "../../../src/common/base/errors.js";
+import type { MemberId, Message } from "../../../src/master/raft/types.js";
+import type { ClusterPeers, ForwardRequest } from "../../../src/master/peers/types.js";
 
 /** The part of a transport that the network uses. */
 interface NetworkPeer<Peer> {

@@ -1,11 +1,11 @@
 /**
  * The peer transport of one master on a `FakeNetwork`, for unit tests and the simulator. It accepts
- * and rejects peers and calls with the same code as the real transport (src/net/peers/greeting.ts).
+ * and rejects peers and calls with the same code as the real transport (src/master/peers/greeting.ts).
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { MemberId, Message } from "../../../src/raft/types.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { MemberId, Message } from "../../../src/master/raft/types.js";
 import {
   respondToAdminister,
   respondToFetchSnapshot,
@@ -14,9 +14,9 @@ import {
   type Receiver,
   rejectHello,
   reportRefusal,
-} from "../../../src/net/peers/greeting.js";
-import { administerGraceMs } from "../../../src/net/peers/limits.js";
-import type { GrpcTransportOptions } from "../../../src/net/peers/transport.js";
+} from "../../../src/master/peers/greeting.js";
+import { administerGraceMs } from "../../../src/master/peers/limits.js";
+import type { GrpcTransportOptions } from "../../../src/master/peers/transport.js";
 import type {
   AdministerCall,
   AdministerResult,
@@ -33,7 +33,7 @@ import type {
   SnapshotId,
   StateReport,
   Transport,
-} from "../../../src/net/peers/types.js";
+} from "../../../src/master/peers/types.js";
 import type { FakeNetwork } from "./fake-network.js";
 import {
   administerCallThroughWire,

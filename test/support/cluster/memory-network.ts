@@ -2,7 +2,7 @@
  * An in-memory network between masters, for unit tests. Messages are really encoded, and arrive in
  * order in the next iteration of the event loop. Faults occur only if the test injects them.
  */
-import type { Message } from "../../../src/raft/types.js";
+import type { Message } from "../../../src/master/raft/types.js";
 import { FakeNetwork, type PeerCall } from "./fake-network.js";
 import type { FakeTransport } from "./fake-transport.js";
 import { messagesThroughWire } from "./through-wire.js";

@@ -1,6 +1,6 @@
 /** Imitates the hello (first message of a connection) that a master of release 0.5 sends. */
-import { rejectHello } from "../../../src/net/peers/greeting.js";
-import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
+import { rejectHello } from "../../../src/master/peers/greeting.js";
+import type { PeerAddress, RefusalCode } from "../../../src/master/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
 
 /** Sends the hello of the given peer to the member with index `at`. Returns any refusal code. */

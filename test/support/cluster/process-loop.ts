@@ -1,5 +1,5 @@
 /** Runs all timers and callbacks of a simulated process, so that a test can pause or kill it. */
-import type { Clock } from "../../../src/base/clock.js";
+import type { Clock } from "../../../src/common/base/clock.js";
 
 export class ProcessLoop {
   /** Wraps the given clock, so that timers go through `run`. */

@@ -3,40 +3,40 @@
  * membership rules, without Raft. The leader checks the members once per second, and each planned
  * change is committed at once. The log grows by one entry per second.
  */
-import { assertDefined } from "../../../src/base/assert.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
 import {
   applyMembershipEntry,
   currentMembers,
   type Directory,
   foundingDirectory,
-} from "../../../src/cluster/machine/member-directory.js";
-import { MemberWatch } from "../../../src/cluster/raft-backend/membership/member-watch.js";
+} from "../../../src/master/cluster/machine/member-directory.js";
+import { MemberWatch } from "../../../src/master/cluster/raft-backend/membership/member-watch.js";
 import {
   type Plan,
   planPromotion,
   planRejoin,
   type PlanView,
-} from "../../../src/cluster/raft-backend/membership/membership-rules.js";
+} from "../../../src/master/cluster/raft-backend/membership/membership-rules.js";
 import {
   caughtUpLearner,
   type Decision,
   nextChange,
   type ReplacementInput,
-} from "../../../src/cluster/raft-backend/membership/replacement.js";
-import { emptyDiskProblem } from "../../../src/cluster/raft-backend/membership/spare-rules.js";
+} from "../../../src/master/cluster/raft-backend/membership/replacement.js";
+import { emptyDiskProblem } from "../../../src/master/cluster/raft-backend/membership/spare-rules.js";
 import {
   decideBootstrap,
   type BootstrapStep,
-} from "../../../src/cluster/raft-backend/recovery/cluster-bootstrap.js";
-import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
+} from "../../../src/master/cluster/raft-backend/recovery/cluster-bootstrap.js";
+import type { ProbedAddress } from "../../../src/master/cluster/raft-backend/recovery/probe-peers.js";
 import type {
   BootstrapRecord,
   PeerAddress,
   PeerProbeResponse,
-} from "../../../src/net/peers/types.js";
-import { encodeMembershipChange } from "../../../src/raft/membership.js";
-import { majorityCount } from "../../../src/raft/quorum.js";
-import { type MembershipChange, noMember } from "../../../src/raft/types.js";
+} from "../../../src/master/peers/types.js";
+import { encodeMembershipChange } from "../../../src/master/raft/membership.js";
+import { majorityCount } from "../../../src/master/raft/quorum.js";
+import { type MembershipChange, noMember } from "../../../src/master/raft/types.js";
 import { membersText } from "./members-text.js";
 
 export interface ModelOptions {

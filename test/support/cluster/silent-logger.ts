@@ -1,5 +1,5 @@
 /** A logger that prints nothing, but throws on an invalid log call. */
-import type { Logger } from "../../../src/base/log.js";
+import type { Logger } from "../../../src/common/base/log.js";
 import { assertValidLogCall } from "../log-lines.js";
 
 export const silentLogger: Logger = {

@@ -7,20 +7,20 @@ import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { assertDefined } from "../../../src/base/assert.js";
-import type { LogFields } from "../../../src/base/log.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { LogFields } from "../../../src/common/base/log.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
 import type {
   MemberOptions,
   MemberStatus,
   OpenDeps,
   SnapshotPolicy,
-} from "../../../src/cluster/raft-backend/member-options.js";
-import { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
-import { createDisk, type Disk } from "../../../src/storage/disk.js";
-import { dataPaths, type DataPaths } from "../../../src/storage/data-directory.js";
-import { openInlineWal } from "../../../src/storage/wal/wal.js";
-import type { PeerProbeResponse } from "../../../src/net/peers/types.js";
+} from "../../../src/master/cluster/raft-backend/member-options.js";
+import { RaftMember } from "../../../src/master/cluster/raft-backend/raft-member.js";
+import { createDisk, type Disk } from "../../../src/master/storage/disk.js";
+import { dataPaths, type DataPaths } from "../../../src/master/storage/data-directory.js";
+import { openInlineWal } from "../../../src/master/storage/wal/wal.js";
+import type { PeerProbeResponse } from "../../../src/master/peers/types.js";
 import { drawText } from "../../sim/seeded.js";
 import {
   adminWithTimeouts,

@@ -1,7 +1,7 @@
 /** Each function returns what a peer would receive: the value after real encoding and decoding. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Message } from "../../../src/raft/types.js";
-import { decodeMessages, encodeMessage } from "../../../src/net/peers/message-codec.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Message } from "../../../src/master/raft/types.js";
+import { decodeMessages, encodeMessage } from "../../../src/master/peers/message-codec.js";
 import {
   decodeAdminister,
   decodeAdministered,
@@ -11,14 +11,14 @@ import {
   encodeAdministered,
   encodeProbe,
   encodeReport,
-} from "../../../src/net/peers/member-codec.js";
+} from "../../../src/master/peers/member-codec.js";
 import type {
   AdministerCall,
   AdministerResult,
   PeerProbeResponse,
   StateReport,
-} from "../../../src/net/peers/types.js";
-import { wire } from "../../../src/net/protocol/load.js";
+} from "../../../src/master/peers/types.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 
 export function messagesThroughWire(messages: readonly Message[]): Message[] {
   const { Stream } = wire.PeerService.service;

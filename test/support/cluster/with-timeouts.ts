@@ -2,14 +2,14 @@
  * Wraps the APIs for the cluster state (`ControlPlane`) and the membership (`MemberAdmin`), so that
  * tests can pass a timeout, `budgetMs` (undefined for none), instead of an absolute deadline.
  */
-import type { Clock } from "../../../src/base/clock.js";
+import type { Clock } from "../../../src/common/base/clock.js";
 import type {
   AdministerOptions,
   MemberAdmin,
   MemberOperation,
   MemberOutcome,
   MembersView,
-} from "../../../src/cluster/member.js";
+} from "../../../src/master/cluster/member.js";
 import type {
   CallOptions,
   Consistency,
@@ -17,8 +17,8 @@ import type {
   Proposed,
   ProposeOptions,
   ReadView,
-} from "../../../src/cluster/control-plane.js";
-import type { Command } from "../../../src/state/commands.js";
+} from "../../../src/master/cluster/control-plane.js";
+import type { Command } from "../../../src/master/state/commands.js";
 
 export type WithTimeout<T extends CallOptions> = Omit<T, "deadlineMs"> & {
   readonly budgetMs: number | undefined;

@@ -3,20 +3,23 @@
  * timers. Allocation has two stages. `computeMoves` runs the balancer, whose result is a list of
  * desired moves. `plan` then decides which copies to assign or move now.
  */
-import { ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
-import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { DesiredMoves } from "../../../src/placement/assignment/moves.js";
-import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
+import { ClusterView, shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import {
+  noLeaderStats,
+  type LeaderStats,
+} from "../../../src/master/placement/view/leader-stats.js";
+import { DesiredMoves } from "../../../src/master/placement/assignment/moves.js";
+import { nextDecisions, type Plan } from "../../../src/master/placement/assignment/plan.js";
 import {
   feedOfState,
   type DesiredMove,
   type PlanResult,
-} from "../../../src/placement/balancer/planner-port.js";
-import { Planner } from "../../../src/placement/balancer/planner.js";
-import type { Applied } from "../../../src/state/draft.js";
-import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import type { Command } from "../../../src/state/commands.js";
-import { primaryOf } from "../../../src/state/model/model.js";
+} from "../../../src/master/placement/balancer/planner-port.js";
+import { Planner } from "../../../src/master/placement/balancer/planner.js";
+import type { Applied } from "../../../src/master/state/draft.js";
+import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { primaryOf } from "../../../src/common/model/model.js";
 import { FakeReports } from "../placement/fake-reports.js";
 import { planToEnd } from "../placement/random-clusters.js";
 import { StateFixture } from "../state/state-fixture.js";

@@ -3,9 +3,9 @@
  * with all capabilities (optional features, such as peer recovery), or the older data node in Go,
  * which has none. A test can kill, silence and restart the fake, and wipe its disk.
  */
-import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
-import { shardKey } from "../../../src/placement/view/cluster-view.js";
-import { grpcStatus } from "../../../src/base/errors.js";
+import type { DiskStats, NodeCpuLoad } from "../../../src/master/placement/view/leader-stats.js";
+import { shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import { grpcStatus } from "../../../src/common/base/errors.js";
 import {
   emptyReport,
   type CreateCopyRequest,
@@ -13,13 +13,13 @@ import {
   type ShardRequest,
   type ShardRequestAuthority,
   type ReportedShard,
-} from "../../../src/data-nodes/requests/data-node.js";
+} from "../../../src/master/leader/requests/data-node.js";
 import type {
   CallFailure,
   CallLimits,
   CallResult,
   DataNodeClient,
-} from "../../../src/data-nodes/requests/data-node-calls.js";
+} from "../../../src/master/leader/requests/data-node-calls.js";
 
 /**
  * Reaction to a call: "up" responds, "dead" refuses the connection, "silent" causes a timeout

@@ -1,19 +1,19 @@
 /**
  * Runs the shard balancing planner in the caller's thread, in short slices. Each slice does a fixed
  * amount of work, so that simulations are repeatable. A real master uses a worker thread instead:
- * src/placement/threads/worker-planner.ts.
+ * src/master/placement/threads/worker-planner.ts.
  */
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import type {
   FeedItem,
   PlanHandle,
   PlannerPort,
   PlanRequest,
   PlanResult,
-} from "../../../src/placement/balancer/planner-port.js";
-import { limits } from "../../../src/placement/limits.js";
-import { Packer } from "../../../src/placement/balancer/cells.js";
-import { PlanRunner, type NumberedResult } from "../../../src/placement/balancer/planner.js";
+} from "../../../src/master/placement/balancer/planner-port.js";
+import { limits } from "../../../src/master/placement/limits.js";
+import { Packer } from "../../../src/master/placement/balancer/cells.js";
+import { PlanRunner, type NumberedResult } from "../../../src/master/placement/balancer/planner.js";
 
 export class InlinePlanner implements PlannerPort {
   /** Schedules a callback, like `setImmediate`. */

@@ -2,28 +2,28 @@
  * A leader in memory: the real controller, which manages data nodes and shards, with fakes for
  * Raft (`plane`), the clock and the data nodes. Tests change nodes, advance time, and read state.
  */
-import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
-import { assertDefined } from "../../../src/base/assert.js";
-import { MasterError } from "../../../src/base/errors.js";
-import { createRandom } from "../../../src/base/random.js";
-import { createController, type Controller } from "../../../src/data-nodes/controller.js";
+import { nextIndexCommand } from "../../../src/master/api/operations/streams/next-index.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import { createRandom } from "../../../src/common/base/random.js";
+import { createController, type Controller } from "../../../src/master/leader/controller.js";
 import { InlinePlanner } from "./inline-planner.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
-import { pause } from "../../../src/host/pause.js";
-import { limits } from "../../../src/data-nodes/limits.js";
-import type { ControllerOptions } from "../../../src/data-nodes/session.js";
-import type { PlannerPort } from "../../../src/placement/balancer/planner-port.js";
-import type { Command } from "../../../src/state/commands.js";
-import { growthBytes } from "../../../src/state/encoding/state-growth.js";
-import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
-import type { CommandResult } from "../../../src/state/outcome.js";
+import type { LogFields, Logger } from "../../../src/common/base/log.js";
+import { pause } from "../../../src/common/host/pause.js";
+import { limits } from "../../../src/master/leader/limits.js";
+import type { ControllerOptions } from "../../../src/master/leader/session.js";
+import type { PlannerPort } from "../../../src/master/placement/balancer/planner-port.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { growthBytes } from "../../../src/master/state/encoding/state-growth.js";
+import { engineKindField } from "../../../src/master/state/nodes/engine-kind.js";
+import type { CommandResult } from "../../../src/master/state/outcome.js";
 import {
   type Capability,
   type IndexSettings,
   primaryOf,
   type ShardCopy,
-} from "../../../src/state/model/model.js";
-import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
+} from "../../../src/common/model/model.js";
+import { featureVersionMax, isEnabled } from "../../../src/master/state/versions.js";
 import { anyTier, indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { assertValidLogCall } from "../log-lines.js";

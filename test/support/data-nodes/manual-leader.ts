@@ -3,18 +3,18 @@
  * timers. A new report or state change marks the affected shards for a check. A test decides when
  * reports are requested, when they arrive, and when marked shards are checked.
  */
-import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
-import { nextDecisions } from "../../../src/placement/assignment/plan.js";
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import type { NodeTracker } from "../../../src/data-nodes/health/node-tracker.js";
-import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
-import { InitialScan } from "../../../src/data-nodes/allocation/initial-scan.js";
-import { NodeRoster } from "../../../src/data-nodes/health/node-roster.js";
-import { ShardRequestDriver } from "../../../src/data-nodes/requests/shard-request-driver.js";
-import { createSession, type Session } from "../../../src/data-nodes/session.js";
-import { ShardEvents } from "../../../src/data-nodes/requests/shard-events.js";
-import { hasCapability } from "../../../src/state/model/model.js";
+import { nextIndexCommand } from "../../../src/master/api/operations/streams/next-index.js";
+import { nextDecisions } from "../../../src/master/placement/assignment/plan.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { NodeTracker } from "../../../src/master/leader/health/node-tracker.js";
+import type { DataNodeClient } from "../../../src/master/leader/requests/data-node-calls.js";
+import { InitialScan } from "../../../src/master/leader/allocation/initial-scan.js";
+import { NodeRoster } from "../../../src/master/leader/health/node-roster.js";
+import { ShardRequestDriver } from "../../../src/master/leader/requests/shard-request-driver.js";
+import { createSession, type Session } from "../../../src/master/leader/session.js";
+import { ShardEvents } from "../../../src/master/leader/requests/shard-events.js";
+import { hasCapability } from "../../../src/common/model/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import type { VirtualClock } from "../virtual-clock.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";

@@ -1,14 +1,14 @@
 /** The leader's real client for a data node, with a simulated network in place of gRPC. */
-import type { Clock } from "../../../src/base/clock.js";
+import type { Clock } from "../../../src/common/base/clock.js";
 import type {
   CallLimits,
   DataNodeClient,
-} from "../../../src/data-nodes/requests/data-node-calls.js";
-import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-node-wire.js";
-import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
+} from "../../../src/master/leader/requests/data-node-calls.js";
+import type { DataNodeExchanges } from "../../../src/master/leader/requests/data-node-wire.js";
+import { clientOver, failureOf } from "../../../src/master/leader/requests/data-node-wire.js";
 import { nodeResponseOf } from "./node-response.js";
-import { statusOf, textOf } from "../../../src/node-library/call-error.js";
-import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import { statusOf, textOf } from "../../../src/node/library/call-error.js";
+import type { DataNodeStats__Output } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
 import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 
 /** Creates a client for the node at `host:port`. Calls return failures, and never reject. */

@@ -1,8 +1,8 @@
 /** Converts a data node's GetNodeStats response from its protobuf form to the leader's types. */
-import type { NodeResponse, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { phaseOf, responseWith } from "../../../src/data-nodes/requests/data-node-wire.js";
-import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
+import type { NodeResponse, ReportedShard } from "../../../src/master/leader/requests/data-node.js";
+import { phaseOf, responseWith } from "../../../src/master/leader/requests/data-node-wire.js";
+import type { DataNodeStats__Output } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
+import type { ShardStats__Output } from "../../../src/common/generated/quidditch/data/ShardStats.js";
 
 export function nodeResponseOf(stats: DataNodeStats__Output): NodeResponse {
   return responseWith(stats, stats.shards.map(reportedShardOf));

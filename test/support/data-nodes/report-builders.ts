@@ -1,11 +1,14 @@
 /** Builds cluster states and data node reports, for tests of the leader's shard allocation. */
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
-import { emptyReport, type ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
-import type { NodeContext } from "../../../src/data-nodes/requests/keep-or-delete.js";
-import type { IndexSettings } from "../../../src/state/model/model.js";
+import { ClusterView } from "../../../src/master/placement/view/cluster-view.js";
+import {
+  noLeaderStats,
+  type LeaderStats,
+} from "../../../src/master/placement/view/leader-stats.js";
+import { nextDecisions, type Plan } from "../../../src/master/placement/assignment/plan.js";
+import { emptyReport, type ReportedShard } from "../../../src/master/leader/requests/data-node.js";
+import { HeldShards } from "../../../src/master/leader/health/held-shards.js";
+import type { NodeContext } from "../../../src/master/leader/requests/keep-or-delete.js";
+import type { IndexSettings } from "../../../src/common/model/model.js";
 import { anyTier, indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 

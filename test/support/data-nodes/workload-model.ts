@@ -2,9 +2,9 @@
  * Gives the shards of a `LeaderFixture` workloads, for tests of load balancing. The nodes report
  * each copy's workload with random errors. Tests judge the balance by the true workloads.
  */
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { shardKey } from "../../../src/placement/view/cluster-view.js";
-import { isActive, type MoveRecord } from "../../../src/state/model/model.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import { isActive, type MoveRecord } from "../../../src/common/model/model.js";
 import { keyOf } from "./fake-data-node.js";
 import { LeaderFixture } from "./leader-fixture.js";
 

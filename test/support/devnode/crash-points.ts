@@ -1,5 +1,5 @@
 /** Crashes a data node's process or machine at a chosen call to its disk. */
-import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
+import type { NodeFiles, OpenFile } from "../../../src/node/library/files.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
 interface CrashPoint {

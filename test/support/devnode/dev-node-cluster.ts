@@ -1,35 +1,35 @@
 /**
- * Simulates data nodes and one master, the leader, in virtual time. The data nodes (src/devnode),
+ * Simulates data nodes and one master, the leader, in virtual time. The data nodes (src/node/devnode),
  * the leader's shard controller and its gRPC handlers are real code. `FakeControlPlane` replaces
  * Raft. A test controls leader changes and the network, and acts as a client through `write`.
  */
 import { status } from "@grpc/grpc-js";
 
-import { nextIndexCommand } from "../../../src/api/operations/streams/next-index.js";
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Logger } from "../../../src/base/log.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { createController, type Controller } from "../../../src/data-nodes/controller.js";
+import { nextIndexCommand } from "../../../src/master/api/operations/streams/next-index.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Logger } from "../../../src/common/base/log.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { createController, type Controller } from "../../../src/master/leader/controller.js";
 import {
   reconcileRestoredCluster,
   type ArrivedNode,
-} from "../../../src/data-nodes/restore/restored-cluster.js";
-import { revivalPatienceMs } from "../../../src/cluster/limits.js";
-import type { ControlPlane } from "../../../src/cluster/control-plane.js";
-import type { ControllerOptions } from "../../../src/data-nodes/session.js";
+} from "../../../src/master/leader/restore/restored-cluster.js";
+import { revivalPatienceMs } from "../../../src/master/cluster/limits.js";
+import type { ControlPlane } from "../../../src/master/cluster/control-plane.js";
+import type { ControllerOptions } from "../../../src/master/leader/session.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
-import { CallError } from "../../../src/node-library/call-error.js";
-import { pause } from "../../../src/host/pause.js";
-import type { Command } from "../../../src/state/commands.js";
-import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import { pause } from "../../../src/common/host/pause.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import { engineKindField } from "../../../src/master/state/nodes/engine-kind.js";
 import {
   isActive,
   primaryOf,
   type ClusterState,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
-import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";
+} from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
+import type { PutDocumentRequest } from "../../../src/common/generated/quidditch/devnode/PutDocumentRequest.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
 import { silentLogger } from "../cluster/silent-logger.js";

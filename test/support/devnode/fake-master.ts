@@ -10,13 +10,13 @@ import {
   type handleUnaryCall,
 } from "@grpc/grpc-js";
 
-import type { NodeHeartbeatRequest__Output } from "../../../src/generated/quidditch/master/NodeHeartbeatRequest.js";
-import type { NodeStats__Output } from "../../../src/generated/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest__Output } from "../../../src/generated/quidditch/master/RegisterNodeRequest.js";
-import type { ReportShardFailedRequest__Output } from "../../../src/generated/quidditch/master/ReportShardFailedRequest.js";
-import type { ReportShardStartedRequest__Output } from "../../../src/generated/quidditch/master/ReportShardStartedRequest.js";
-import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidditch/master/UnregisterNodeRequest.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import type { NodeHeartbeatRequest__Output } from "../../../src/common/generated/quidditch/master/NodeHeartbeatRequest.js";
+import type { NodeStats__Output } from "../../../src/common/generated/quidditch/master/NodeStats.js";
+import type { RegisterNodeRequest__Output } from "../../../src/common/generated/quidditch/master/RegisterNodeRequest.js";
+import type { ReportShardFailedRequest__Output } from "../../../src/common/generated/quidditch/master/ReportShardFailedRequest.js";
+import type { ReportShardStartedRequest__Output } from "../../../src/common/generated/quidditch/master/ReportShardStartedRequest.js";
+import type { UnregisterNodeRequest__Output } from "../../../src/common/generated/quidditch/master/UnregisterNodeRequest.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 
 /** A reply with `acknowledged: true`, one with `acknowledged: false`, or a gRPC error status. */
 export type FakeResponse = "ok" | "not-acknowledged" | status;

@@ -1,5 +1,5 @@
 /**
- * Runs data nodes (src/devnode) in this process, with real sockets, real files and a fake master.
+ * Runs data nodes (src/node/devnode) in this process, with real sockets, real files and a fake master.
  * A test acts as the leader: it builds shard requests here, and sends them with `DevNodeClient`.
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -8,19 +8,22 @@ import { join } from "node:path";
 
 import { Client, credentials } from "@grpc/grpc-js";
 
-import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
+import {
+  plainEquipment,
+  type SimulatedHardware,
+} from "../../../src/node/devnode/simulated-hardware.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
-import type { DevNodeOptions } from "../../../src/devnode/options.js";
-import { clientOptions } from "../../../src/node-library/network/connections.js";
-import type { CreateShardRequest } from "../../../src/generated/quidditch/data/CreateShardRequest.js";
-import type { PeerCopy } from "../../../src/generated/quidditch/data/PeerCopy.js";
-import type { ShardOrder } from "../../../src/generated/quidditch/data/ShardOrder.js";
-import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
-import type { UpdateShardRequest } from "../../../src/generated/quidditch/data/UpdateShardRequest.js";
-import type { GetNodeStatsRequest } from "../../../src/generated/quidditch/data/GetNodeStatsRequest.js";
-import { type ClientMethod, unaryCall } from "../../../src/net/protocol/grpc-client.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import { startDevNode, type DevNodeHandle } from "../../../src/node/devnode/node.js";
+import type { DevNodeOptions } from "../../../src/node/devnode/options.js";
+import { clientOptions } from "../../../src/node/library/network/connections.js";
+import type { CreateShardRequest } from "../../../src/common/generated/quidditch/data/CreateShardRequest.js";
+import type { PeerCopy } from "../../../src/common/generated/quidditch/data/PeerCopy.js";
+import type { ShardOrder } from "../../../src/common/generated/quidditch/data/ShardOrder.js";
+import type { ShardStats__Output } from "../../../src/common/generated/quidditch/data/ShardStats.js";
+import type { UpdateShardRequest } from "../../../src/common/generated/quidditch/data/UpdateShardRequest.js";
+import type { GetNodeStatsRequest } from "../../../src/common/generated/quidditch/data/GetNodeStatsRequest.js";
+import { type ClientMethod, unaryCall } from "../../../src/common/net/protocol/grpc-client.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { FakeMaster } from "./fake-master.js";
 
 /** Default index and cluster of shard requests (calls that create, update or delete a copy). */

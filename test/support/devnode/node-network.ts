@@ -3,11 +3,11 @@
  * implements it, and can lose, delay or reject calls. Requests and responses are plain objects, as
  * in grpc-js. A failure is an error with a gRPC status in `code`.
  */
-import type { CancelSignal } from "../../../src/base/cancel-signal.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { PeerLinks } from "../../../src/devnode/document-calls.js";
-import type { DialedLink } from "../../../src/devnode/go-registration.js";
-import type { RecoverChunk__Output } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
+import type { CancelSignal } from "../../../src/common/base/cancel-signal.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { PeerLinks } from "../../../src/node/devnode/document-calls.js";
+import type { DialedLink } from "../../../src/node/devnode/go-registration.js";
+import type { RecoverChunk__Output } from "../../../src/common/generated/quidditch/devnode/RecoverChunk.js";
 import { limitedCall, type DeadlineAndSignal } from "../limited-call.js";
 
 export interface NetworkCall {

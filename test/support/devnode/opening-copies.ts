@@ -1,8 +1,8 @@
 /**
  * Imitates a data node that is still opening its shard copies after a restart. The data node in
- * src/devnode never reports that phase, because it opens all copies before it registers.
+ * src/node/devnode never reports that phase, because it opens all copies before it registers.
  */
-import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import type { DataNodeStats__Output } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 /** Makes the node report all its copies as initializing while `isOpening` returns true. */

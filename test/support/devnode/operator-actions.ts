@@ -1,6 +1,6 @@
 /** A human operator's actions on a `DevNodeCluster`. Most of them advance the virtual time. */
-import type { FindingsReport } from "../../../src/api/findings-report.js";
-import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
+import type { FindingsReport } from "../../../src/master/api/findings-report.js";
+import type { ClusterState, NodeIntent } from "../../../src/common/model/model.js";
 import { runSimulatedAdmin, serviceOf } from "../cli/simulated-admin.js";
 import { inBackground } from "../cli/simulated-rollout.js";
 import { anyTier, indexCreate } from "../state/commands.js";

@@ -4,8 +4,8 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock, TimerHandle } from "../../../src/base/clock.js";
-import { CallError } from "../../../src/node-library/call-error.js";
+import type { Clock, TimerHandle } from "../../../src/common/base/clock.js";
+import { CallError } from "../../../src/node/library/call-error.js";
 import { errorOf } from "../limited-call.js";
 
 export class ProcessLifetime {

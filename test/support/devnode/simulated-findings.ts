@@ -1,5 +1,5 @@
 /** Creates the monitor that computes the findings (diagnosed problems) of a simulated cluster. */
-import { FindingsMonitor } from "../../../src/api/findings/monitor.js";
+import { FindingsMonitor } from "../../../src/master/api/findings/monitor.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { noOtherMasters, testDeps } from "../api/grpc-harness.js";
 import type { DevNodeCluster } from "./dev-node-cluster.js";

@@ -1,12 +1,12 @@
-/** Registers a simulated data node, and stops it cleanly, like src/node-library/running-node.ts. */
-import type { Clock } from "../../../src/base/clock.js";
-import { splitAddress } from "../../../src/base/host-port.js";
-import { type DialedLink, registerLikeGo } from "../../../src/devnode/go-registration.js";
-import { stopGraceMs } from "../../../src/node-library/limits.js";
-import type { NodeBehaviour } from "../../../src/node-library/network/calls.js";
-import type { Masters } from "../../../src/node-library/network/masters.js";
-import * as membership from "../../../src/node-library/network/membership.js";
-import type { NodeOptions } from "../../../src/node-library/node-options.js";
+/** Registers a simulated data node, and stops it cleanly, like src/node/library/running-node.ts. */
+import type { Clock } from "../../../src/common/base/clock.js";
+import { splitAddress } from "../../../src/common/base/host-port.js";
+import { type DialedLink, registerLikeGo } from "../../../src/node/devnode/go-registration.js";
+import { stopGraceMs } from "../../../src/node/library/limits.js";
+import type { NodeBehaviour } from "../../../src/node/library/network/calls.js";
+import type { Masters } from "../../../src/node/library/network/masters.js";
+import * as membership from "../../../src/node/library/network/membership.js";
+import type { NodeOptions } from "../../../src/node/library/node-options.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 
 interface JoinDeps extends Partial<Pick<NodeOptions, "tier" | "labels" | "version" | "maxShards">> {

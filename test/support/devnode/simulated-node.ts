@@ -1,31 +1,34 @@
 /**
- * Runs the real code of a data node (src/devnode) with a virtual clock, files in memory and a
+ * Runs the real code of a data node (src/node/devnode) with a virtual clock, files in memory and a
  * simulated network. Tests can crash it, cut its power, restart it, and inspect its data.
  */
 import { status } from "@grpc/grpc-js";
 
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { Random } from "../../../src/base/random.js";
-import type { DevNodeBehaviour } from "../../../src/devnode/document-calls.js";
-import type { StoredDocument } from "../../../src/devnode/document-log.js";
-import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
-import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js";
-import { GoNode } from "../../../src/devnode/go-node.js";
-import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
-import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import type { ListDocumentsResponse } from "../../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
-import type { RecoverChunk } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest__Output } from "../../../src/generated/quidditch/devnode/RecoverRequest.js";
-import type { HostLoad } from "../../../src/node-library/host-load.js";
-import { wire } from "../../../src/net/protocol/load.js";
-import { CallError } from "../../../src/node-library/call-error.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { DevNodeBehaviour } from "../../../src/node/devnode/document-calls.js";
+import type { StoredDocument } from "../../../src/node/devnode/document-log.js";
+import {
+  plainEquipment,
+  type SimulatedHardware,
+} from "../../../src/node/devnode/simulated-hardware.js";
+import { FaultGate, type Faults, noFaults } from "../../../src/node/devnode/faults.js";
+import { GoNode } from "../../../src/node/devnode/go-node.js";
+import { openReferenceNode, ReferenceNode } from "../../../src/node/devnode/reference-node.js";
+import type { DataNodeStats } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
+import type { ListDocumentsResponse } from "../../../src/common/generated/quidditch/devnode/ListDocumentsResponse.js";
+import type { RecoverChunk } from "../../../src/common/generated/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest__Output } from "../../../src/common/generated/quidditch/devnode/RecoverRequest.js";
+import type { HostLoad } from "../../../src/node/library/host-load.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
+import { CallError } from "../../../src/node/library/call-error.js";
 import type {
   ControlledCopy,
   ShardRecord,
-} from "../../../src/node-library/copies/controlled-copy.js";
-import type { UnaryCall } from "../../../src/node-library/network/calls.js";
-import { Masters } from "../../../src/node-library/network/masters.js";
+} from "../../../src/node/library/copies/controlled-copy.js";
+import type { UnaryCall } from "../../../src/node/library/network/calls.js";
+import { Masters } from "../../../src/node/library/network/masters.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { ProcessLifetime } from "./process-lifetime.js";

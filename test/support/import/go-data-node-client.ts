@@ -1,9 +1,9 @@
-/** gRPC client of a data node of the older Go implementation, or of its fake in src/devnode. */
+/** gRPC client of a data node of the older Go implementation, or of its fake in src/node/devnode. */
 import { credentials } from "@grpc/grpc-js";
 
-import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
-import type { SearchResponse__Output } from "../../../src/generated/quidditch/data/SearchResponse.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import type { CreateShardResponse__Output } from "../../../src/common/generated/quidditch/data/CreateShardResponse.js";
+import type { SearchResponse__Output } from "../../../src/common/generated/quidditch/data/SearchResponse.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";
 

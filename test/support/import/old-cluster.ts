@@ -1,7 +1,7 @@
 /**
  * Starts a cluster of the older Go implementation, for tests of `quidditch-admin import`. A real
  * cluster runs the Go programs. A recorded cluster has a stub master that serves a recorded state,
- * and data nodes (src/devnode) that imitate the Go data node. Both kinds have the same indices:
+ * and data nodes (src/node/devnode) that imitate the Go data node. Both kinds have the same indices:
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
@@ -15,8 +15,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse__Output } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import type { ClusterStateResponse__Output } from "../../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";
 import { GoDataNodeClient } from "./go-data-node-client.js";

@@ -1,5 +1,5 @@
 /** Objects of one kind and namespace in `ModelServer`, the fake Kubernetes API server. */
-import type { KubeBody, KubeMetadata } from "../../../src/kubernetes/client/types.js";
+import type { KubeBody, KubeMetadata } from "../../../src/master/kubernetes/client/types.js";
 
 export interface StoredObject extends KubeBody {
   readonly metadata: KubeMetadata & {

@@ -3,11 +3,11 @@
  * `ModelServer` in virtual time, or a real server in real time. Tests can cut each master off.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Clock } from "../../../src/base/clock.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { KubeClient } from "../../../src/kubernetes/client/client.js";
-import type { KubeApi } from "../../../src/kubernetes/client/types.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { KubeClient } from "../../../src/master/kubernetes/client/client.js";
+import type { KubeApi } from "../../../src/master/kubernetes/client/types.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import type { ProcessLoop } from "../cluster/process-loop.js";
 import { VirtualClock, settledProbe } from "../virtual-clock.js";
 import { PausableProxy } from "./pausable-proxy.js";

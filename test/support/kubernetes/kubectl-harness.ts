@@ -2,16 +2,26 @@
  * Imitates kubectl, for tests of custom resources. One master, the leader, reconciles the objects
  * on a fake API server (`ModelServer`). Time is virtual, and advances only in the async methods.
  */
-import type { Capacity } from "../../../src/api/deps.js";
-import { MemoryGuard } from "../../../src/api/memory-guard.js";
-import { assertDefined } from "../../../src/base/assert.js";
-import { createRandom } from "../../../src/base/random.js";
-import type { MasterError } from "../../../src/base/errors.js";
-import { startCustomResources } from "../../../src/kubernetes/objects/custom-resources.js";
-import type { IndexObject, IndexStatus } from "../../../src/kubernetes/objects/index-object.js";
-import { toKubeObject, type KubeObject } from "../../../src/kubernetes/objects/kube-object.js";
-import { withCall } from "../../../src/kubernetes/client/requests.js";
-import type { KubeResponse, KubeApi, KubeMethod } from "../../../src/kubernetes/client/types.js";
+import type { Capacity } from "../../../src/master/api/deps.js";
+import { MemoryGuard } from "../../../src/master/api/memory-guard.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { createRandom } from "../../../src/common/base/random.js";
+import type { MasterError } from "../../../src/common/base/errors.js";
+import { startCustomResources } from "../../../src/master/kubernetes/objects/custom-resources.js";
+import type {
+  IndexObject,
+  IndexStatus,
+} from "../../../src/master/kubernetes/objects/index-object.js";
+import {
+  toKubeObject,
+  type KubeObject,
+} from "../../../src/master/kubernetes/objects/kube-object.js";
+import { withCall } from "../../../src/master/kubernetes/client/requests.js";
+import type {
+  KubeResponse,
+  KubeApi,
+  KubeMethod,
+} from "../../../src/master/kubernetes/client/types.js";
 import { LeaderFixture } from "../data-nodes/leader-fixture.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { ModelClient } from "./model-client.js";

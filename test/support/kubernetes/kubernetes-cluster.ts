@@ -4,16 +4,16 @@
  * parameter `at` is the zero-based number of a master.
  */
 import { randomBytes } from "node:crypto";
-import { assertDefined } from "../../../src/base/assert.js";
-import { MasterError } from "../../../src/base/errors.js";
-import type { LogFields } from "../../../src/base/log.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { LogFields } from "../../../src/common/base/log.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
 import {
   KubernetesMember,
   type KubernetesStatus,
-} from "../../../src/kubernetes/log/kubernetes-member.js";
-import type { Proposed } from "../../../src/cluster/control-plane.js";
-import type { Command } from "../../../src/state/commands.js";
+} from "../../../src/master/kubernetes/log/kubernetes-member.js";
+import type { Proposed } from "../../../src/master/cluster/control-plane.js";
+import type { Command } from "../../../src/master/state/commands.js";
 import { drawText } from "../../sim/seeded.js";
 import { planeWithTimeouts, type PlaneWithTimeouts } from "../cluster/with-timeouts.js";
 import { ProcessLoop } from "../cluster/process-loop.js";

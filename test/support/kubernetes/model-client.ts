@@ -3,16 +3,16 @@
  * requests and responses are delayed, lost or repeated. After `cut`, all data waits until `heal`,
  * and then arrives even if the caller has timed out.
  */
-import { MasterError } from "../../../src/base/errors.js";
-import type { Clock, TimerHandle } from "../../../src/base/clock.js";
-import type { Random } from "../../../src/base/random.js";
+import { MasterError } from "../../../src/common/base/errors.js";
+import type { Clock, TimerHandle } from "../../../src/common/base/clock.js";
+import type { Random } from "../../../src/common/base/random.js";
 import type {
   KubeResponse,
   KubeApi,
   KubeCallOptions,
   KubeMethod,
   KubeWatchSink,
-} from "../../../src/kubernetes/client/types.js";
+} from "../../../src/master/kubernetes/client/types.js";
 import { chance, exponential } from "../../sim/seeded.js";
 import type { ObjectEvent } from "./collection.js";
 import type { ModelServer } from "./model-server.js";

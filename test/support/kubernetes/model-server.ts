@@ -1,15 +1,15 @@
 /**
  * A model (fake) of the Kubernetes API server and its etcd, with requests and watches. It enforces
- * each rule on which the masters depend. test/kubernetes/api-server.suite.ts runs the same tests
+ * each rule on which the masters depend. test/e2e/kubernetes/api-server.suite.ts runs the same tests
  * against the model and a real server. Delays and losses are modelled in model-client.ts.
  */
-import { isJsonObject } from "../../../src/base/canonical-json.js";
+import { isJsonObject } from "../../../src/common/base/canonical-json.js";
 import type {
   KubeResponse,
   KubeBody,
   KubeMetadata,
   KubeMethod,
-} from "../../../src/kubernetes/client/types.js";
+} from "../../../src/master/kubernetes/client/types.js";
 import { Collection, StatusError, type ObjectEvent, type StoredObject } from "./collection.js";
 import { withManager } from "./managed-fields.js";
 import { resources, type Resource } from "./resources.js";

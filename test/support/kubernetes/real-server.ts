@@ -10,9 +10,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { parse } from "yaml";
-import { KubeClient } from "../../../src/kubernetes/client/client.js";
-import type { KubeAccess } from "../../../src/kubernetes/client/credentials.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { KubeClient } from "../../../src/master/kubernetes/client/client.js";
+import type { KubeAccess } from "../../../src/master/kubernetes/client/credentials.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { systemPath } from "../processes.js";
 import { crdTexts } from "./resources.js";
 

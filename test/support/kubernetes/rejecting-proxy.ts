@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Agent, request as sendRequest } from "node:https";
 import type { AddressInfo } from "node:net";
-import type { Clock } from "../../../src/base/clock.js";
-import { KubeClient } from "../../../src/kubernetes/client/client.js";
-import type { KubeAccess } from "../../../src/kubernetes/client/credentials.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { KubeClient } from "../../../src/master/kubernetes/client/client.js";
+import type { KubeAccess } from "../../../src/master/kubernetes/client/credentials.js";
 
 export interface RecordedRequest {
   /** Method and resource, such as `PUT leases`. A watch has `WATCH` instead of `GET`. */

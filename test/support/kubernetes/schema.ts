@@ -4,7 +4,7 @@
  * An unknown keyword throws, so that a schema cannot use a feature that the fake lacks.
  */
 import { isDeepStrictEqual } from "node:util";
-import { isJsonObject, type JsonObject } from "../../../src/base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../../src/common/base/canonical-json.js";
 
 export interface Schema {
   readonly type?: string;

@@ -3,8 +3,8 @@
  * `stopAndCheck` checks that acknowledged writes took effect and rejected ones did not. Deletions
  * reveal a creation that the masters applied twice, because the deleted index then reappears.
  */
-import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
-import { pause } from "../../../src/host/pause.js";
+import { MasterError, type ErrorCode } from "../../../src/common/base/errors.js";
+import { pause } from "../../../src/common/host/pause.js";
 import { indexCreate } from "../state/commands.js";
 import type { KubernetesCluster } from "./kubernetes-cluster.js";
 

@@ -1,13 +1,13 @@
 /** The view of the indices and the guessed fields of a simulated node with disk format 2. */
-import { lastResult } from "../../../src/base/last-result.js";
-import type { NewField } from "../../../src/node-library/engine.js";
+import { lastResult } from "../../../src/common/base/last-result.js";
+import type { NewField } from "../../../src/node/library/engine.js";
 import type {
   IndexVersion,
   IndexVersions,
-} from "../../../src/node-library/routing/cluster-view.js";
-import { markOf } from "../../../src/state/mappings/guess-marks.js";
-import { propertiesOf, toMappingTree, typeOf } from "../../../src/state/mappings/mapping.js";
-import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
+} from "../../../src/node/library/routing/cluster-view.js";
+import { markOf } from "../../../src/master/state/mappings/guess-marks.js";
+import { propertiesOf, toMappingTree, typeOf } from "../../../src/master/state/mappings/mapping.js";
+import type { ClusterState, IndexRecord } from "../../../src/common/model/model.js";
 
 /** Returns the name and the type of the only field of a document. */
 export type FieldOf = (body: string) => readonly string[];

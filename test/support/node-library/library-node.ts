@@ -1,29 +1,29 @@
 /**
- * A simulated data node that runs the real src/node-library with a storage engine in memory. It
+ * A simulated data node that runs the real src/node/library with a storage engine in memory. It
  * joins a {@link DevNodeCluster}. Tests can crash it, fill its disk, and inspect its shard copies.
  */
 import { join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { Logger } from "../../../src/base/log.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { pause } from "../../../src/host/pause.js";
-import { wire } from "../../../src/net/protocol/load.js";
-import { CallError } from "../../../src/node-library/call-error.js";
-import type { Engine } from "../../../src/node-library/engine.js";
-import type { NodeFiles } from "../../../src/node-library/files.js";
-import type { HostLoad } from "../../../src/node-library/host-load.js";
-import type { UnaryCall } from "../../../src/node-library/network/calls.js";
-import { Masters } from "../../../src/node-library/network/masters.js";
-import type { Tuning } from "../../../src/node-library/replication/limits.js";
-import { replicationService } from "../../../src/node-library/replication/messages.js";
-import { ReplicatingNode } from "../../../src/node-library/replication/replicating-node.js";
-import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
-import type { SnapshotTuning } from "../../../src/node-library/snapshots/limits.js";
-import type { StoreFinder } from "../../../src/repository/object-store.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { Logger } from "../../../src/common/base/log.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { pause } from "../../../src/common/host/pause.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
+import { CallError } from "../../../src/node/library/call-error.js";
+import type { Engine } from "../../../src/node/library/engine.js";
+import type { NodeFiles } from "../../../src/node/library/files.js";
+import type { HostLoad } from "../../../src/node/library/host-load.js";
+import type { UnaryCall } from "../../../src/node/library/network/calls.js";
+import { Masters } from "../../../src/node/library/network/masters.js";
+import type { Tuning } from "../../../src/node/library/replication/limits.js";
+import { replicationService } from "../../../src/node/library/replication/messages.js";
+import { ReplicatingNode } from "../../../src/node/library/replication/replicating-node.js";
+import type { StoredCopy } from "../../../src/node/library/replication/stored-copy.js";
+import type { SnapshotTuning } from "../../../src/node/library/snapshots/limits.js";
+import type { StoreFinder } from "../../../src/common/repository/object-store.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { ProcessLifetime } from "../devnode/process-lifetime.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
@@ -42,7 +42,7 @@ import {
 } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
 import { type FieldOf, lackedFields, SimulatedView } from "./guessing.js";
-import { publicUuidOf } from "../../../src/state/model/adopted-cluster.js";
+import { publicUuidOf } from "../../../src/common/model/adopted-cluster.js";
 
 /** The simulated disk and network of a machine. */
 export interface Hardware {

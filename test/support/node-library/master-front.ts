@@ -1,11 +1,11 @@
 /** Masters as a data node sees them, in virtual time. Each can be silent, far away or busy. */
-import { snapshotEvents } from "../../../src/api/grpc/watch-events.js";
-import type { Clock } from "../../../src/base/clock.js";
-import type { ClusterStateEvent__Output as StateEvent } from "../../../src/generated/quidditch/master/ClusterStateEvent.js";
-import { pause } from "../../../src/host/pause.js";
-import { messages } from "../../../src/net/protocol/load.js";
-import type { CallLimits, MasterLink } from "../../../src/node-library/network/calls.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
+import { snapshotEvents } from "../../../src/master/api/grpc/watch-events.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { ClusterStateEvent__Output as StateEvent } from "../../../src/common/generated/quidditch/master/ClusterStateEvent.js";
+import { pause } from "../../../src/common/host/pause.js";
+import { messages } from "../../../src/common/net/protocol/load.js";
+import type { CallLimits, MasterLink } from "../../../src/node/library/network/calls.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
 import { limitedCall } from "../limited-call.js";
 
 const pollMs = 10;

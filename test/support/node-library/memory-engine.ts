@@ -1,12 +1,12 @@
 /**
- * A fake storage engine for src/node-library. Each shard copy has a store in memory that outlives
+ * A fake storage engine for src/node/library. Each shard copy has a store in memory that outlives
  * a simulated process. A file in the copy's folder holds the number of the store, so renaming or
  * deleting the folder has the same effect as with a real engine.
  */
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import {
   DamagedStoreError,
   type EmptyStore,
@@ -20,16 +20,16 @@ import {
   type NewField,
   type StoreContext,
   type StoredPage,
-} from "../../../src/node-library/engine.js";
-import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
-import { compareIds } from "../../../src/node-library/replication/shard-log.js";
-import { decodeCommand } from "../../../src/sqlite-node/points/commands.js";
+} from "../../../src/node/library/engine.js";
+import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node/library/files.js";
+import { compareIds } from "../../../src/node/library/replication/shard-log.js";
+import { decodeCommand } from "../../../src/node/server/points/commands.js";
 import { type MemoryPointsDeps, memoryPointsOf, searchDocuments } from "./memory-points.js";
 
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
   log: LogRecord[];
-  /** Text from the last batch, in which src/node-library records its replication progress. */
+  /** Text from the last batch, in which src/node/library records its replication progress. */
   progress: string;
   /** If true, all reads and writes throw a DamagedStoreError. */
   isDamaged: boolean;

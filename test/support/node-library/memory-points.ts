@@ -1,7 +1,11 @@
 /** Searches for the engine in memory, and the real {@link HeldPoints} with copied lists. */
-import type { StoredDocument } from "../../../src/node-library/engine.js";
-import { decodeRequest, encodeResult, type Hit } from "../../../src/search/queries/messages.js";
-import { HeldPoints, type HeldPointsDeps } from "../../../src/sqlite-node/points/held-points.js";
+import type { StoredDocument } from "../../../src/node/library/engine.js";
+import {
+  decodeRequest,
+  encodeResult,
+  type Hit,
+} from "../../../src/node/search/queries/messages.js";
+import { HeldPoints, type HeldPointsDeps } from "../../../src/node/server/points/held-points.js";
 import { searchState } from "./memory-segments.js";
 
 export type MemoryPointsDeps = Pick<HeldPointsDeps, "clock" | "newId">;

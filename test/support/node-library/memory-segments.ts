@@ -4,21 +4,21 @@
  */
 import { crc32 } from "node:zlib";
 
-import { bodyOf } from "../../../src/search/blocks/body.js";
-import { bufferOf } from "../../../src/search/blocks/bytes.js";
-import { MarkedSegment } from "../../../src/search/blocks/marked-segment.js";
-import { encodePage, Page } from "../../../src/search/blocks/page.js";
-import { PartCache } from "../../../src/search/blocks/part-cache.js";
-import { buildSegments } from "../../../src/search/blocks/segment-builder.js";
-import { SegmentBytes } from "../../../src/search/blocks/segment-bytes.js";
-import { Segment } from "../../../src/search/blocks/segment.js";
-import { emptyRules } from "../../../src/search/fields/index-rules.js";
-import { Mapping } from "../../../src/search/fields/mapping.js";
-import { defaultBlockSizes } from "../../../src/search/limits.js";
-import { searchSegments } from "../../../src/search/matching/shard-search.js";
-import type { Hit, ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
-import { type Source, sourceOf } from "../../unit/search/aggregations/plain-aggregations.js";
-import { randomSource } from "../../unit/search/model/inputs.js";
+import { bodyOf } from "../../../src/node/search/blocks/body.js";
+import { bufferOf } from "../../../src/node/search/blocks/bytes.js";
+import { MarkedSegment } from "../../../src/node/search/blocks/marked-segment.js";
+import { encodePage, Page } from "../../../src/node/search/blocks/page.js";
+import { PartCache } from "../../../src/node/search/blocks/part-cache.js";
+import { buildSegments } from "../../../src/node/search/blocks/segment-builder.js";
+import { SegmentBytes } from "../../../src/node/search/blocks/segment-bytes.js";
+import { Segment } from "../../../src/node/search/blocks/segment.js";
+import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
+import { Mapping } from "../../../src/node/search/fields/mapping.js";
+import { defaultBlockSizes } from "../../../src/node/search/limits.js";
+import { searchSegments } from "../../../src/node/search/matching/shard-search.js";
+import type { Hit, ShardRequest, ShardResult } from "../../../src/node/search/queries/messages.js";
+import { type Source, sourceOf } from "../../unit/node/search/aggregations/plain-aggregations.js";
+import { randomSource } from "../../unit/node/search/model/inputs.js";
 import { diceOf } from "../node/dice.js";
 
 /** All documents of a copy at one time, with their texts. A deletion marker has no source. */

@@ -1,14 +1,14 @@
 /**
  * One shard with a copy on each of several simulated data nodes, and a client that writes to it.
- * The nodes run src/node-library in virtual time, so a test controls the exact order of events.
+ * The nodes run src/node/library in virtual time, so a test controls the exact order of events.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { Documents, Operation, Outcome } from "../../../src/node-library/documents.js";
-import { defaultTuning, type Tuning } from "../../../src/node-library/replication/limits.js";
-import type { Response } from "../../../src/node-library/replication/messages.js";
-import { Router } from "../../../src/node-library/routing/router.js";
-import { primaryOf } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { Documents, Operation, Outcome } from "../../../src/node/library/documents.js";
+import { defaultTuning, type Tuning } from "../../../src/node/library/replication/limits.js";
+import type { Response } from "../../../src/node/library/replication/messages.js";
+import { Router } from "../../../src/node/library/routing/router.js";
+import { primaryOf } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { settledProbe } from "../virtual-clock.js";
 import {

@@ -1,9 +1,9 @@
-/** Connects src/node-library to the network and the state of a simulated cluster. */
-import type { Clock } from "../../../src/base/clock.js";
-import type { ReplicationLinks } from "../../../src/node-library/replication/messages.js";
-import type { Routing } from "../../../src/node-library/routing/routing.js";
-import { type ClusterState, isActive, primaryOf } from "../../../src/state/model/model.js";
-import { addressOf } from "../../../src/state/nodes/node-attributes.js";
+/** Connects src/node/library to the network and the state of a simulated cluster. */
+import type { Clock } from "../../../src/common/base/clock.js";
+import type { ReplicationLinks } from "../../../src/node/library/replication/messages.js";
+import type { Routing } from "../../../src/node/library/routing/routing.js";
+import { type ClusterState, isActive, primaryOf } from "../../../src/common/model/model.js";
+import { addressOf } from "../../../src/master/state/nodes/node-attributes.js";
 import { nodeCallerOver, type NodeNetwork } from "../devnode/node-network.js";
 
 /** Returns the client with which a node or router calls data nodes over `network`. */

@@ -1,11 +1,11 @@
 /** Converts a store under writes, and lets a test interrupt each step. */
-import { assertDefined } from "../../../src/base/assert.js";
-import { emptyRules } from "../../../src/search/fields/index-rules.js";
-import { createSqliteEngine, type SqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
-import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
-import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
-import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
-import { ThreadPool } from "../../../src/sqlite-node/sqlite/thread-pool.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
+import { createSqliteEngine, type SqliteEngine } from "../../../src/node/server/sqlite/engine.js";
+import { ParsedRules } from "../../../src/node/server/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/node/server/sqlite/prepare.js";
+import type { SqliteStore } from "../../../src/node/server/sqlite/store.js";
+import { ThreadPool } from "../../../src/node/server/sqlite/thread-pool.js";
 import { tinyBlocks } from "./tiny-blocks.js";
 
 const rules = { ...emptyRules, format: 1, createdFormat: 1 };

@@ -8,9 +8,9 @@ import { text } from "node:stream/consumers";
 
 import { ChannelCredentials } from "@grpc/grpc-js";
 
-import { accessRoles } from "../../../src/base/access-role.js";
-import { CertificateAuthority, fileNames } from "../../../src/security/tls/authority.js";
-import type { Role } from "../../../src/security/tls/identity.js";
+import { accessRoles } from "../../../src/common/base/access-role.js";
+import { CertificateAuthority, fileNames } from "../../../src/common/security/tls/authority.js";
+import type { Role } from "../../../src/common/security/tls/identity.js";
 import { runAdmin } from "../admin-program.js";
 import { ProcessCluster, type StartedNode } from "../process-cluster.js";
 import { eventually } from "../processes.js";

@@ -1,6 +1,6 @@
 /** Seeded choices for random documents, mappings and searches. */
-import type { JsonObject } from "../../../src/base/canonical-json.js";
-import { createRandom } from "../../../src/base/random.js";
+import type { JsonObject } from "../../../src/common/base/canonical-json.js";
+import { createRandom } from "../../../src/common/base/random.js";
 
 export interface Dice {
   readonly below: (bound: number) => number;

@@ -4,8 +4,8 @@
  * format 2, rebuilds run all the time.
  * The store saves that number as its `progress`, so a restarted program continues from there.
  */
-import { emptyRules } from "../../../src/search/fields/index-rules.js";
-import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
+import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
+import { createSqliteEngine } from "../../../src/node/server/sqlite/engine.js";
 import { tinyBlocks } from "./tiny-blocks.js";
 
 const format = Number(process.argv[3]);

@@ -1,9 +1,9 @@
 /** Several shards in the calling thread, whose aggregations are merged as on a node. */
-import type { JsonObject } from "../../../src/base/canonical-json.js";
-import { parseJson } from "../../../src/base/exact-number.js";
-import { RequestError } from "../../../src/search/request-error.js";
-import { aggregationsTextOf } from "../../../src/sqlite-node/http/search-aggregations.js";
-import { searchOptionsOf } from "../../../src/sqlite-node/http/search-options.js";
+import type { JsonObject } from "../../../src/common/base/canonical-json.js";
+import { parseJson } from "../../../src/common/base/exact-number.js";
+import { RequestError } from "../../../src/node/search/request-error.js";
+import { aggregationsTextOf } from "../../../src/node/server/http/search-aggregations.js";
+import { searchOptionsOf } from "../../../src/node/server/http/search-options.js";
 import { LocalShard, storedMapping } from "./local-shard.js";
 
 export class LocalIndex {

@@ -2,34 +2,34 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { JsonObject } from "../../../src/base/canonical-json.js";
-import { runToEnd } from "../../../src/base/steps.js";
-import type { NewField, StoreBatch, StoredDocument } from "../../../src/node-library/engine.js";
-import { emptyRules, type IndexRules } from "../../../src/search/fields/index-rules.js";
-import type { BlockSizes } from "../../../src/search/limits.js";
+import type { JsonObject } from "../../../src/common/base/canonical-json.js";
+import { runToEnd } from "../../../src/common/base/steps.js";
+import type { NewField, StoreBatch, StoredDocument } from "../../../src/node/library/engine.js";
+import { emptyRules, type IndexRules } from "../../../src/node/search/fields/index-rules.js";
+import type { BlockSizes } from "../../../src/node/search/limits.js";
 import {
   decodeRequest,
   decodeResult,
   encodeRequest,
   encodeResult,
-} from "../../../src/search/queries/messages.js";
-import type { ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
-import { RequestError } from "../../../src/search/request-error.js";
-import { Connection } from "../../../src/sqlite-node/database/connection.js";
-import { monotonicMs } from "../../../src/sqlite-node/database/deadline.js";
-import { createIfMissing, databaseNameOf } from "../../../src/sqlite-node/database/files.js";
-import { indexAll } from "../../../src/sqlite-node/format-1/writing.js";
-import { newFields } from "../../../src/sqlite-node/format-2/reading.js";
-import { build, type Goal } from "../../../src/sqlite-node/format-2/rebuilding.js";
-import { forgetView } from "../../../src/sqlite-node/format-2/views.js";
-import { applyRebuilt } from "../../../src/sqlite-node/format-2/writing.js";
-import { formatAt } from "../../../src/sqlite-node/sqlite/formats.js";
-import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
-import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
-import { GrowingMapping } from "../../../src/state/mappings/growing-mapping.js";
-import { propertiesOf, toMappingTree } from "../../../src/state/mappings/mapping.js";
-import { parseMapping } from "../../../src/state/mappings/requested-mapping.js";
-import type { IndexMetadata } from "../../../src/state/model/model.js";
+} from "../../../src/node/search/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/node/search/queries/messages.js";
+import { RequestError } from "../../../src/node/search/request-error.js";
+import { Connection } from "../../../src/node/server/database/connection.js";
+import { monotonicMs } from "../../../src/node/server/database/deadline.js";
+import { createIfMissing, databaseNameOf } from "../../../src/node/server/database/files.js";
+import { indexAll } from "../../../src/node/server/format-1/writing.js";
+import { newFields } from "../../../src/node/server/format-2/reading.js";
+import { build, type Goal } from "../../../src/node/server/format-2/rebuilding.js";
+import { forgetView } from "../../../src/node/server/format-2/views.js";
+import { applyRebuilt } from "../../../src/node/server/format-2/writing.js";
+import { formatAt } from "../../../src/node/server/sqlite/formats.js";
+import { ParsedRules } from "../../../src/node/server/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/node/server/sqlite/prepare.js";
+import { GrowingMapping } from "../../../src/master/state/mappings/growing-mapping.js";
+import { propertiesOf, toMappingTree } from "../../../src/master/state/mappings/mapping.js";
+import { parseMapping } from "../../../src/master/state/mappings/requested-mapping.js";
+import type { IndexMetadata } from "../../../src/common/model/model.js";
 import { tinyBlocks } from "./tiny-blocks.js";
 
 /** Returns a mapping as the masters store it. */

@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-import type { ShardStore } from "../../../src/node-library/engine.js";
-import { diskFiles } from "../../../src/node-library/files.js";
-import { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
-import { emptyRules } from "../../../src/search/fields/index-rules.js";
-import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
+import type { ShardStore } from "../../../src/node/library/engine.js";
+import { diskFiles } from "../../../src/node/library/files.js";
+import { StoredCopy } from "../../../src/node/library/replication/stored-copy.js";
+import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
+import { createSqliteEngine } from "../../../src/node/server/sqlite/engine.js";
 
 export interface StoredContent {
   readonly dataDir: string;

@@ -7,7 +7,7 @@ import { connect, type Socket } from "node:net";
 
 import { Client, credentials, status } from "@grpc/grpc-js";
 
-import { mediaTypes } from "../../../src/api/rest/response-format.js";
+import { mediaTypes } from "../../../src/master/api/rest/response-format.js";
 import { limitedProgram } from "../../bench/cgroups.js";
 import type { Lifetime } from "../../bench/lifetime.js";
 import { residentOf } from "../../bench/memory.js";

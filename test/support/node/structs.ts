@@ -1,8 +1,8 @@
 /** Converts JSON to the objects from which a gRPC client encodes a google.protobuf.Struct. */
-import { isJsonObject, type JsonObject } from "../../../src/base/canonical-json.js";
-import type { Struct } from "../../../src/generated/google/protobuf/Struct.js";
-import type { Value } from "../../../src/generated/google/protobuf/Value.js";
-import { structLevelsMax } from "../../../src/sqlite-node/limits.js";
+import { isJsonObject, type JsonObject } from "../../../src/common/base/canonical-json.js";
+import type { Struct } from "../../../src/common/generated/google/protobuf/Struct.js";
+import type { Value } from "../../../src/common/generated/google/protobuf/Value.js";
+import { structLevelsMax } from "../../../src/node/server/limits.js";
 
 export function plainStructOf(source: string): Struct {
   return structOf(JSON.parse(source) as JsonObject, 1);

@@ -1,16 +1,16 @@
 /** One shard copy in the SQLite storage engine, without a data node, for write and search tests. */
 import { onTestFinished } from "vitest";
-import type { JsonObject } from "../../../src/base/canonical-json.js";
-import { parseJson } from "../../../src/base/exact-number.js";
-import type { IndexIdentity, StoredDocument } from "../../../src/node-library/engine.js";
-import { emptyRules, type IndexRules } from "../../../src/search/fields/index-rules.js";
-import { ParsedRules } from "../../../src/sqlite-node/sqlite/parsed-rules.js";
-import { preparerFor } from "../../../src/sqlite-node/sqlite/prepare.js";
-import { decodeResult, encodeRequest } from "../../../src/search/queries/messages.js";
-import type { ShardRequest, ShardResult } from "../../../src/search/queries/messages.js";
-import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
-import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
-import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
+import type { JsonObject } from "../../../src/common/base/canonical-json.js";
+import { parseJson } from "../../../src/common/base/exact-number.js";
+import type { IndexIdentity, StoredDocument } from "../../../src/node/library/engine.js";
+import { emptyRules, type IndexRules } from "../../../src/node/search/fields/index-rules.js";
+import { ParsedRules } from "../../../src/node/server/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../src/node/server/sqlite/prepare.js";
+import { decodeResult, encodeRequest } from "../../../src/node/search/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/node/search/queries/messages.js";
+import { createSqliteEngine } from "../../../src/node/server/sqlite/engine.js";
+import type { SqliteEngine, SqliteEngineOptions } from "../../../src/node/server/sqlite/engine.js";
+import type { SqliteStore } from "../../../src/node/server/sqlite/store.js";
 import { scratchDirectory } from "../storage/scratch.js";
 
 const knownRules = new Map<string, IndexRules>();

@@ -1,5 +1,5 @@
 /** Sizes with which a few documents fill several pages, blocks and segments. */
-import type { BlockSizes } from "../../../src/search/limits.js";
+import type { BlockSizes } from "../../../src/node/search/limits.js";
 
 export const tinyBlocks: BlockSizes = {
   pageBytesTarget: 150,

@@ -1,7 +1,11 @@
 /** Makes a change that the allocator's advice suggests for a shard, as an operator would. */
-import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
-import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
+import {
+  type Change,
+  commandOf,
+  freeNodeId,
+} from "../../../src/master/placement/explain/changes.js";
+import type { NodeRegister } from "../../../src/master/state/commands/nodes.js";
+import { engineKindField } from "../../../src/master/state/nodes/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
 import type { AllocationDriver } from "../data-nodes/allocation-driver.js";
 

@@ -2,8 +2,8 @@
  * Derives the disk usage in an `AllocationDriver` from the shard sizes that a test sets. Tests
  * compare the leader's forecast for the loss of a node with `unassignedAfterLoss`.
  */
-import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
-import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
+import { type ClusterView, shardKey } from "../../../src/master/placement/view/cluster-view.js";
+import type { DiskStats } from "../../../src/master/placement/view/leader-stats.js";
 import { AllocationDriver } from "../data-nodes/allocation-driver.js";
 import { anyTier, indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";

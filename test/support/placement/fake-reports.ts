@@ -1,5 +1,5 @@
 /** Fakes the reports that data nodes send to the leader, for an `AllocationDriver`. */
-import type { DiskStats, LeaderStats } from "../../../src/placement/view/leader-stats.js";
+import type { DiskStats, LeaderStats } from "../../../src/master/placement/view/leader-stats.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 export class FakeReports {

@@ -1,6 +1,6 @@
 /** A planner for tests of allocation dry runs. It moves only copies that must leave their node. */
-import type { PlanResult } from "../../../src/placement/balancer/planner-port.js";
-import { Planner } from "../../../src/placement/balancer/planner.js";
+import type { PlanResult } from "../../../src/master/placement/balancer/planner-port.js";
+import { Planner } from "../../../src/master/placement/balancer/planner.js";
 
 class LeavingPlanner extends Planner {
   override result(): PlanResult {

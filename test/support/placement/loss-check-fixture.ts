@@ -1,8 +1,8 @@
 /** Runs the leader's hourly simulation of the loss of each node and zone, in virtual time. */
-import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
-import type { WhatIfRunner } from "../../../src/api/deps.js";
-import type { Finding } from "../../../src/base/finding.js";
-import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
+import { LossChecks, lossFindings } from "../../../src/master/api/findings/loss-risks.js";
+import type { WhatIfRunner } from "../../../src/master/api/deps.js";
+import type { Finding } from "../../../src/common/base/finding.js";
+import type { LeaderQueries } from "../../../src/master/leader/controller.js";
 import { inlineWhatIf } from "../api/inline-what-if.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { VirtualClock } from "../virtual-clock.js";

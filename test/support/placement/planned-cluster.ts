@@ -3,23 +3,23 @@
  * state directly: a move takes no time, and no placement rule checks it. The planner keeps a
  * separate state, so methods return their changes as `FeedItem`s for `Planner.feed`.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import { PersistentMap } from "../../../src/base/persistent-map.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { PersistentMap } from "../../../src/common/base/persistent-map.js";
 import {
   noLeaderStats,
   type DiskStats,
   type LeaderStats,
   type NodeCpuLoad,
-} from "../../../src/placement/view/leader-stats.js";
+} from "../../../src/master/placement/view/leader-stats.js";
 import {
   feedOfState,
   type DesiredMove,
   type FeedItem,
-} from "../../../src/placement/balancer/planner-port.js";
-import { indexNameOf, shardNumberOf } from "../../../src/placement/view/pending-shards.js";
-import { newReplica, newShard } from "../../../src/state/indices/shard-copies.js";
-import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
+} from "../../../src/master/placement/balancer/planner-port.js";
+import { indexNameOf, shardNumberOf } from "../../../src/master/placement/view/pending-shards.js";
+import { newReplica, newShard } from "../../../src/master/state/indices/shard-copies.js";
+import { engineKindField } from "../../../src/master/state/nodes/engine-kind.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -32,7 +32,7 @@ import {
   type NodeRecord,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import type { RegistrationOptions } from "./rule-inputs.js";
 
 export interface NodeTraits extends RegistrationOptions {

@@ -2,10 +2,13 @@
  * Seeded random clusters for property tests of the planner, which computes shard moves. Uniform
  * clusters let a test predict the number of moves. Mixed clusters use all placement rules.
  */
-import type { Random } from "../../../src/base/random.js";
-import type { ShardCopy, ShardRecord } from "../../../src/state/model/model.js";
-import type { DesiredMove, PlanResult } from "../../../src/placement/balancer/planner-port.js";
-import { Planner } from "../../../src/placement/balancer/planner.js";
+import type { Random } from "../../../src/common/base/random.js";
+import type { ShardCopy, ShardRecord } from "../../../src/common/model/model.js";
+import type {
+  DesiredMove,
+  PlanResult,
+} from "../../../src/master/placement/balancer/planner-port.js";
+import { Planner } from "../../../src/master/placement/balancer/planner.js";
 import { pick } from "../../sim/seeded.js";
 import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-cluster.js";
 

@@ -3,16 +3,19 @@
  * the input of a rule, which is called a "question", and format the decision of the rule.
  */
 import { expect } from "vitest";
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
+import { ClusterView } from "../../../src/master/placement/view/cluster-view.js";
 import type {
   CopyQuestion,
   Decision,
   NodeQuestion,
-} from "../../../src/placement/rules/decision.js";
-import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { Loads } from "../../../src/placement/view/loads.js";
-import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import type { NodeIntentKind } from "../../../src/state/model/model.js";
+} from "../../../src/master/placement/rules/decision.js";
+import {
+  noLeaderStats,
+  type LeaderStats,
+} from "../../../src/master/placement/view/leader-stats.js";
+import { Loads } from "../../../src/master/placement/view/loads.js";
+import type { NodeRegister } from "../../../src/master/state/commands/nodes.js";
+import type { NodeIntentKind } from "../../../src/common/model/model.js";
 import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 

@@ -2,8 +2,8 @@
  * Seeded random clusters for tests of allocation explanations and advice. Shard copies are often
  * stuck unassigned, because of conflicting settings, draining or lost nodes, or disk problems.
  */
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { isRelocationTarget, type NodeIntentKind } from "../../../src/state/model/model.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { isRelocationTarget, type NodeIntentKind } from "../../../src/common/model/model.js";
 import { pick } from "../../sim/seeded.js";
 import {
   anyTier,

@@ -1,23 +1,23 @@
 /** Synchronous versions of the placement queries, which the leader runs in steps as generators. */
-import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
+import { type Advice, adviseInSteps } from "../../../src/master/placement/explain/advice.js";
 import {
   type ShardExplanation,
   type ShardQuery,
   explainShardInSteps,
   type UpcomingMoves,
-} from "../../../src/placement/explain/explain.js";
+} from "../../../src/master/placement/explain/explain.js";
 import {
   type DrainProgress,
   checkDrainInSteps,
-} from "../../../src/placement/explain/drain-progress.js";
+} from "../../../src/master/placement/explain/drain-progress.js";
 import {
   type RestartAdvice,
   checkRestartInSteps,
-} from "../../../src/placement/explain/safe-to-restart.js";
-import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { sortedBy } from "../../../src/base/sorted.js";
-import { runToEnd } from "../../../src/base/steps.js";
+} from "../../../src/master/placement/explain/safe-to-restart.js";
+import type { ClusterView } from "../../../src/master/placement/view/cluster-view.js";
+import type { LeaderStats } from "../../../src/master/placement/view/leader-stats.js";
+import { sortedBy } from "../../../src/common/base/sorted.js";
+import { runToEnd } from "../../../src/common/base/steps.js";
 
 /** Explains a shard's allocation. Lists all nodes, sorted by ID. By default, no move is planned. */
 export function explainShard(

@@ -3,9 +3,9 @@
  * step runs one action, such as delivering a message out of order or crashing a member. After the
  * faults end, the cluster must recover.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { createRandom, type Random } from "../../../src/base/random.js";
-import { isJoint, isMember, isVoter } from "../../../src/raft/membership.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { createRandom, type Random } from "../../../src/common/base/random.js";
+import { isJoint, isMember, isVoter } from "../../../src/master/raft/membership.js";
 import {
   type MemberId,
   type Membership,
@@ -13,7 +13,7 @@ import {
   type MembershipStep,
   noMember,
   type RaftConfig,
-} from "../../../src/raft/types.js";
+} from "../../../src/master/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 

@@ -3,10 +3,10 @@
  * Leader Completeness and State Machine Safety. It also checks that a quorum has each committed
  * entry on disk, and that all members have the same membership at each log index.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { checkState, checkStep } from "../../../src/raft/invariants.js";
-import { voteResult } from "../../../src/raft/quorum.js";
-import type { Entry, MemberId, Membership, RaftView } from "../../../src/raft/types.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { checkState, checkStep } from "../../../src/master/raft/invariants.js";
+import { voteResult } from "../../../src/master/raft/quorum.js";
+import type { Entry, MemberId, Membership, RaftView } from "../../../src/master/raft/types.js";
 import type { MemberObserver, SimMember } from "./sim-member.js";
 
 /** An entry as it first appeared in any member's log. */

@@ -3,10 +3,10 @@
  * Messages stay in flight until a test delivers, drops or repeats them. Every step is checked
  * against Raft's invariants.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { createRandom } from "../../../src/base/random.js";
-import { defaultRaftConfig } from "../../../src/raft/limits.js";
-import { emptyMembership } from "../../../src/raft/membership.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { createRandom } from "../../../src/common/base/random.js";
+import { defaultRaftConfig } from "../../../src/master/raft/limits.js";
+import { emptyMembership } from "../../../src/master/raft/membership.js";
 import type {
   MemberId,
   Membership,
@@ -14,7 +14,7 @@ import type {
   RaftConfig,
   RaftEvent,
   ReadState,
-} from "../../../src/raft/types.js";
+} from "../../../src/master/raft/types.js";
 import { ClusterChecker } from "./checker.js";
 import { type MemberCallbacks, SimMember } from "./sim-member.js";
 

@@ -3,12 +3,12 @@
  * every message, and decides when a `Ready` becomes durable. As in etcd, a `Ready` is a batch of
  * entries and messages. Most methods return the messages that the member sends in response.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import { checkState } from "../../../src/raft/invariants.js";
-import { defaultRaftConfig } from "../../../src/raft/limits.js";
-import { emptyMembership } from "../../../src/raft/membership.js";
-import { RaftNode } from "../../../src/raft/node.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { checkState } from "../../../src/master/raft/invariants.js";
+import { defaultRaftConfig } from "../../../src/master/raft/limits.js";
+import { emptyMembership } from "../../../src/master/raft/membership.js";
+import { RaftNode } from "../../../src/master/raft/node.js";
 import type {
   AppendMessage,
   Entry,
@@ -26,7 +26,7 @@ import type {
   Ready,
   Role,
   SnapshotMeta,
-} from "../../../src/raft/types.js";
+} from "../../../src/master/raft/types.js";
 
 /** Initial state of the member. By default, it has ID 1, an empty log and the voters 1, 2 and 3. */
 export interface ScriptedMemberOptions {

@@ -2,7 +2,7 @@
  * The simulated disk of one Raft member (`SimMember`): its hard state, log entries and snapshot.
  * As in etcd, a `Ready` is a batch of changes. Batches are written atomically and in order.
  */
-import { assert } from "../../../src/base/assert.js";
+import { assert } from "../../../src/common/base/assert.js";
 import type {
   Entry,
   HardState,
@@ -10,7 +10,7 @@ import type {
   Ready,
   RestoredState,
   SnapshotMeta,
-} from "../../../src/raft/types.js";
+} from "../../../src/master/raft/types.js";
 
 export class SimDisk {
   hardState: HardState = { term: 0, vote: 0, commit: 0 }; // Vote 0 means no vote.

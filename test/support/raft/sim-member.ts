@@ -3,8 +3,8 @@
  * each `Ready` (a batch of work, as in etcd). Persisting and applying are separate steps, so that a
  * test can delay them while the core continues.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { RaftNode } from "../../../src/raft/node.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { RaftNode } from "../../../src/master/raft/node.js";
 import type {
   Entry,
   MemberId,
@@ -15,7 +15,7 @@ import type {
   ReadState,
   Ready,
   SnapshotMeta,
-} from "../../../src/raft/types.js";
+} from "../../../src/master/raft/types.js";
 import { SimDisk } from "./sim-disk.js";
 
 /** The methods of `ClusterChecker` that a member calls. checker.ts describes them. */

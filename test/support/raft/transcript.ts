@@ -4,9 +4,15 @@
  * command `slow` has paused its disk. Messages stay in flight until a command delivers or drops
  * them. In the output, `5/2` means log index 5 and term 2.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import { isJoint } from "../../../src/raft/membership.js";
-import type { Entry, MemberId, Membership, Message, RaftConfig } from "../../../src/raft/types.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import { isJoint } from "../../../src/master/raft/membership.js";
+import type {
+  Entry,
+  MemberId,
+  Membership,
+  Message,
+  RaftConfig,
+} from "../../../src/master/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 import { parseChange } from "./scripted-member.js";

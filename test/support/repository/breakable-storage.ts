@@ -7,9 +7,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { folderStore } from "../../../src/node-library/stores/folder-store.js";
-import { S3Store } from "../../../src/node-library/stores/s3-store.js";
-import type { ObjectStore } from "../../../src/repository/object-store.js";
+import { folderStore } from "../../../src/node/library/stores/folder-store.js";
+import { S3Store } from "../../../src/node/library/stores/s3-store.js";
+import type { ObjectStore } from "../../../src/common/repository/object-store.js";
 import { startSeaweed } from "./seaweed.js";
 
 export type StorageFault = "hangs" | "rejects writes";

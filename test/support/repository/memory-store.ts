@@ -1,5 +1,9 @@
 /** An object store in memory, without timers or random numbers. */
-import type { Listing, ListRequest, ObjectStore } from "../../../src/repository/object-store.js";
+import type {
+  Listing,
+  ListRequest,
+  ObjectStore,
+} from "../../../src/common/repository/object-store.js";
 
 export class MemoryStore implements ObjectStore {
   /** Tests can read, damage and remove objects here. */

@@ -2,23 +2,23 @@
  * A {@link ScriptedShard} with a repository that the masters do not know. The test sends the orders
  * of a leader, so it controls the exact order of uploads and faults.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { CallRepositoryRequest } from "../../../src/generated/quidditch/data/CallRepositoryRequest.js";
-import type { ChainOrder } from "../../../src/generated/quidditch/data/ChainOrder.js";
-import type { ChainReport__Output } from "../../../src/generated/quidditch/data/ChainReport.js";
-import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import type { Repository } from "../../../src/generated/quidditch/data/Repository.js";
-import type { RestoreTestReport__Output } from "../../../src/generated/quidditch/data/RestoreTestReport.js";
-import type { ShardSnapshot__Output } from "../../../src/generated/quidditch/data/ShardSnapshot.js";
-import type { SnapshotSource } from "../../../src/generated/quidditch/data/SnapshotSource.js";
-import type { SyncSnapshotsRequest } from "../../../src/generated/quidditch/data/SyncSnapshotsRequest.js";
-import type { SyncSnapshotsResponse__Output } from "../../../src/generated/quidditch/data/SyncSnapshotsResponse.js";
-import { pause } from "../../../src/host/pause.js";
-import type { SnapshotTuning } from "../../../src/node-library/snapshots/limits.js";
-import { formatKey, formatText, manifestFolder } from "../../../src/repository/keys.js";
-import { type Manifest, manifestObjects } from "../../../src/repository/manifest.js";
-import type { SealedStore } from "../../../src/repository/object-store.js";
-import { seal, sealedStore } from "../../../src/repository/sealing.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { CallRepositoryRequest } from "../../../src/common/generated/quidditch/data/CallRepositoryRequest.js";
+import type { ChainOrder } from "../../../src/common/generated/quidditch/data/ChainOrder.js";
+import type { ChainReport__Output } from "../../../src/common/generated/quidditch/data/ChainReport.js";
+import type { DataNodeStats__Output } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
+import type { Repository } from "../../../src/common/generated/quidditch/data/Repository.js";
+import type { RestoreTestReport__Output } from "../../../src/common/generated/quidditch/data/RestoreTestReport.js";
+import type { ShardSnapshot__Output } from "../../../src/common/generated/quidditch/data/ShardSnapshot.js";
+import type { SnapshotSource } from "../../../src/common/generated/quidditch/data/SnapshotSource.js";
+import type { SyncSnapshotsRequest } from "../../../src/common/generated/quidditch/data/SyncSnapshotsRequest.js";
+import type { SyncSnapshotsResponse__Output } from "../../../src/common/generated/quidditch/data/SyncSnapshotsResponse.js";
+import { pause } from "../../../src/common/host/pause.js";
+import type { SnapshotTuning } from "../../../src/node/library/snapshots/limits.js";
+import { formatKey, formatText, manifestFolder } from "../../../src/common/repository/keys.js";
+import { type Manifest, manifestObjects } from "../../../src/common/repository/manifest.js";
+import type { SealedStore } from "../../../src/common/repository/object-store.js";
+import { seal, sealedStore } from "../../../src/common/repository/sealing.js";
 import type { LibraryNode } from "../node-library/library-node.js";
 import { documentLinesOf } from "../node-library/memory-engine.js";
 import { ScriptedShard } from "../node-library/scripted-shard.js";

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { CreateBucketCommand } from "@aws-sdk/client-s3";
 
-import { createS3Client } from "../../../src/node-library/stores/s3-client.js";
-import { S3Store } from "../../../src/node-library/stores/s3-store.js";
-import type { S3ClientOptions } from "../../../src/node-library/stores/store-options.js";
+import { createS3Client } from "../../../src/node/library/stores/s3-client.js";
+import { S3Store } from "../../../src/node/library/stores/s3-store.js";
+import type { S3ClientOptions } from "../../../src/node/library/stores/store-options.js";
 import { freePorts } from "../processes.js";
 
 export interface Seaweed {

@@ -1,16 +1,16 @@
 /** A real leader and two nodes of the library with a repository in memory, in virtual time. */
-import { assert, assertDefined } from "../../../src/base/assert.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import type {
   LeaderSnapshots,
   ListedSnapshot,
-} from "../../../src/data-nodes/snapshots/leader-snapshots.js";
-import type { Documents } from "../../../src/node-library/documents.js";
-import { defaultTuning } from "../../../src/node-library/replication/limits.js";
-import type { SealedStore } from "../../../src/repository/object-store.js";
-import { sealedStore } from "../../../src/repository/sealing.js";
-import type { ClusterState } from "../../../src/state/model/model.js";
-import type { RepositorySpec } from "../../../src/state/model/repository.js";
-import type { PolicySpec } from "../../../src/state/model/snapshot-policy.js";
+} from "../../../src/master/leader/snapshots/leader-snapshots.js";
+import type { Documents } from "../../../src/node/library/documents.js";
+import { defaultTuning } from "../../../src/node/library/replication/limits.js";
+import type { SealedStore } from "../../../src/common/repository/object-store.js";
+import { sealedStore } from "../../../src/common/repository/sealing.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
+import type { RepositorySpec } from "../../../src/common/model/repository.js";
+import type { PolicySpec } from "../../../src/common/model/snapshot-policy.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { LibraryNode } from "../node-library/library-node.js";
 import { clientOf } from "../node-library/scripted-shard.js";

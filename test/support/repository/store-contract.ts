@@ -2,11 +2,11 @@
 import { setMaxListeners } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 
-import type { Clock } from "../../../src/base/clock.js";
-import { nodeClock } from "../../../src/node-library/async.js";
-import type { StoreOptions } from "../../../src/node-library/stores/store-options.js";
-import { Stores } from "../../../src/node-library/stores/stores.js";
-import { BadObjectError, type SealedStore } from "../../../src/repository/object-store.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { nodeClock } from "../../../src/node/library/async.js";
+import type { StoreOptions } from "../../../src/node/library/stores/store-options.js";
+import { Stores } from "../../../src/node/library/stores/stores.js";
+import { BadObjectError, type SealedStore } from "../../../src/common/repository/object-store.js";
 
 /** Never aborted. */
 export const signal: AbortSignal = new AbortController().signal;

@@ -2,8 +2,8 @@
  * Turns random numbers into commands for tokens, templates, aliases and mappings, which together
  * are the "catalogue". The commands share a few names, so they often refer to existing objects.
  */
-import type { AliasAction } from "../../../src/state/commands/aliases.js";
-import type { Command } from "../../../src/state/commands.js";
+import type { AliasAction } from "../../../src/master/state/commands/aliases.js";
+import type { Command } from "../../../src/master/state/commands.js";
 import { indexAliases, tokenSet } from "./commands.js";
 
 export const catalogueStepKinds = ["alias", "mapping", "token", "template"] as const;

@@ -1,11 +1,11 @@
 /** Generators (fast-check) of every kind of state command, valid or not, for tests of the codec. */
 import fc, { type Arbitrary } from "fast-check";
 
-import type { AliasAction } from "../../../src/state/commands/aliases.js";
-import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { FieldMapping } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import type { AliasAction } from "../../../src/master/state/commands/aliases.js";
+import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { FieldMapping } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 
 // "__proto__" and -0 are included because they are easily lost in objects and in JSON.
 const text = fc.oneof(fc.string({ unit: "binary", maxLength: 8 }), fc.constant("__proto__"));

@@ -1,17 +1,17 @@
 /** Builds commands that change the cluster state. A test sets only the fields that matter to it. */
-import type { TokenSet } from "../../../src/state/commands/tokens.js";
-import type { IndexAdopt } from "../../../src/state/commands/adoption.js";
-import type { AliasAction, IndexAliases } from "../../../src/state/commands/aliases.js";
+import type { TokenSet } from "../../../src/master/state/commands/tokens.js";
+import type { IndexAdopt } from "../../../src/master/state/commands/adoption.js";
+import type { AliasAction, IndexAliases } from "../../../src/master/state/commands/aliases.js";
 import type {
   AliasOptions,
   FieldMapping,
   IndexSettings,
   ShardRef,
-} from "../../../src/state/model/model.js";
-import type { IndexCreate } from "../../../src/state/commands/indices.js";
-import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js";
-import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
-import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
+} from "../../../src/common/model/model.js";
+import type { IndexCreate } from "../../../src/master/state/commands/indices.js";
+import type { NodeIntentSet } from "../../../src/master/state/commands/node-intents.js";
+import type { NodeRegister, NodeVerdict } from "../../../src/master/state/commands/nodes.js";
+import type { ShardFailedItem } from "../../../src/master/state/commands/shard-reports.js";
 
 /** Tiering that lets an index use nodes of every storage tier. */
 export const anyTier: IndexSettings["tiering"] = { defaultTier: "", tierRules: {} };

@@ -3,12 +3,12 @@
  * code. Each check returns its violations: `unless(condition, where, problem)` yields the text
  * "where problem" if the condition is false. invariants.test.ts matches many of these texts.
  */
-import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
-import { isEnabled } from "../../../src/state/versions.js";
-import { compareStrings } from "../../../src/base/sorted.js";
-import { compareDangling } from "../../../src/state/commands/nodes.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import { limits } from "../../../src/state/limits.js";
+import { incarnationGapCountMin } from "../../../src/common/base/unused-numbers.js";
+import { isEnabled } from "../../../src/master/state/versions.js";
+import { compareStrings } from "../../../src/common/base/sorted.js";
+import { compareDangling } from "../../../src/master/state/commands/nodes.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import { limits } from "../../../src/common/model/limits.js";
 import {
   type ClusterState,
   formerPrimaries,
@@ -23,10 +23,10 @@ import {
   primaryOf,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
-import { optionsOf } from "../../../src/state/commands/aliases.js";
-import { indexNamesOfAlias } from "../../../src/state/health.js";
-import { outlineOf, templateKey } from "../../../src/state/model/template.js";
+} from "../../../src/common/model/model.js";
+import { optionsOf } from "../../../src/master/state/commands/aliases.js";
+import { indexNamesOfAlias } from "../../../src/master/state/health.js";
+import { outlineOf, templateKey } from "../../../src/common/model/template.js";
 
 /** Skips the records that `state` shares with `validState`, which has already passed this check. */
 export function checkState(state: ClusterState, validState?: ClusterState): string[] {

@@ -1,12 +1,12 @@
 /** Builds the commands of the data stream `logs` and of the lifecycle policy `p`. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { IndexCreate } from "../../../src/state/commands/indices.js";
-import type { LifecyclePolicySet } from "../../../src/state/commands/lifecycle-policies.js";
-import type { LifecycleStep } from "../../../src/state/commands/lifecycle-step.js";
-import type { Action, LifecyclePolicySpec } from "../../../src/state/model/lifecycle-policy.js";
-import { backingIndexName, type StreamMark } from "../../../src/state/model/stream.js";
-import { policyOf } from "../../../src/state/policies/position.js";
-import type { Step } from "../../../src/state/policies/step.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { IndexCreate } from "../../../src/master/state/commands/indices.js";
+import type { LifecyclePolicySet } from "../../../src/master/state/commands/lifecycle-policies.js";
+import type { LifecycleStep } from "../../../src/master/state/commands/lifecycle-step.js";
+import type { Action, LifecyclePolicySpec } from "../../../src/common/model/lifecycle-policy.js";
+import { backingIndexName, type StreamMark } from "../../../src/common/model/stream.js";
+import { policyOf } from "../../../src/master/state/policies/position.js";
+import type { Step } from "../../../src/master/state/policies/step.js";
 import { indexCreate } from "./commands.js";
 import type { StateFixture } from "./state-fixture.js";
 

@@ -1,8 +1,8 @@
 /** Builds lifecycle policies with conditions, and an index that rolls over by an alias. */
-import { timeValueText } from "../../../src/base/text.js";
-import type { IndexCreate } from "../../../src/state/commands/indices.js";
-import type { LifecyclePolicySet } from "../../../src/state/commands/lifecycle-policies.js";
-import type { Action, Condition } from "../../../src/state/model/lifecycle-policy.js";
+import { timeValueText } from "../../../src/common/base/text.js";
+import type { IndexCreate } from "../../../src/master/state/commands/indices.js";
+import type { LifecyclePolicySet } from "../../../src/master/state/commands/lifecycle-policies.js";
+import type { Action, Condition } from "../../../src/common/model/lifecycle-policy.js";
 import { anyTier, indexCreate } from "./commands.js";
 
 export const minuteMs = 60_000;

@@ -3,9 +3,9 @@
  * Describes the outcomes as text, which shard-life.slow.test.ts compares with the expected text.
  * A slot is the number of a copy in its shard. `cluster.ok` applies a command that must succeed.
  */
-import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import type { Command } from "../../../src/state/commands.js";
-import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
+import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";
+import type { Command } from "../../../src/master/state/commands.js";
+import type { ShardFailedItem } from "../../../src/master/state/commands/shard-reports.js";
 import {
   type ClusterState,
   formerPrimaries,
@@ -13,7 +13,7 @@ import {
   type MoveRecord,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model/model.js";
+} from "../../../src/common/model/model.js";
 import { failedItem, indexCreate, nodeOffline } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 

@@ -1,12 +1,15 @@
 /** Builds the commands of snapshots, for the repository `backups`. */
-import type { IndexRestore } from "../../../src/state/commands/index-restore.js";
-import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import type { RepositorySet } from "../../../src/state/commands/repositories.js";
-import type { SnapshotPolicySet } from "../../../src/state/commands/snapshot-policies.js";
-import type { SnapshotCreate, SnapshotDelete } from "../../../src/state/commands/snapshots.js";
-import { capabilityNames, type ClusterState } from "../../../src/state/model/model.js";
-import type { RepositorySpec } from "../../../src/state/model/repository.js";
-import type { PolicySpec } from "../../../src/state/model/snapshot-policy.js";
+import type { IndexRestore } from "../../../src/master/state/commands/index-restore.js";
+import type { NodeRegister } from "../../../src/master/state/commands/nodes.js";
+import type { RepositorySet } from "../../../src/master/state/commands/repositories.js";
+import type { SnapshotPolicySet } from "../../../src/master/state/commands/snapshot-policies.js";
+import type {
+  SnapshotCreate,
+  SnapshotDelete,
+} from "../../../src/master/state/commands/snapshots.js";
+import { capabilityNames, type ClusterState } from "../../../src/common/model/model.js";
+import type { RepositorySpec } from "../../../src/common/model/repository.js";
+import type { PolicySpec } from "../../../src/common/model/snapshot-policy.js";
 import { indexCreate, nodeRegister } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 

@@ -4,13 +4,18 @@
  * number, and `slot` is the number of a copy within its shard.
  */
 import { expect } from "vitest";
-import { assertDefined } from "../../../src/base/assert.js";
-import type { ErrorCode } from "../../../src/base/errors.js";
-import { apply, type Command, decodeCommand, encodeCommand } from "../../../src/state/commands.js";
-import type { Applied, ApplyContext } from "../../../src/state/draft.js";
-import type { StateDelta } from "../../../src/state/changes.js";
-import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import type { CommandResult, ItemResult, Rejection } from "../../../src/state/outcome.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { ErrorCode } from "../../../src/common/base/errors.js";
+import {
+  apply,
+  type Command,
+  decodeCommand,
+  encodeCommand,
+} from "../../../src/master/state/commands.js";
+import type { Applied, ApplyContext } from "../../../src/master/state/draft.js";
+import type { StateDelta } from "../../../src/master/state/changes.js";
+import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";
+import type { CommandResult, ItemResult, Rejection } from "../../../src/master/state/outcome.js";
 import {
   type ClusterState,
   type Backend,
@@ -22,15 +27,19 @@ import {
   type ShardCopy,
   type ShardRecord,
   type ShardRef,
-} from "../../../src/state/model/model.js";
-import { hashState, type StateHash, updateHash } from "../../../src/state/encoding/hash.js";
-import { heldIn, type HeldShard, Holdings } from "../../../src/state/nodes/shards-by-node.js";
+} from "../../../src/common/model/model.js";
+import { hashState, type StateHash, updateHash } from "../../../src/master/state/encoding/hash.js";
+import {
+  heldIn,
+  type HeldShard,
+  Holdings,
+} from "../../../src/master/state/nodes/shards-by-node.js";
 import { checkDelta, checkState, shardsIn } from "./invariants.js";
-import { itemDelta } from "../../../src/state/encoding/items.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { itemDelta } from "../../../src/master/state/encoding/items.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { indexCreate, nodeRegister } from "./commands.js";
 import { textHash } from "./text-hash.js";
-import { firstSourceOf } from "../../../src/state/model/restore-origin.js";
+import { firstSourceOf } from "../../../src/common/model/restore-origin.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** An allocation decision for one copy, without the fields that `assignCommand` fills in. */

@@ -1,5 +1,5 @@
 /** Reads all items (key-value pairs) of a `StateStore`, which keeps the cluster state on disk. */
-import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
+import type { LoadedState, StateStore } from "../../../src/master/storage/state-store.js";
 
 /** The kind "rebuild" means that the store is unusable, and must be rebuilt from other files. */
 export type LoadedItems =

@@ -4,15 +4,15 @@
  * keeps the first few. A test can limit the capacity, and make a chosen call fail or crash.
  */
 import { dirname } from "node:path";
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
 import type {
   BackgroundDisk,
   Disk,
   FileId,
   FileStat,
   OpenMode,
-} from "../../../src/storage/disk.js";
+} from "../../../src/master/storage/disk.js";
 import { sectorBytes, Sectors } from "./sectors.js";
 
 /** Thrown by every mutating call once `MemoryDisk.crashAt` is reached. */

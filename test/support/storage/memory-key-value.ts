@@ -5,8 +5,8 @@
  * are no checksums: a flipped bit silently changes a key or value, or invalidates its batch.
  */
 import { join } from "node:path";
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { Disk, FileId } from "../../../src/storage/disk.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { Disk, FileId } from "../../../src/master/storage/disk.js";
 import {
   type KeyValueChanges,
   KeyValueLocked,
@@ -14,7 +14,7 @@ import {
   type KeyValuePair,
   type KeyValueStore,
   type OpenKeyValue,
-} from "../../../src/storage/key-value.js";
+} from "../../../src/common/host/key-value.js";
 import { sectorBytes } from "./sectors.js";
 
 /** Byte offsets in a sector's header. `index` and `count` refer to the sectors of one batch. */

@@ -2,7 +2,7 @@
  * The content of a file on a simulated disk (`MemoryDisk`), as a list of immutable sectors. A write
  * replaces whole sectors, so copies of a file share the unchanged ones, and `copy` is fast.
  */
-import { isZero } from "../../../src/storage/bytes.js";
+import { isZero } from "../../../src/master/storage/bytes.js";
 
 /** Size of the unit that a disk keeps or loses atomically. */
 export const sectorBytes = 512;

@@ -3,11 +3,11 @@
  * store. The test makes the calls that Raft would make. The state is a map of strings, whose pairs
  * are called items. The committed entries are fixed, so the state at every log index is known.
  */
-import { assert, assertDefined } from "../../../src/base/assert.js";
-import type { FatalError } from "../../../src/base/errors.js";
-import type { Entry } from "../../../src/raft/types.js";
-import type { Disk } from "../../../src/storage/disk.js";
-import { acquireProcessLock, type ProcessLock } from "../../../src/storage/process-lock.js";
+import { assert, assertDefined } from "../../../src/common/base/assert.js";
+import type { FatalError } from "../../../src/common/base/errors.js";
+import type { Entry } from "../../../src/master/raft/types.js";
+import type { Disk } from "../../../src/master/storage/disk.js";
+import { acquireProcessLock, type ProcessLock } from "../../../src/common/host/process-lock.js";
 import {
   dataPaths,
   prepareDataDirectory,
@@ -15,13 +15,17 @@ import {
   readIdentity,
   writeBootstrapRecord,
   writeIdentity,
-} from "../../../src/storage/data-directory.js";
-import type { OpenKeyValue } from "../../../src/storage/key-value.js";
-import { snapshotId, SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.js";
-import type { AppliedState } from "../../../src/storage/sealed-items.js";
-import { openStateStore, readBootId, type StateStore } from "../../../src/storage/state-store.js";
-import type { LogMarker, RecoveredLog, WalBatch } from "../../../src/storage/wal/types.js";
-import { openInlineWal, type Wal } from "../../../src/storage/wal/wal.js";
+} from "../../../src/master/storage/data-directory.js";
+import type { OpenKeyValue } from "../../../src/common/host/key-value.js";
+import { snapshotId, SnapshotStore } from "../../../src/master/storage/snapshot/snapshot-store.js";
+import type { AppliedState } from "../../../src/master/storage/sealed-items.js";
+import {
+  openStateStore,
+  readBootId,
+  type StateStore,
+} from "../../../src/master/storage/state-store.js";
+import type { LogMarker, RecoveredLog, WalBatch } from "../../../src/master/storage/wal/types.js";
+import { openInlineWal, type Wal } from "../../../src/master/storage/wal/wal.js";
 import { loadItems } from "./load-items.js";
 import { smallSegmentBytes } from "./wal-fixtures.js";
 

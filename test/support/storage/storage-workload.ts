@@ -3,8 +3,8 @@
  * member. Tests simulate a crash at each disk call, and then check the recovery. For that check,
  * the workload records the expected log before each append, and marks it as durable afterwards.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Entry, HardState } from "../../../src/raft/types.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Entry, HardState } from "../../../src/master/raft/types.js";
 import { MemoryDisk } from "./memory-disk.js";
 import { memoryKeyValue } from "./memory-key-value.js";
 import { StorageMember, committedEntry, peerSnapshotBytes, termAt } from "./storage-member.js";

@@ -2,18 +2,18 @@
  * Helpers for tests of the write-ahead log. They open a log with small segments (files), build
  * entries, and compute the content that the log must have after a list of appends.
  */
-import type { Entry } from "../../../src/raft/types.js";
-import { type Disk, workNow } from "../../../src/storage/disk.js";
-import { encodeAppend, encodeFloor } from "../../../src/storage/wal/record.js";
-import { openLog, type OpenLogOptions } from "../../../src/storage/wal/recovery.js";
+import type { Entry } from "../../../src/master/raft/types.js";
+import { type Disk, workNow } from "../../../src/master/storage/disk.js";
+import { encodeAppend, encodeFloor } from "../../../src/master/storage/wal/record.js";
+import { openLog, type OpenLogOptions } from "../../../src/master/storage/wal/recovery.js";
 import type {
   LogMarker,
   LogWitness,
   RecoveredLog,
   WalBatch,
   WalIdentity,
-} from "../../../src/storage/wal/types.js";
-import { type AppendOutcome, WalWriter } from "../../../src/storage/wal/writer.js";
+} from "../../../src/master/storage/wal/types.js";
+import { type AppendOutcome, WalWriter } from "../../../src/master/storage/wal/writer.js";
 import { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";
 

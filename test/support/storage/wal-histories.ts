@@ -2,19 +2,19 @@
  * Writes random write-ahead logs and damages their files (segments), to test the recovery. An
  * append (`WalBatch`) is encoded as records. A batch is the records of one write to the disk.
  */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { Random } from "../../../src/base/random.js";
-import { checksum } from "../../../src/storage/bytes.js";
-import { encodeBatch } from "../../../src/storage/wal/batch.js";
+import { assertDefined } from "../../../src/common/base/assert.js";
+import type { Random } from "../../../src/common/base/random.js";
+import { checksum } from "../../../src/master/storage/bytes.js";
+import { encodeBatch } from "../../../src/master/storage/wal/batch.js";
 import {
   encodeAppend,
   recordHeaderBytes,
   sectorSeed,
   sectorsFor,
   writeSectors,
-} from "../../../src/storage/wal/record.js";
-import { scanLog } from "../../../src/storage/wal/scan.js";
-import type { WalBatch } from "../../../src/storage/wal/types.js";
+} from "../../../src/master/storage/wal/record.js";
+import { scanLog } from "../../../src/master/storage/wal/scan.js";
+import type { WalBatch } from "../../../src/master/storage/wal/types.js";
 import { pick } from "../../sim/seeded.js";
 import type { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";

@@ -1,11 +1,11 @@
 /** The commands on data nodes, copies, plans, settings and indices against a real server. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
+import { FatalError, MasterError, exitCode } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
-import { drainWatchIntervalMs } from "../../../src/api/limits.js";
-import { limits } from "../../../src/placement/limits.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { drainWatchIntervalMs } from "../../../src/master/api/limits.js";
+import { limits } from "../../../src/master/placement/limits.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

@@ -1,7 +1,7 @@
 /** Tests the parsing of command lines. An error names the wrong part and the matching help. */
 import { describe, expect, it } from "vitest";
 
-import { FatalError, exitCode } from "../../../src/base/errors.js";
+import { FatalError, exitCode } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { helpText, overviewText } from "../../../src/cli/command-line/help.js";

@@ -2,14 +2,14 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { StateBackups } from "../../../src/cluster/backup/state-backups.js";
-import { MasterError } from "../../../src/base/errors.js";
+import { StateBackups } from "../../../src/master/cluster/backup/state-backups.js";
+import { MasterError } from "../../../src/common/base/errors.js";
 import { createReportedBackup } from "../../../src/cli/cluster/backup.js";
 import { MasterClient } from "../../../src/cli/connection/master-client.js";
-import { emptyMachineState, hashText } from "../../../src/cluster/machine/machine-codec.js";
-import { systemClock } from "../../../src/host/system-clock.js";
-import { hashState } from "../../../src/state/encoding/hash.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { emptyMachineState, hashText } from "../../../src/master/cluster/machine/machine-codec.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
+import { hashState } from "../../../src/master/state/encoding/hash.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";

@@ -1,5 +1,5 @@
 /** Commands that cannot be undone ask in a terminal, and only there. */
-import { refusedExit } from "../../../src/base/errors.js";
+import { refusedExit } from "../../../src/common/base/errors.js";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,9 +8,9 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../../src/cli/run.js";
-import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
-import { emptyReport } from "../../../src/data-nodes/requests/data-node.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import type { UpgradeAdmin, UpgradeView } from "../../../src/master/cluster/member.js";
+import { emptyReport } from "../../../src/master/leader/requests/data-node.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";

@@ -8,7 +8,7 @@ import { Server as GrpcApiServer, ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { connectionReason } from "../../../src/cli/connection/call-failures.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { runAdminInProcess } from "../../support/cli/admin-in-process.js";
 import { GrpcHarness, FakeLog } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";

@@ -13,7 +13,7 @@ import {
   openCredentials,
 } from "../../../src/cli/connection/connect.js";
 import { MasterClient } from "../../../src/cli/connection/master-client.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { FakeLog, GrpcHarness } from "../../support/api/grpc-harness.js";
 import type { CertificateOptions } from "../../support/security/tls/certificate-maker.js";
 import { Certificates, type Holder } from "../../support/security/tls/certificates.js";

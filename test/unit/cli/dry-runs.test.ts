@@ -4,8 +4,8 @@ import { promisify } from "node:util";
 import { Metadata, Server, ServerCredentials, status, type sendUnaryData } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { exitCode } from "../../../src/base/errors.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { runAdminInProcess } from "../../support/cli/admin-in-process.js";
 
 const server = new Server();

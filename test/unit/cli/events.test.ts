@@ -3,10 +3,10 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { systemClock } from "../../../src/host/system-clock.js";
-import type { ClusterSettingsUpdate } from "../../../src/state/commands/settings.js";
-import type { TemplateSet } from "../../../src/state/commands/templates.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
+import type { ClusterSettingsUpdate } from "../../../src/master/state/commands/settings.js";
+import type { TemplateSet } from "../../../src/master/state/commands/templates.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import {

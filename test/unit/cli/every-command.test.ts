@@ -8,9 +8,9 @@ import { Channel } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 
-import { assert } from "../../../src/base/assert.js";
-import type { Clock } from "../../../src/base/clock.js";
-import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { assert } from "../../../src/common/base/assert.js";
+import type { Clock } from "../../../src/common/base/clock.js";
+import { exitCode, FatalError } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import {
   outputForms,
@@ -20,8 +20,8 @@ import {
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { withOutputFormat } from "../../../src/cli/output/output-formats.js";
 import { runCommand, runCommandLine } from "../../../src/cli/run.js";
-import { adminVariables } from "../../../src/config/environment.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { adminVariables } from "../../../src/common/config/environment.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";

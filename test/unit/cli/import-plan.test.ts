@@ -1,7 +1,7 @@
 /** Tests which data of a Go master is imported, and the advice for data that is rejected. */
 import { describe, expect, it } from "vitest";
 
-import type { HostPort } from "../../../src/config/model.js";
+import type { HostPort } from "../../../src/common/config/model.js";
 import type { GoCluster, GoIndex, GoNodeReport } from "../../../src/cli/tools/go-cluster.js";
 import {
   planIndex,
@@ -9,8 +9,8 @@ import {
   type PlannedNode,
   planNodes,
 } from "../../../src/cli/tools/import-plan.js";
-import type { IndexMetadata__Output } from "../../../src/generated/quidditch/master/IndexMetadata.js";
-import type { NodeInfo__Output } from "../../../src/generated/quidditch/master/NodeInfo.js";
+import type { IndexMetadata__Output } from "../../../src/common/generated/quidditch/master/IndexMetadata.js";
+import type { NodeInfo__Output } from "../../../src/common/generated/quidditch/master/NodeInfo.js";
 
 type Shards = Readonly<Record<string, number>>;
 

@@ -4,9 +4,9 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { toJson } from "../../../src/cli/context.js";
 import { readGoCluster } from "../../../src/cli/tools/go-cluster.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
-import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
-import { wire } from "../../../src/net/protocol/load.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
+import type { ClusterStateResponse } from "../../../src/common/generated/quidditch/master/ClusterStateResponse.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

@@ -1,7 +1,7 @@
 /** `member add` and `member replace` wait for a master that is still starting. */
 import { expect, it, onTestFinished } from "vitest";
 
-import { FatalError, MasterError } from "../../../src/base/errors.js";
+import { FatalError, MasterError } from "../../../src/common/base/errors.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

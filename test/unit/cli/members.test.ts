@@ -5,7 +5,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
+import { FatalError, MasterError, exitCode } from "../../../src/common/base/errors.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

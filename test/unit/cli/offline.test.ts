@@ -4,19 +4,19 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { FatalError, exitCode } from "../../../src/base/errors.js";
+import { FatalError, exitCode } from "../../../src/common/base/errors.js";
 import { inspectFiles, type InspectOptions } from "../../../src/cli/cluster/inspect.js";
 import { otherOwner, runningMaster } from "../../../src/cli/cluster/data-directory.js";
-import { createDisk } from "../../../src/storage/disk.js";
-import { acquireProcessLock } from "../../../src/storage/process-lock.js";
+import { createDisk } from "../../../src/master/storage/disk.js";
+import { acquireProcessLock } from "../../../src/common/host/process-lock.js";
 import {
   markLogCreated,
   writeBootstrapRecord,
   writeIdentity,
-} from "../../../src/storage/data-directory.js";
-import { openLevel } from "../../../src/storage/level-key-value.js";
-import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.js";
-import { openStateStore } from "../../../src/storage/state-store.js";
+} from "../../../src/master/storage/data-directory.js";
+import { openLevel } from "../../../src/common/host/level-key-value.js";
+import { SnapshotStore } from "../../../src/master/storage/snapshot/snapshot-store.js";
+import { openStateStore } from "../../../src/master/storage/state-store.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";

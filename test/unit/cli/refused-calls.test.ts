@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 
 import { MasterClient } from "../../../src/cli/connection/master-client.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 async function startRefusingServer(): Promise<number> {

@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 
-import { clusterHealth } from "../../../src/state/health.js";
+import { clusterHealth } from "../../../src/master/state/health.js";
 import { inBackground, RolloutFixture } from "../../support/cli/simulated-rollout.js";
 
 const minuteMs = 60_000;

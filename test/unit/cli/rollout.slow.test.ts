@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { recordChanges, recordOf } from "../../../src/cli/nodes/rollout-record.js";
-import { pause } from "../../../src/host/pause.js";
-import { clusterHealth } from "../../../src/state/health.js";
-import { primaryOf } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { pause } from "../../../src/common/host/pause.js";
+import { clusterHealth } from "../../../src/master/state/health.js";
+import { primaryOf } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
 import {
   inBackground,

@@ -1,10 +1,10 @@
 /** Each setting from an operator takes effect, or is rejected with an alternative. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { FatalError } from "../../../src/base/errors.js";
-import { isWriteBlocked } from "../../../src/data-nodes/requests/shard-reconciler.js";
-import type { IndexRecord } from "../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { FatalError } from "../../../src/common/base/errors.js";
+import { isWriteBlocked } from "../../../src/master/leader/requests/shard-reconciler.js";
+import type { IndexRecord } from "../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

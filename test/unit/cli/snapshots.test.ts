@@ -1,7 +1,7 @@
 /** The arguments of the `snapshot` commands, and their behaviour after failed calls. */
 import { expect, it } from "vitest";
 
-import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { exitCode, FatalError } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { rejection } from "../../../src/cli/connection/call-failures.js";
 import type { CommandContext } from "../../../src/cli/context.js";

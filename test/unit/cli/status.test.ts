@@ -1,8 +1,8 @@
 /** Tests the output and exit status of `status` against a real server. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { exitCode } from "../../../src/base/errors.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { exitCode } from "../../../src/common/base/errors.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { runStatus } from "../../support/cli/run-status.js";
 import { freePorts } from "../../support/processes.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
 import { tokenAt } from "../../support/security/access/token-at.js";
-import { FatalError } from "../../../src/base/errors.js";
+import { FatalError } from "../../../src/common/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { openCredentials } from "../../../src/cli/connection/connect.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

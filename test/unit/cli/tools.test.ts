@@ -12,9 +12,9 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { askYesNo } from "../../../src/cli/output/terminal.js";
-import { systemClock } from "../../../src/host/system-clock.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
-import { programVersion } from "../../../src/config/environment.js";
+import { programVersion } from "../../../src/common/config/environment.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";

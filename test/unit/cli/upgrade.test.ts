@@ -1,8 +1,8 @@
 /** Tests `upgrade check` and `upgrade finish`. */
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { FatalError, MasterError } from "../../../src/base/errors.js";
-import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
+import { FatalError, MasterError } from "../../../src/common/base/errors.js";
+import type { UpgradeAdmin, UpgradeView } from "../../../src/master/cluster/member.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

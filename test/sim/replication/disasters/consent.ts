@@ -1,6 +1,6 @@
 /** Excuses exactly the losses that the product has announced, and checks its choice of a copy. */
-import { limits } from "../../../../src/state/limits.js";
-import type { Assignment } from "../../../../src/state/commands/shard-assign.js";
+import { limits } from "../../../../src/common/model/limits.js";
+import type { Assignment } from "../../../../src/master/state/commands/shard-assign.js";
 import type { DiskCopy } from "./disks.js";
 import { agrees, has, idsOf, lackedBy, type Write } from "./ledger.js";
 import type { Stage } from "./stage.js";

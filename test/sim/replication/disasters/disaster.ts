@@ -2,7 +2,7 @@
  * The last part of a run: masters and nodes lose data, and an operator follows the product's
  * advice. At the end, each acknowledged write must be readable, unless its loss was announced.
  */
-import { isActive } from "../../../../src/state/model/model.js";
+import { isActive } from "../../../../src/common/model/model.js";
 import type { Fault } from "../../plan.js";
 import { between, chance, pick, streamOf, wholeBetween } from "../../seeded.js";
 import { faultActions, runFault } from "../faults.js";

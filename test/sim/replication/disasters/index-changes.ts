@@ -1,5 +1,5 @@
 /** The steps of a disaster that change indices, so that a backup becomes outdated. */
-import type { IndexRecord } from "../../../../src/state/model/model.js";
+import type { IndexRecord } from "../../../../src/common/model/model.js";
 import { chance, pick } from "../../seeded.js";
 import { admin, type Stage } from "./stage.js";
 

@@ -1,10 +1,10 @@
 /** The steps of a disaster in which the masters lose their data, or its newest part. */
-import { assertDefined } from "../../../../src/base/assert.js";
-import { splitAddress } from "../../../../src/base/host-port.js";
-import { firstNumberOf } from "../../../../src/base/unused-numbers.js";
-import type { ArrivedNode } from "../../../../src/data-nodes/restore/restored-cluster.js";
-import { publicUuidOf } from "../../../../src/state/model/adopted-cluster.js";
-import { type ClusterState, primaryOf } from "../../../../src/state/model/model.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import { splitAddress } from "../../../../src/common/base/host-port.js";
+import { firstNumberOf } from "../../../../src/common/base/unused-numbers.js";
+import type { ArrivedNode } from "../../../../src/master/leader/restore/restored-cluster.js";
+import { publicUuidOf } from "../../../../src/common/model/adopted-cluster.js";
+import { type ClusterState, primaryOf } from "../../../../src/common/model/model.js";
 import type { LibraryNode } from "../../../support/node-library/library-node.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import { chance, pick } from "../../seeded.js";

@@ -1,6 +1,6 @@
 /** The steps of a disaster in which data nodes leave, change their name, or get another disk. */
-import { logAgeMsMin } from "../../../../src/node-library/replication/limits.js";
-import { isActive, primaryOf } from "../../../../src/state/model/model.js";
+import { logAgeMsMin } from "../../../../src/node/library/replication/limits.js";
+import { isActive, primaryOf } from "../../../../src/common/model/model.js";
 import type { LibraryNode } from "../../../support/node-library/library-node.js";
 import { chance, pick } from "../../seeded.js";
 import type { Scene } from "../scene.js";

@@ -1,6 +1,6 @@
 /** An operator who cannot see the disks, and runs any command that the product suggests. */
-import { ShardAdvisor } from "../../../../src/api/findings/shard-advice.js";
-import { primaryOf } from "../../../../src/state/model/model.js";
+import { ShardAdvisor } from "../../../../src/master/api/findings/shard-advice.js";
+import { primaryOf } from "../../../../src/common/model/model.js";
 import { serviceOf } from "../../../support/cli/simulated-admin.js";
 import { findingsMonitorOf } from "../../../support/devnode/simulated-findings.js";
 import { copyOfStore } from "../../../support/node-library/memory-engine.js";

@@ -1,6 +1,6 @@
 /** The objects and functions that all steps of a disaster use. */
-import type { Random } from "../../../../src/base/random.js";
-import type { ClusterState } from "../../../../src/state/model/model.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import type { ClusterState } from "../../../../src/common/model/model.js";
 import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";
 import type { Scene } from "../scene.js";
 import type { Disks } from "./disks.js";

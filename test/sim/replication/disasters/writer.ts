@@ -1,10 +1,10 @@
 /** A client that writes during a disaster, and creates each missing index, as a node does. */
-import type { Random } from "../../../../src/base/random.js";
-import { isFromClock } from "../../../../src/base/unused-numbers.js";
-import { Router } from "../../../../src/node-library/routing/router.js";
-import { shardOf } from "../../../../src/node-library/routing/routing.js";
-import { publicUuidOf } from "../../../../src/state/model/adopted-cluster.js";
-import type { ClusterState, IndexRecord } from "../../../../src/state/model/model.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import { isFromClock } from "../../../../src/common/base/unused-numbers.js";
+import { Router } from "../../../../src/node/library/routing/router.js";
+import { shardOf } from "../../../../src/node/library/routing/routing.js";
+import { publicUuidOf } from "../../../../src/common/model/adopted-cluster.js";
+import type { ClusterState, IndexRecord } from "../../../../src/common/model/model.js";
 import { linksOver, routingIn } from "../../../support/node-library/simulated-links.js";
 import { chance, exponential, pick } from "../../seeded.js";
 import { indexName, type Scene } from "../scene.js";

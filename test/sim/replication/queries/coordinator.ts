@@ -1,14 +1,14 @@
 /** The parts of a node that searches and changes by query need, over the simulated network. */
 import { status } from "@grpc/grpc-js";
 
-import { CallError } from "../../../../src/node-library/call-error.js";
-import type { ReplicationLinks } from "../../../../src/node-library/replication/messages.js";
-import type { IndexView } from "../../../../src/node-library/routing/cluster-view.js";
-import { Router } from "../../../../src/node-library/routing/router.js";
-import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
-import { IndexNames } from "../../../../src/sqlite-node/requests/index-names.js";
-import { MemoryBudget } from "../../../../src/sqlite-node/requests/memory-budget.js";
-import type { IndexRecord } from "../../../../src/state/model/model.js";
+import { CallError } from "../../../../src/node/library/call-error.js";
+import type { ReplicationLinks } from "../../../../src/node/library/replication/messages.js";
+import type { IndexView } from "../../../../src/node/library/routing/cluster-view.js";
+import { Router } from "../../../../src/node/library/routing/router.js";
+import type { ChangeDeps } from "../../../../src/node/server/changes/query-change.js";
+import { IndexNames } from "../../../../src/node/server/requests/index-names.js";
+import { MemoryBudget } from "../../../../src/node/server/requests/memory-budget.js";
+import type { IndexRecord } from "../../../../src/common/model/model.js";
 import { linksOver, routingIn } from "../../../support/node-library/simulated-links.js";
 import { chance } from "../../seeded.js";
 import type { Scene } from "../scene.js";

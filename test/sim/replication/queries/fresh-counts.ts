@@ -3,10 +3,10 @@
  * Each request must end by its deadline. If it ends earlier, and all primaries are reachable, the
  * count is fresh: it must include each write that was acknowledged before the request.
  */
-import { limits } from "../../../../src/data-nodes/limits.js";
-import type { Router } from "../../../../src/node-library/routing/router.js";
-import { shardKey } from "../../../../src/placement/view/cluster-view.js";
-import { primaryOf } from "../../../../src/state/model/model.js";
+import { limits } from "../../../../src/master/leader/limits.js";
+import type { Router } from "../../../../src/node/library/routing/router.js";
+import { shardKey } from "../../../../src/master/placement/view/cluster-view.js";
+import { primaryOf } from "../../../../src/common/model/model.js";
 import { exponential, pick, streamOf } from "../../seeded.js";
 import type { Scene } from "../scene.js";
 import { coordinatorOf } from "./coordinator.js";

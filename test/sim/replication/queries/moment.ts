@@ -2,7 +2,7 @@
  * Adds the documents of a point in time to the history, as reads that ran while it was opened. So
  * the check of linearizability finds a document that is outdated, too new, uncommitted or omitted.
  */
-import type { Hit } from "../../../../src/search/queries/messages.js";
+import type { Hit } from "../../../../src/node/search/queries/messages.js";
 import { type History, stampOf } from "../clients.js";
 import type { Scene } from "../scene.js";
 

@@ -1,18 +1,18 @@
 /** Runs one real change by query, and compares its response with the calls of its router. */
-import { assertDefined } from "../../../../src/base/assert.js";
-import type { Random } from "../../../../src/base/random.js";
-import type { Operation, Outcome } from "../../../../src/node-library/documents.js";
-import type { Router } from "../../../../src/node-library/routing/router.js";
-import { RestError } from "../../../../src/rest/errors.js";
-import { decodeResult } from "../../../../src/search/queries/messages.js";
-import type { Effect } from "../../../../src/sqlite-node/changes/change-writes.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import type { Operation, Outcome } from "../../../../src/node/library/documents.js";
+import type { Router } from "../../../../src/node/library/routing/router.js";
+import { RestError } from "../../../../src/common/rest/errors.js";
+import { decodeResult } from "../../../../src/node/search/queries/messages.js";
+import type { Effect } from "../../../../src/node/server/changes/change-writes.js";
 import {
   type ChangeDeps,
   type ChangeResponse,
   QueryChange,
-} from "../../../../src/sqlite-node/changes/query-change.js";
-import { itemError } from "../../../../src/sqlite-node/requests/errors.js";
-import { neverReturned } from "../../../linearizability/model.js";
+} from "../../../../src/node/server/changes/query-change.js";
+import { itemError } from "../../../../src/node/server/requests/errors.js";
+import { neverReturned } from "../../../faults/linearizability/model.js";
 import { chance, pick } from "../../seeded.js";
 import { documentIds, idsIn, stampOf } from "../clients.js";
 import { viewOf } from "./coordinator.js";

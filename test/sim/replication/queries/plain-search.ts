@@ -1,12 +1,12 @@
 /** A random search with aggregations and highlighting, and its response by a plain scan. */
-import { isJsonObject, type JsonObject } from "../../../../src/base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../../../src/common/base/canonical-json.js";
 import type { CopyState } from "../../../support/node-library/memory-segments.js";
 import { jsonSourceOf, titleWords } from "../../../support/node-library/memory-segments.js";
 import { diceOf } from "../../../support/node/dice.js";
-import { aggregationOf } from "../../../unit/search/aggregations/plain-aggregations.js";
-import { randomQuery } from "../../../unit/search/model/inputs.js";
-import { testOf } from "../../../unit/search/model/plain-scan.js";
-import { valuesOf } from "../../../unit/search/model/plain-values.js";
+import { aggregationOf } from "../../../unit/node/search/aggregations/plain-aggregations.js";
+import { randomQuery } from "../../../unit/node/search/model/inputs.js";
+import { testOf } from "../../../unit/node/search/model/plain-scan.js";
+import { valuesOf } from "../../../unit/node/search/model/plain-values.js";
 import { documentIds } from "../clients.js";
 
 interface PlainSearch {

@@ -1,6 +1,6 @@
 /** Two clients that scroll, and one for each kind of search and of change by query. */
-import type { Random } from "../../../../src/base/random.js";
-import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import type { ChangeDeps } from "../../../../src/node/server/changes/query-change.js";
 import { chance, exponential, pick, streamOf } from "../../seeded.js";
 import { type History, readerNumber } from "../clients.js";
 import type { Scene } from "../scene.js";

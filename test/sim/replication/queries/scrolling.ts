@@ -1,10 +1,10 @@
 /** A client that reads a scroll through changing nodes, and repeats lost and failed pages. */
-import type { Random } from "../../../../src/base/random.js";
-import { RestError } from "../../../../src/rest/errors.js";
-import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
-import { itemError } from "../../../../src/sqlite-node/requests/errors.js";
-import { ReadAhead } from "../../../../src/sqlite-node/scrolls/read-ahead.js";
-import { firstPage, nextPage } from "../../../../src/sqlite-node/scrolls/stored-scroll.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import { RestError } from "../../../../src/common/rest/errors.js";
+import type { ChangeDeps } from "../../../../src/node/server/changes/query-change.js";
+import { itemError } from "../../../../src/node/server/requests/errors.js";
+import { ReadAhead } from "../../../../src/node/server/scrolls/read-ahead.js";
+import { firstPage, nextPage } from "../../../../src/node/server/scrolls/stored-scroll.js";
 import { chance, exponential, pick } from "../../seeded.js";
 import { idsIn } from "../clients.js";
 import { viewOf } from "./coordinator.js";

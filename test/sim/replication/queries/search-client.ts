@@ -2,21 +2,21 @@
  * Calls the routes for `_search`, `_msearch` and points in time. A response must equal a plain scan
  * of the states that its successful shards have read, and these states must fit the history.
  */
-import { assertDefined } from "../../../../src/base/assert.js";
-import type { Random } from "../../../../src/base/random.js";
-import { termAgeMsMax } from "../../../../src/node-library/replication/limits.js";
-import type { Router } from "../../../../src/node-library/routing/router.js";
-import { shardOf } from "../../../../src/node-library/routing/routing.js";
-import { RestError } from "../../../../src/rest/errors.js";
-import { textOf } from "../../../../src/search/blocks/body.js";
-import { decodeResult, encodeResult } from "../../../../src/search/queries/messages.js";
-import type { ChangeDeps } from "../../../../src/sqlite-node/changes/query-change.js";
-import { multiSearchRoute } from "../../../../src/sqlite-node/http/multi-search-route.js";
-import { piecesOf } from "../../../../src/sqlite-node/http/responses.js";
-import type { Route, RouteDeps, RouteRequest } from "../../../../src/sqlite-node/http/route.js";
-import { scrollRoutes } from "../../../../src/sqlite-node/http/scroll-routes.js";
-import { searchRoute } from "../../../../src/sqlite-node/http/search-route.js";
-import { itemError } from "../../../../src/sqlite-node/requests/errors.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import type { Random } from "../../../../src/common/base/random.js";
+import { termAgeMsMax } from "../../../../src/node/library/replication/limits.js";
+import type { Router } from "../../../../src/node/library/routing/router.js";
+import { shardOf } from "../../../../src/node/library/routing/routing.js";
+import { RestError } from "../../../../src/common/rest/errors.js";
+import { textOf } from "../../../../src/node/search/blocks/body.js";
+import { decodeResult, encodeResult } from "../../../../src/node/search/queries/messages.js";
+import type { ChangeDeps } from "../../../../src/node/server/changes/query-change.js";
+import { multiSearchRoute } from "../../../../src/node/server/http/multi-search-route.js";
+import { piecesOf } from "../../../../src/node/server/http/responses.js";
+import type { Route, RouteDeps, RouteRequest } from "../../../../src/node/server/http/route.js";
+import { scrollRoutes } from "../../../../src/node/server/http/scroll-routes.js";
+import { searchRoute } from "../../../../src/node/server/http/search-route.js";
+import { itemError } from "../../../../src/node/server/requests/errors.js";
 import type { CopyState, ResultWithState } from "../../../support/node-library/memory-segments.js";
 import { chance, exponential, pick } from "../../seeded.js";
 import { idsIn } from "../clients.js";

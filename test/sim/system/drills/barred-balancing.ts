@@ -1,5 +1,5 @@
 /** A drill that leaves uneven primaries for the final check, and then allows balancing again. */
-import { primaryOf } from "../../../../src/state/model/model.js";
+import { primaryOf } from "../../../../src/common/model/model.js";
 import { allowRebalanceKey } from "../balance.js";
 import type { Scene } from "../scene.js";
 import { untilIdle } from "./shared-steps.js";

@@ -1,5 +1,5 @@
 /** Drills for the nodes of the library, while clients use one index. */
-import { type IndexRecord, isActive } from "../../../../src/state/model/model.js";
+import { type IndexRecord, isActive } from "../../../../src/common/model/model.js";
 import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";
 import { SimulatedRollout } from "../../../support/cli/simulated-rollout.js";
 import { between, chance, pick, wholeBetween } from "../../seeded.js";

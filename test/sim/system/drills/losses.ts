@@ -1,9 +1,9 @@
 /** Drills in which nodes or copies are lost. */
-import type { SafeToRestartResponse__Output } from "../../../../src/generated/quidditch/master/SafeToRestartResponse.js";
-import { checkLosses } from "../../../../src/placement/explain/loss-check.js";
-import type { ClusterView } from "../../../../src/placement/view/cluster-view.js";
-import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { isActive, primaryOf } from "../../../../src/state/model/model.js";
+import type { SafeToRestartResponse__Output } from "../../../../src/common/generated/quidditch/master/SafeToRestartResponse.js";
+import { checkLosses } from "../../../../src/master/placement/explain/loss-check.js";
+import type { ClusterView } from "../../../../src/master/placement/view/cluster-view.js";
+import type { LeaderStats } from "../../../../src/master/placement/view/leader-stats.js";
+import { isActive, primaryOf } from "../../../../src/common/model/model.js";
 import { between, chance, pick } from "../../seeded.js";
 import { followAdvice } from "../advice.js";
 import { usableShards } from "../claims.js";

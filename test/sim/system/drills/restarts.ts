@@ -1,7 +1,7 @@
 /** Drills in which nodes restart. */
-import { exitCode } from "../../../../src/base/errors.js";
-import { isLeaving } from "../../../../src/state/model/absence.js";
-import { isActive } from "../../../../src/state/model/model.js";
+import { exitCode } from "../../../../src/common/base/errors.js";
+import { isLeaving } from "../../../../src/master/state/nodes/absence.js";
+import { isActive } from "../../../../src/common/model/model.js";
 import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";
 import { SimulatedRollout } from "../../../support/cli/simulated-rollout.js";
 import { chance, pick } from "../../seeded.js";

@@ -1,5 +1,5 @@
 /** A drill in which a backup is restored. */
-import { danglingOn } from "../../../../src/state/model/absence.js";
+import { danglingOn } from "../../../../src/master/state/nodes/absence.js";
 import { chance } from "../../seeded.js";
 import { followAdvice } from "../advice.js";
 import { writeEverywhere } from "../clients.js";

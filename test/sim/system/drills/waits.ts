@@ -1,6 +1,6 @@
 /** A drill in which a script waits for the end of the moves that its change causes. */
-import type { ListRecoveriesResponse__Output as Recoveries } from "../../../../src/generated/quidditch/master/ListRecoveriesResponse.js";
-import { clusterHealth } from "../../../../src/state/health.js";
+import type { ListRecoveriesResponse__Output as Recoveries } from "../../../../src/common/generated/quidditch/master/ListRecoveriesResponse.js";
+import { clusterHealth } from "../../../../src/master/state/health.js";
 import { chance, pick } from "../../seeded.js";
 import { changeLeader } from "../faults.js";
 import { type Scene, shardsOf, type Step } from "../scene.js";

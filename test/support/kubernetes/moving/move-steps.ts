@@ -2,9 +2,9 @@
  * Steps and checks for tests that move the cluster state between Raft and the Kubernetes API.
  * `at` is the zero-based number of a master.
  */
-import { assertDefined } from "../../../../src/base/assert.js";
-import { MasterError } from "../../../../src/base/errors.js";
-import type { Backend } from "../../../../src/state/model/model.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import { MasterError } from "../../../../src/common/base/errors.js";
+import type { Backend } from "../../../../src/common/model/model.js";
 import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";

@@ -2,9 +2,9 @@
  * A client that creates indices one by one while the cluster state moves between Raft and the
  * Kubernetes API. It tries the masters in turn. Tests check that every acknowledged index survives.
  */
-import type { Clock } from "../../../../src/base/clock.js";
-import { MasterError } from "../../../../src/base/errors.js";
-import { pause } from "../../../../src/host/pause.js";
+import type { Clock } from "../../../../src/common/base/clock.js";
+import { MasterError } from "../../../../src/common/base/errors.js";
+import { pause } from "../../../../src/common/host/pause.js";
 import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import { indexCreate } from "../../state/commands.js";
 

@@ -3,9 +3,9 @@
  * Kubernetes API to that master. Copies its disk, kills it, and restarts it from the disk copy.
  */
 import { cpSync } from "node:fs";
-import { withCall } from "../../../../src/kubernetes/client/requests.js";
-import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
-import { createDisk, type Disk } from "../../../../src/storage/disk.js";
+import { withCall } from "../../../../src/master/kubernetes/client/requests.js";
+import type { KubeApi } from "../../../../src/master/kubernetes/client/types.js";
+import { createDisk, type Disk } from "../../../../src/master/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
 /** Crash points in order: the master stores a snapshot, claims the Kubernetes log, starts Raft. */

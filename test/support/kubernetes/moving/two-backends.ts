@@ -3,19 +3,19 @@
  * the masters of both backends and a fake API server in one process, with one clock.
  * `at` is always the zero-based index of a master within its backend.
  */
-import { MasterError } from "../../../../src/base/errors.js";
-import { createRandom, type Random } from "../../../../src/base/random.js";
-import type { MoveView } from "../../../../src/cluster/member.js";
-import { ApiLog } from "../../../../src/kubernetes/moving/api-log.js";
-import { takeOver } from "../../../../src/kubernetes/moving/takeover.js";
-import { MoveToKubernetes } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
-import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
-import { pause } from "../../../../src/host/pause.js";
-import { withCall } from "../../../../src/kubernetes/client/requests.js";
-import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/types.js";
-import type { Command } from "../../../../src/state/commands.js";
-import type { Backend } from "../../../../src/state/model/model.js";
-import { featureVersionMax } from "../../../../src/state/versions.js";
+import { MasterError } from "../../../../src/common/base/errors.js";
+import { createRandom, type Random } from "../../../../src/common/base/random.js";
+import type { MoveView } from "../../../../src/master/cluster/member.js";
+import { ApiLog } from "../../../../src/master/kubernetes/moving/api-log.js";
+import { takeOver } from "../../../../src/master/kubernetes/moving/takeover.js";
+import { MoveToKubernetes } from "../../../../src/master/kubernetes/moving/move-to-kubernetes.js";
+import { raftSideOf } from "../../../../src/master/kubernetes/moving/raft-side.js";
+import { pause } from "../../../../src/common/host/pause.js";
+import { withCall } from "../../../../src/master/kubernetes/client/requests.js";
+import type { KubeApi, KubeMethod } from "../../../../src/master/kubernetes/client/types.js";
+import type { Command } from "../../../../src/master/state/commands.js";
+import type { Backend } from "../../../../src/common/model/model.js";
+import { featureVersionMax } from "../../../../src/master/state/versions.js";
 import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import type { ProcessLoop } from "../../cluster/process-loop.js";
 import { SimCluster } from "../../cluster/sim-cluster.js";

@@ -19,9 +19,9 @@ import type {
   sendUnaryData,
 } from "@grpc/grpc-js";
 
-import type { Clock } from "../../../../src/base/clock.js";
-import { GrpcServer } from "../../../../src/net/grpc/server.js";
-import { systemClock } from "../../../../src/host/system-clock.js";
+import type { Clock } from "../../../../src/common/base/clock.js";
+import { GrpcServer } from "../../../../src/common/net/grpc/server.js";
+import { systemClock } from "../../../../src/common/host/system-clock.js";
 import { testLimits } from "../http2/echo-server.js";
 
 export type ServerKind = "native" | "grpc-js";

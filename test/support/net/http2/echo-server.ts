@@ -1,5 +1,5 @@
 /**
- * Runs this project's HTTP/2 server (src/net/http2) on loopback, with a virtual clock. It echoes
+ * Runs this project's HTTP/2 server (src/common/net/http2) on loopback, with a virtual clock. It echoes
  * each request's body, or its path if the body is empty. It never responds to the path `/silent`.
  */
 import { once } from "node:events";
@@ -10,10 +10,10 @@ import type {
   ConnectionLimits,
   Http2Stream,
   StreamListener,
-} from "../../../../src/net/http2/server-connection.js";
-import { encodeHeaders } from "../../../../src/net/http2/hpack.js";
-import type { RequestHead } from "../../../../src/net/http2/headers.js";
-import { Http2Server } from "../../../../src/net/http2/server.js";
+} from "../../../../src/common/net/http2/server-connection.js";
+import { encodeHeaders } from "../../../../src/common/net/http2/hpack.js";
+import type { RequestHead } from "../../../../src/common/net/http2/headers.js";
+import { Http2Server } from "../../../../src/common/net/http2/server.js";
 import { VirtualClock } from "../../virtual-clock.js";
 
 const kiB = 1024;

@@ -10,9 +10,13 @@ import {
   pingFrame,
   settingId,
   settingsFrame,
-} from "../../../../src/net/http2/frames.js";
-import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
-import { windowBytesDefault } from "../../../../src/net/http2/limits.js";
+} from "../../../../src/common/net/http2/frames.js";
+import {
+  encodeHeaders,
+  type Header,
+  HeaderDecoder,
+} from "../../../../src/common/net/http2/hpack.js";
+import { windowBytesDefault } from "../../../../src/common/net/http2/limits.js";
 
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 

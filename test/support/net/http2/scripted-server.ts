@@ -5,9 +5,18 @@
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
-import { assertDefined } from "../../../../src/base/assert.js";
-import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/net/http2/frames.js";
-import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import {
+  frameFlag,
+  frameType,
+  preface,
+  settingsFrame,
+} from "../../../../src/common/net/http2/frames.js";
+import {
+  encodeHeaders,
+  type Header,
+  HeaderDecoder,
+} from "../../../../src/common/net/http2/hpack.js";
 import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
 
 /** Builds a HEADERS frame. With `isLast`, it ends the response. */

@@ -2,13 +2,13 @@
  * Raft members that consist only of their real transport, connected on loopback. Fake handlers
  * record events and return fixed responses. Each member has a virtual clock, which tests advance.
  */
-import { assertDefined } from "../../../../src/base/assert.js";
-import type { Logger } from "../../../../src/base/log.js";
-import type { Message } from "../../../../src/raft/types.js";
-import { GrpcTransport } from "../../../../src/net/peers/transport.js";
-import { confirmationDelayMs } from "../../../../src/net/peers/limits.js";
-import type { ClusterPeers, PeerHandlers } from "../../../../src/net/peers/types.js";
-import type { ConnectionSecurity } from "../../../../src/net/protocol/security.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import type { Logger } from "../../../../src/common/base/log.js";
+import type { Message } from "../../../../src/master/raft/types.js";
+import { GrpcTransport } from "../../../../src/master/peers/transport.js";
+import { confirmationDelayMs } from "../../../../src/master/peers/limits.js";
+import type { ClusterPeers, PeerHandlers } from "../../../../src/master/peers/types.js";
+import type { ConnectionSecurity } from "../../../../src/common/net/protocol/security.js";
 import { recordingLogger } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { settledProbe, VirtualClock } from "../../virtual-clock.js";

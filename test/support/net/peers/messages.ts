@@ -1,7 +1,7 @@
 /** Generates Raft messages of every kind that members exchange, for tests of their encoding. */
 import fc from "fast-check";
 
-import type { Entry, Membership, Message } from "../../../../src/raft/types.js";
+import type { Entry, Membership, Message } from "../../../../src/master/raft/types.js";
 
 const positiveId = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 /** A term, log index or request ID: either from 0 to 9, or any non-negative safe integer. */

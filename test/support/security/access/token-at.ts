@@ -1,6 +1,6 @@
 /** Finds out if the secret of an access token is valid, expired or unknown at a given time. */
-import { TokenReader, type TokenVerdict } from "../../../../src/security/access/tokens.js";
-import type { ClusterState } from "../../../../src/state/model/model.js";
+import { TokenReader, type TokenVerdict } from "../../../../src/common/security/access/tokens.js";
+import type { ClusterState } from "../../../../src/common/model/model.js";
 
 export function tokenAt(state: ClusterState, secret: string, nowMs: number): TokenVerdict {
   const now = (): number => nowMs;

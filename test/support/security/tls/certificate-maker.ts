@@ -4,7 +4,7 @@
  */
 import { generateKeyPairSync, randomBytes, type KeyPairKeyObjectResult } from "node:crypto";
 
-import * as der from "../../../../src/security/tls/der.js";
+import * as der from "../../../../src/common/security/tls/der.js";
 
 /** Key usages (RFC 5280, 4.2.1.3) as the first byte of the bit string. */
 const keyUsageBits = { digitalSignature: 0x80, keyCertSign: 0x04, crlSign: 0x02 } as const;

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { Clock } from "../../../../src/base/clock.js";
-import type { Logger } from "../../../../src/base/log.js";
-import type { TlsMode } from "../../../../src/config/model.js";
-import { CertificateAuthority, fileNames } from "../../../../src/security/tls/authority.js";
-import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
-import type { Role } from "../../../../src/security/tls/identity.js";
+import type { Clock } from "../../../../src/common/base/clock.js";
+import type { Logger } from "../../../../src/common/base/log.js";
+import type { TlsMode } from "../../../../src/common/config/model.js";
+import { CertificateAuthority, fileNames } from "../../../../src/common/security/tls/authority.js";
+import { DaemonTls } from "../../../../src/master/daemon/daemon-tls.js";
+import type { Role } from "../../../../src/common/security/tls/identity.js";
 
 /**
  * Owner of a test certificate: the masters `m1` and `m2`, one caller for each of three other roles,

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { ListenerTls, MasterConfig } from "../../../../src/config/model.js";
-import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
+import type { ListenerTls, MasterConfig } from "../../../../src/common/config/model.js";
+import { DaemonTls } from "../../../../src/master/daemon/daemon-tls.js";
 import {
   newCertificate,
   type CertificateOptions,

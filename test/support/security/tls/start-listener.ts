@@ -1,7 +1,7 @@
 /** Starts a master's Raft, gRPC or HTTP server with real TLS. The cluster behind it is a fake. */
-import type { Admission } from "../../../../src/api/admission.js";
-import { createHttpServer } from "../../../../src/api/http/server.js";
-import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
+import type { Admission } from "../../../../src/master/api/admission.js";
+import { createHttpServer } from "../../../../src/master/api/http/server.js";
+import type { DaemonTls } from "../../../../src/master/daemon/daemon-tls.js";
 import { freePorts } from "../../processes.js";
 import { GrpcHarness, type FakeLog } from "../../api/grpc-harness.js";
 import * as peers from "../../net/peers/members.js";

@@ -1,0 +1,15 @@
+/** Errors that can end a call of any method. */
+import { MasterError } from "../../common/base/errors.js";
+
+export function cancelledError(): MasterError {
+  return new MasterError("cancelled", "the client cancelled the call");
+}
+
+export function notLeaderError(): MasterError {
+  return new MasterError("not_leader", "this master is not the leader: try again");
+}
+
+/** A stream that has already sent messages ends with `leader_lost`. */
+export function stoppingError(code: "stopping" | "leader_lost"): MasterError {
+  return new MasterError(code, "this member is stopping: use another one");
+}

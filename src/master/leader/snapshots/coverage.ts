@@ -1,0 +1,131 @@
+/**
+ * Finds the moments to which the indices of a snapshot can be restored. The end of a log cannot
+ * show that its chain was replaced or had a gap. Without this check, a restore to a later moment
+ * would silently lack writes.
+ */
+import { readShards, type StoredShard } from "../../../common/repository/manifest.js";
+import type { ChainTracker } from "./chain-tracker.js";
+import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
+import { orderKey } from "./orders.js";
+import type { RepositoryWorker } from "./repository-worker.js";
+import { compareSnapshots, type IndexTip, restorableIndices } from "./stored-snapshots.js";
+
+type ShardReader = (tip: IndexTip, shard: number) => Promise<StoredShard | undefined>;
+
+/** The report of an active primary. */
+interface LiveChain {
+  readonly completeMs: number;
+  /** True if the primary knows where the chain ends. */
+  readonly isKnown: boolean;
+  /** True if the primary has just uploaded its whole log. */
+  readonly isFlushed: boolean;
+}
+
+type ShardCoverage = Coverage & Pick<LiveChain, "isFlushed">;
+
+/** `hasPolicy` is true if an enabled policy uses the repository now. */
+export async function flushAndCover(
+  worker: RepositoryWorker,
+  snapshot: ListedSnapshot,
+  indexUuids: readonly string[],
+  hasPolicy: boolean,
+): Promise<ReadonlyMap<string, Coverage>> {
+  const uuids = new Set(indexUuids);
+  const indices = restorableIndices(snapshot).filter(({ uuid }) => uuids.has(uuid));
+  const live = await worker.chains.flush(indices, () => liveChains(worker, indices));
+  const { snapshots } = worker.catalog.list();
+  const ofCluster = snapshots.filter(({ clusterUuid }) => clusterUuid === snapshot.clusterUuid);
+  const mayBeFollowed = hasPolicy || ofCluster.some(({ policy }) => policy !== "");
+  const later = ofCluster
+    .filter((other) => compareSnapshots(other, snapshot) > 0)
+    .sort(compareSnapshots);
+  const tips = [snapshot, ...later].flatMap((one) =>
+    restorableIndices(one)
+      .filter(({ uuid }) => uuids.has(uuid))
+      .map((index) => ({ index, snapshot: one })),
+  );
+  const histories = Map.groupBy(tips, ({ index }) => index.uuid);
+  const read = shardReader(worker, uuids);
+  const coverages = new Map<string, Coverage>();
+  for (const { uuid, shards } of indices) {
+    const parts: ShardCoverage[] = [];
+    for (const shard of shards) {
+      const report = live.get(orderKey(uuid, shard.number));
+      parts.push(await coverShard(shard, histories.get(uuid) ?? [], read, report));
+    }
+    coverages.set(uuid, intersection(parts, mayBeFollowed));
+  }
+  return coverages;
+}
+
+/** `history` has the index in the restored snapshot, and in all later ones. */
+async function coverShard(
+  { number, chain }: ListedIndex["shards"][number],
+  history: readonly IndexTip[],
+  read: ShardReader,
+  live: LiveChain = { completeMs: 0, isKnown: false, isFlushed: false },
+): Promise<ShardCoverage> {
+  const lastAt = history.findLastIndex(({ index }) => index.shards[number]?.chain === chain);
+  const [first, last, next] = await Promise.all(
+    [history[0], history[lastAt], history[lastAt + 1]].map(
+      async (tip) => tip && (await read(tip, number)),
+    ),
+  );
+  const replacedMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
+  return {
+    fromMs: first?.timeMs ?? 0,
+    untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
+    mayContinue: next === undefined && !live.isKnown,
+    isFlushed: live.isFlushed,
+  };
+}
+
+function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {
+  const behind = shards.filter(({ isFlushed }) => !isFlushed);
+  return {
+    fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
+    untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
+    mayContinue:
+      mayBeFollowed && behind.length > 0 && behind.every(({ mayContinue }) => mayContinue),
+  };
+}
+
+function liveChains(
+  { chains }: RepositoryWorker,
+  indices: readonly ListedIndex[],
+): ReadonlyMap<string, LiveChain> {
+  const live = new Map<string, LiveChain>();
+  for (const { uuid, shards } of indices) {
+    for (const { number, chain } of shards) {
+      const key = orderKey(uuid, number);
+      live.set(key, liveChain(chains, key, chain));
+    }
+  }
+  return live;
+}
+
+function liveChain(chains: ChainTracker, key: string, chain: string): LiveChain {
+  const { completeMs = 0, hasGap = false, flushedId } = chains.statusOf(key, chain) ?? {};
+  const placed = chains.orders.get(key);
+  const hasPrimary = placed !== undefined && placed.nodeId !== "";
+  const isFlushed = hasPrimary && !hasGap && flushedId === placed.order.flush_id;
+  return { completeMs, isKnown: hasPrimary || hasGap, isFlushed };
+}
+
+/** Reads each manifest once, and keeps only the requested indices. */
+function shardReader({ link }: RepositoryWorker, uuids: ReadonlySet<string>): ShardReader {
+  type Indices = Map<string, readonly StoredShard[]>;
+  const manifests = new Map<string, Promise<Indices>>();
+  const readIndices = async (snapshot: ListedSnapshot): Promise<Indices> => {
+    const indices: Indices = new Map();
+    for await (const { uuid, shards } of readShards(link.read, snapshot.folder, snapshot)) {
+      if (uuids.has(uuid)) indices.set(uuid, shards);
+    }
+    return indices;
+  };
+  return async ({ snapshot, index }, shard) => {
+    const indices = manifests.get(snapshot.folder) ?? readIndices(snapshot);
+    manifests.set(snapshot.folder, indices);
+    return (await indices).get(index.uuid)?.[shard];
+  };
+}

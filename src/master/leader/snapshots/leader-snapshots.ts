@@ -1,0 +1,163 @@
+/** The interface for the API, which proposes creations, deletions and restores itself. */
+import type {
+  FailedShard,
+  IndexShards,
+  ManifestHead,
+  StateLine,
+} from "../../../common/repository/manifest.js";
+import type { RepositorySpec } from "../../../common/model/repository.js";
+
+export interface ListedIndex {
+  readonly name: string;
+  readonly uuid: string;
+  readonly version: number;
+  /** True if the snapshot has all shards of the index. */
+  readonly isComplete: boolean;
+  readonly shards: readonly { readonly number: number; readonly chain: string }[];
+}
+
+export interface ListedSnapshot extends ManifestHead {
+  /** Folder of the manifest. */
+  readonly folder: string;
+  readonly indices: readonly ListedIndex[];
+  /** Sums over all shards. */
+  readonly storedShardsCount: number;
+  readonly failedShardsCount: number;
+  readonly docsCount: number;
+  readonly totalBytes: number;
+  readonly addedBytes: number;
+  /** The first failed shards. */
+  readonly failures: readonly (FailedShard & { indexName: string; indexUuid: string })[];
+}
+
+/** In the folder of this cluster, it stops all sweeps until it is repaired or deleted. */
+export interface UnreadableSnapshot {
+  readonly id: string;
+  /** The ID if the name is unknown. */
+  readonly name: string;
+  readonly clusterUuid: string;
+  /** Names the object. */
+  readonly reason: string;
+}
+
+/** Omits each snapshot that has a job in the state at the time of the call. */
+export interface SnapshotList {
+  /** The oldest first. Two clusters can use the same name. */
+  readonly snapshots: readonly ListedSnapshot[];
+  readonly unreadable: readonly UnreadableSnapshot[];
+}
+
+export interface ShardProgress {
+  readonly indexName: string;
+  readonly indexUuid: string;
+  readonly shard: number;
+  readonly stage: "INIT" | "STARTED" | "DONE" | "FAILURE";
+  readonly nodeId: string;
+  /** Reason of the failure, or of the last failed attempt. */
+  readonly reason: string;
+  /** Uploads so far. */
+  readonly docsCount: number;
+  readonly addedBytes: number;
+  readonly totalBytes: number;
+}
+
+/** The moments to which an index of a snapshot can be restored. */
+export interface Coverage {
+  /** Time of the last mark of its shards. */
+  readonly fromMs: number;
+  /** The chains have each write that was acknowledged before this time. */
+  readonly untilMs: number;
+  /** True if a policy may have continued the chains, and no primary can say for how long. */
+  readonly mayContinue: boolean;
+}
+
+export interface RestoreTestStatus {
+  readonly snapshotId: string;
+  readonly snapshotName: string;
+  readonly state: "IN_PROGRESS" | "SUCCESS" | "FAILED";
+  readonly reason: string;
+  readonly startedAtMs: number;
+  /** 0 while the test runs. */
+  readonly endedAtMs: number;
+  readonly shardsCount: number;
+  readonly testedShardsCount: number;
+}
+
+export interface Problem {
+  readonly message: string;
+  readonly sinceMs: number;
+}
+
+export interface RepositoryHealth {
+  readonly name: string;
+  /** True once this leader has listed the snapshots. */
+  readonly isLoaded: boolean;
+  /** Set while requests of the leader or uploads of a node fail or hang. */
+  readonly problem: Problem | undefined;
+  /** These three cover only the snapshots of this cluster. */
+  readonly newestSuccess: ListedSnapshot | undefined;
+  readonly newest: ListedSnapshot | undefined;
+  readonly unreadable: readonly UnreadableSnapshot[];
+}
+
+export interface PolicyHealth {
+  readonly name: string;
+  readonly repository: string;
+  readonly isEnabled: boolean;
+  /** False until the repository is listed and the nodes had time to report. */
+  readonly isKnown: boolean;
+  /** Time of the first scheduled run after the last success. It can be in the future. */
+  readonly snapshotDueAtMs: number | undefined;
+  readonly testDueAtMs: number | undefined;
+  /** The newest moment to which all indices that have a snapshot can be restored. */
+  readonly restorableAtMs: number | undefined;
+  /** The index that determines `restorableAtMs`. The reason can be empty. */
+  readonly lagging: { readonly indexName: string; readonly reason: string } | undefined;
+  /** Names of the indices without a snapshot. */
+  readonly unprotected: readonly string[];
+}
+
+export interface SnapshotHealth {
+  readonly repositories: readonly RepositoryHealth[];
+  readonly policies: readonly PolicyHealth[];
+}
+
+export interface Verification {
+  /** Only a registration creates the folder of this cluster. */
+  readonly isRegistration: boolean;
+  /** If false, one node is enough. */
+  readonly checksAllNodes: boolean;
+}
+
+/**
+ * Calls throw a `MasterError`, such as `repository_not_found`, `repository_failed` or `not_leader`.
+ * A call to a hanging repository can take a minute, so callers need their own deadline.
+ */
+export interface LeaderSnapshots {
+  /** Returns the nodes that have passed. It proposes nothing. */
+  verify(repository: RepositorySpec, options: Verification): Promise<readonly string[]>;
+  /** Reads the changes of the repository into the cache: of this cluster, or of all clusters. */
+  refresh(repository: string, scope: "own" | "all"): Promise<void>;
+  /** Returns the cache, which always has the changes of this leader. Undefined until a refresh. */
+  list(repository: string): SnapshotList | undefined;
+  /** Undefined unless the snapshot runs. */
+  progress(repository: string, snapshotId: string): readonly ShardProgress[] | undefined;
+  readShards(repository: string, snapshot: ListedSnapshot): AsyncIterable<IndexShards>;
+  readState(repository: string, snapshot: ListedSnapshot): AsyncIterable<StateLine>;
+  /** Makes running primaries upload their log. Returns the complete indices by their UUID. */
+  flush(
+    repository: string,
+    snapshot: ListedSnapshot,
+    indexUuids: readonly string[],
+  ): Promise<ReadonlyMap<string, Coverage>>;
+  /** Both return the number of deleted objects. */
+  cleanUp(repository: string): Promise<number>;
+  removeCluster(repository: string, clusterUuid: string): Promise<number>;
+  /** Joins a running test of the snapshot. The policy of the snapshot records the result. */
+  startTest(repository: string, snapshot: ListedSnapshot): RestoreTestStatus;
+  testStatus(repository: string, snapshotId: string): RestoreTestStatus | undefined;
+  /** Begins a snapshot that counts as a scheduled one. */
+  runPolicy(name: string): Promise<{ readonly id: string; readonly name: string }>;
+  /** Reads only memory. */
+  health(): SnapshotHealth;
+}

@@ -1,0 +1,147 @@
+/** Runs the sweeps of one repository, under the conditions that sweep-rules.ts requires. */
+import { MasterError } from "../../../common/base/errors.js";
+import { chainsFolder } from "../../../common/repository/keys.js";
+import { jobsOf } from "../../state/snapshots/repository-use.js";
+import { BackgroundTask } from "./background-task.js";
+import type { ClusterCatalog } from "./cluster-catalog.js";
+import { type Context, inParallel } from "./context.js";
+import { limits } from "./limits.js";
+import type { RepositoryLink } from "./repository-link.js";
+import {
+  hasNewGarbage,
+  interruptedIds,
+  planSweep,
+  sweepBlockers,
+  type SweepInput,
+  type SweepTimes,
+} from "./sweep-rules.js";
+
+export class Sweeper {
+  readonly task: BackgroundTask;
+  readonly #context: Context;
+  readonly #link: RepositoryLink;
+  readonly #catalog: ClusterCatalog;
+  /** The snapshots that previous leaders have finished last, and the time to wait for them. */
+  readonly #awaited: { readonly ids: readonly string[]; readonly untilMs: number };
+  #listingsCount = 0;
+  #sweptAtMs = 0;
+  /** Time of the next routine sweep, which removes unfinished bases and old markers. */
+  #routineAtMs: number;
+
+  constructor(context: Context, link: RepositoryLink, catalog: ClusterCatalog) {
+    this.#context = context;
+    this.#link = link;
+    this.#catalog = catalog;
+    this.task = new BackgroundTask(context, `sweep ${link.spec.name}`);
+    const untilMs = context.monotonicMs() + limits.staleListingMs;
+    this.#awaited = { ids: this.#finishedIds(), untilMs };
+    this.#routineAtMs = context.wallMs() + context.tuning.sweepIntervalMs;
+  }
+
+  /** No snapshot may begin while this is true. */
+  get isListing(): boolean {
+    return this.#listingsCount > 0;
+  }
+
+  step(): void {
+    const { stored } = this.#catalog;
+    if (stored === undefined || !this.#isQuiet()) return;
+    const times = this.#times();
+    const isDue = times.nowMs >= this.#routineAtMs || hasNewGarbage(stored, times, this.#sweptAtMs);
+    if (isDue && sweepBlockers(stored).length === 0) {
+      this.task.request(async () => this.#sweep(await this.#list()));
+    } else this.task.forgetFailures();
+  }
+
+  /** Deletes interrupted snapshots, and sweeps. Returns the number of deleted objects. */
+  async cleanUp(): Promise<number> {
+    await this.#context.until(() => this.#isQuiet(), limits.readyWaitMs);
+    const input = await this.#list();
+    // A finished snapshot without a head is damaged. The operator may be able to repair it.
+    const finishedIds = this.#finishedIds();
+    const ids = interruptedIds(input).filter((id) => !finishedIds.includes(id));
+    await this.#catalog.writeMarkers(ids);
+    return await this.#sweep(ids.length === 0 ? input : await this.#list());
+  }
+
+  async #list(): Promise<SweepInput> {
+    this.#requireQuiet();
+    const times = this.#times();
+    const { clusterUuid } = this.#catalog;
+    this.#listingsCount += 1;
+    try {
+      const chainFolders = await this.#link.list(chainsFolder(clusterUuid), "shallow");
+      await this.#catalog.refresh();
+      const { stored: snapshots = [] } = this.#catalog;
+      this.#requireAwaited(snapshots);
+      await this.#context.confirmLeadership();
+      this.#requireQuiet();
+      const restoringIds = this.#context.restoringIds();
+      return { ...times, clusterUuid, chainFolders, snapshots, restoringIds };
+    } finally {
+      this.#listingsCount -= 1;
+      this.#context.wake();
+    }
+  }
+
+  async #sweep(input: SweepInput): Promise<number> {
+    const [blocker] = sweepBlockers(input.snapshots);
+    if (blocker !== undefined) {
+      throw this.#link.error(
+        `no space is freed while snapshot [${blocker.name}] is unreadable: ${blocker.reason}; ` +
+          "repair that object, or delete the snapshot",
+      );
+    }
+    const { manifestFolders, chainFolders, markerKeys } = planSweep(input);
+    let objectsCount = 0;
+    for (const names of [manifestFolders, chainFolders, markerKeys]) {
+      await inParallel(names, async (name) => {
+        const count = await this.#link.delete(name);
+        objectsCount += count;
+      });
+      this.#catalog.forget(names);
+    }
+    this.#sweptAtMs = input.nowMs;
+    this.#routineAtMs = input.nowMs + this.#context.tuning.sweepIntervalMs;
+    const fields = { event: "repository-swept", repository: this.#link.spec.name, objectsCount };
+    if (objectsCount > 0) this.#context.session.log.info(fields, "deleted unused objects");
+    return objectsCount;
+  }
+
+  /** The state names only the last few. */
+  #finishedIds(): string[] {
+    const { endedJobs = [] } = this.#context.state.repositories.get(this.#link.spec.name) ?? {};
+    const outcomes = new Map(endedJobs.map(({ id, outcome }) => [id, outcome]));
+    return [...outcomes]
+      .filter(([, outcome]) => outcome !== "abandoned" && outcome !== "deleted")
+      .map(([id]) => id);
+  }
+
+  /** A stale listing can lack the only manifest that protects an old chain. */
+  #requireAwaited(snapshots: SweepInput["snapshots"]): void {
+    const { ids, untilMs } = this.#awaited;
+    const missing = ids.find((id) => !snapshots.some((snapshot) => snapshot.id === id));
+    if (missing === undefined || this.#context.monotonicMs() >= untilMs) return;
+    const text = `the repository does not list snapshot ${missing} yet; try again in a few minutes`;
+    throw new MasterError("snapshot_in_use", text, { repository: this.#link.spec.name });
+  }
+
+  #times(): SweepTimes {
+    const { markerLifeMs } = this.#context.tuning;
+    const { keepDeletedMs } = this.#link.spec;
+    return { nowMs: this.#context.wallMs(), keepDeletedMs, markerLifeMs };
+  }
+
+  /** No leader has sent an order for a waiting snapshot. */
+  #isQuiet(): boolean {
+    const jobs = jobsOf(this.#context.state, this.#link.spec.name);
+    return jobs.every(({ stage }) => stage === "waiting");
+  }
+
+  #requireQuiet(): void {
+    if (this.#isQuiet()) return;
+    const repository = this.#link.spec.name;
+    const text = `a snapshot in [${repository}] runs or is being deleted; try again later`;
+    throw new MasterError("snapshot_in_use", text, { repository });
+  }
+}

@@ -1,0 +1,262 @@
+/**
+ * Decides the outcomes of a batch of write requests on the primary, and turns each request into one
+ * log entry. It changes nothing.
+ */
+import { assertDefined } from "../../../common/base/assert.js";
+import type { Prepare, Prepared, Proposal, StoredDocument, NewField } from "../engine.js";
+import type { LogPoint } from "./history.js";
+import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
+import {
+  bytesOf,
+  bytesOfErrors,
+  type EncodedEntry,
+  encodeEntry,
+  endOf,
+  type Request,
+  type WireDocument,
+  wireDocument,
+  type WireOperation,
+  type WireOutcome,
+} from "./messages.js";
+import type { ShardLog } from "./shard-log.js";
+import type { WorkSlices } from "./work-slices.js";
+import { collectField } from "./field-queue.js";
+
+const actions = ["index", "create", "update", "upsert", "delete"] as const;
+/** Encoding an entry with more outcomes needs a whole slice. */
+const largeEntryOutcomesCount = 2000;
+
+export interface BatchContext {
+  readonly log: ShardLog;
+  readonly prepare: Prepare;
+  /** If omitted, the batch never pauses. */
+  readonly slices?: WorkSlices;
+  readonly runId: string;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly bytesTarget: number;
+}
+
+/** A document or marker. Its body is dropped if the batch has read too many bytes. */
+interface Known extends Omit<StoredDocument, "id"> {
+  readonly exists: boolean;
+}
+
+const absent: Known = { sequence: 0, term: 0, version: 0, body: undefined, exists: false };
+
+export class WriteBatch {
+  readonly entries: EncodedEntry[] = [];
+  /** The new fields of the accepted documents, by name. */
+  readonly newFields: Map<string, NewField> = new Map<string, NewField>();
+  /** IDs of the requests with these documents. */
+  readonly guessingIds: Set<string> = new Set<string>();
+  readonly #context: BatchContext;
+  readonly #known = new Map<string, Known>();
+  #end: LogPoint;
+
+  constructor(context: BatchContext) {
+    this.#context = context;
+    this.#end = context.log.progress.end;
+  }
+
+  get end(): LogPoint {
+    return this.#end;
+  }
+
+  /** Reads the present versions of the documents that can exist. Must precede {@link add}. */
+  async load(documentIds: readonly string[]): Promise<void> {
+    const { log, bytesTarget } = this.#context;
+    let ids = [...new Set(documentIds)].filter((id) => idProblem(id) === undefined);
+    for (let isFirst = true; ids.length > 0; isFirst = false) {
+      const wanted = ids;
+      const results = await log.use((store) => store.read(wanted, bytesTarget));
+      for (const document of results) {
+        if (document === undefined) continue;
+        const { body } = document;
+        const known = { ...document, exists: body !== undefined };
+        this.#known.set(document.id, isFirst ? known : { ...known, body: undefined });
+      }
+      ids = ids.slice(results.length);
+    }
+  }
+
+  /**
+   * Returns the outcomes of the first operations, until the entry is full. A request without an
+   * effect gets no entry, unless an earlier attempt can still arrive: that one must not be applied.
+   */
+  async add(request: Request<"Write">): Promise<WireOutcome[]> {
+    const { term, bytesTarget, slices } = this.#context;
+    const outcomes: WireOutcome[] = [];
+    const documents: WireDocument[] = [];
+    let bytes = 0;
+    for (const operation of request.operations) {
+      if (bytes >= bytesTarget) break;
+      const known = this.#known.get(operation.id) ?? absent;
+      const mergeInto = isMerged(operation, known)
+        ? (known.body ?? (await this.#bodyOf(operation.id)))
+        : undefined;
+      const proposal = { id: operation.id, source: operation.source, mergeInto };
+      const running = this.#inBackground(proposal);
+      const ready = running && (await running);
+      while (slices?.isSpent === true) await slices.next();
+      const decision = decide(operation, known, () => ready ?? this.#prepare(proposal));
+      if (!("body" in decision)) {
+        const outcome = { ...outcomeOf("", known), ...decision };
+        outcomes.push(outcome);
+        // An update without an effect has still parsed its document, which blocks the event loop.
+        bytes += bytesOfErrors([outcome]) + (mergeInto?.length ?? 0);
+        continue;
+      }
+      const { body, result } = decision;
+      this.#noteFields(request, decision.newFields);
+      const sequence = this.#end.sequence + documents.length;
+      const document = { id: operation.id, sequence, term, version: known.version + 1, body };
+      this.#known.set(operation.id, {
+        sequence,
+        term,
+        version: document.version,
+        body,
+        exists: body !== undefined,
+      });
+      documents.push(wireDocument(document));
+      outcomes.push(outcomeOf(result, document));
+      bytes += bytesOf([document]);
+    }
+    if (documents.length > 0 || request.is_retry)
+      await this.#addEntry(request, outcomes, documents);
+    return outcomes;
+  }
+
+  async #addEntry(
+    request: Request<"Write">,
+    outcomes: WireOutcome[],
+    documents: WireDocument[],
+  ): Promise<void> {
+    const { runId, term, timeMs, slices } = this.#context;
+    if (outcomes.length > largeEntryOutcomesCount) await slices?.next();
+    while (slices?.isSpent === true) await slices.next();
+    const names = { run_id: runId, request_id: request.request_id };
+    const entry = { ...names, start: this.#end, term, time_ms: timeMs, outcomes, documents };
+    this.entries.push(slices?.run(() => encodeEntry(entry)) ?? encodeEntry(entry));
+    this.#end = endOf(entry);
+  }
+
+  #inBackground(proposal: Proposal): Promise<Prepared> | undefined {
+    if (proposal.source.length > sourceBytesMax) return undefined;
+    return this.#context.prepare.inBackground?.(proposal);
+  }
+
+  #prepare(proposal: Proposal): Prepared {
+    const { prepare, slices } = this.#context;
+    return slices?.run(() => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
+  }
+
+  #noteFields(request: Request<"Write">, fields: readonly NewField[] = []): void {
+    if (fields.length > 0) this.guessingIds.add(request.request_id);
+    for (const field of fields) collectField(this.newFields, field);
+  }
+
+  async #bodyOf(id: string): Promise<Uint8Array> {
+    const [document] = await this.#context.log.use((store) => store.read([id], bodyBytesMax));
+    return assertDefined(document?.body, "only this batch changes the copy");
+  }
+}
+
+export function requestBytes(operations: readonly WireOperation[]): number {
+  return operations.reduce(
+    (sum, { id, source }) => sum + overheadBytes + id.length + source.length,
+    0,
+  );
+}
+
+/** Many small operations need much more memory than their size in a message. */
+export function memoryBytes(operations: readonly WireOperation[]): number {
+  return requestBytes(operations) + operations.length * objectBytes;
+}
+
+/** Returns the outcome of an operation that no primary would accept. */
+export function rejectionOf({ id, action, source }: WireOperation): WireOutcome | undefined {
+  const reason =
+    idProblem(id) ??
+    (source.length > sourceBytesMax ? tooLarge(source.length, sourceBytesMax) : undefined) ??
+    (actions.some((one) => one === action) ? undefined : `unknown action: ${action.slice(0, 40)}`);
+  return reason === undefined ? undefined : { ...outcomeOf("", absent), ...invalid(reason) };
+}
+
+type Decision =
+  | {
+      readonly result: string;
+      readonly body: Uint8Array | undefined;
+      readonly newFields?: readonly NewField[] | undefined;
+    }
+  | (Partial<WireOutcome> & { readonly result: string });
+
+/** Follows OpenSearch, in which deleting a missing document is an operation, too. */
+function decide(operation: WireOperation, known: Known, prepare: () => Prepared): Decision {
+  const rejection = rejectionOf(operation);
+  if (rejection !== undefined) return rejection;
+  const { action } = operation;
+  if (action === "update" && !known.exists) return { result: "missing" };
+  const hasConflict = isConflict(operation, known);
+  // A whole document is validated before its condition is checked.
+  if (hasConflict && action !== "index" && action !== "create") return { result: "conflict" };
+  if (action === "delete") {
+    return { result: known.exists ? "deleted" : "not_found", body: undefined };
+  }
+  const found = prepare();
+  if (found.kind === "invalid") return invalid(found.reason, found.type);
+  if (hasConflict) return { result: "conflict" };
+  if (found.kind === "unchanged") return { result: "unchanged" };
+  const { length } = found.body;
+  if (length === 0) return invalid("the document is empty");
+  if (length > bodyBytesMax) return invalid(tooLarge(length, bodyBytesMax));
+  return {
+    result: known.exists ? "updated" : "created",
+    body: found.body,
+    newFields: found.newFields,
+  };
+}
+
+function isMerged({ action }: WireOperation, { exists }: Known): boolean {
+  return exists && (action === "update" || action === "upsert");
+}
+
+function isConflict(operation: WireOperation, known: Known): boolean {
+  const { action, if_sequence: sequence, if_term: term } = operation;
+  if ((action === "create" || operation.has_new_id === true) && known.exists) return true;
+  if (sequence === undefined && term === undefined) return false;
+  return !known.exists || known.sequence !== sequence || known.term !== term;
+}
+
+/** An error for one document must not fail the other requests of the batch. */
+function prepared(prepare: Prepare, proposal: Proposal): Prepared {
+  try {
+    return prepare(proposal);
+  } catch (error) {
+    return { kind: "invalid", type: "exception", reason: String(error) };
+  }
+}
+
+function outcomeOf(result: string, known: Omit<Known, "exists">): WireOutcome {
+  const { sequence, term, version } = known;
+  return { result, sequence, term, version, error_type: "", reason: "" };
+}
+
+function invalid(reason: string, type = "illegal_argument_exception"): Decision {
+  return { result: "invalid", error_type: type, reason: reason.slice(0, reasonLengthMax) };
+}
+
+const reasonLengthMax = 500;
+
+function tooLarge(bytes: number, bytesMax: number): string {
+  return `the document has ${bytes} bytes, but the limit is ${bytesMax}; split it`;
+}
+
+export function idProblem(id: string): string | undefined {
+  if (id === "") return "the ID of the document is empty";
+  if (!id.isWellFormed()) return "the ID of the document is not valid Unicode";
+  if (3 * id.length <= idBytesMax) return undefined;
+  const bytes = Buffer.byteLength(id);
+  if (bytes <= idBytesMax) return undefined;
+  return `the ID of the document has ${bytes} bytes, but the limit is ${idBytesMax}`;
+}

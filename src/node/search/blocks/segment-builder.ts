@@ -1,0 +1,167 @@
+/**
+ * Builds segments. A segment is a sequence of bytes that never changes: pages of documents, their
+ * columns, and a head in JSON with the places of these parts.
+ */
+import { assert, assertDefined } from "../../../common/base/assert.js";
+import { keyOfNumber, keyOfText } from "../fields/keys.js";
+import type { Mapping } from "../fields/mapping.js";
+import { type BlockSizes, slotsMax } from "../limits.js";
+import { parsedSourceOf } from "./body.js";
+import { ByteWriter, type Span } from "./bytes.js";
+import { type Cost, NumberList } from "./collections.js";
+import { type DictionaryHead, writeDictionary } from "./dictionary.js";
+import { FieldsBuilder, type FieldsHead } from "./fields-builder.js";
+import { hashOfId, idFilterOf } from "./id-filter.js";
+import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
+import { type ColumnHead, ValueColumnBuilder } from "./value-column.js";
+
+export interface SegmentHead extends FieldsHead {
+  /** The number of pages, the number of slots in each, and the length of each. Pages come first. */
+  readonly pages: Span;
+  /** The numbers of the documents. They rise, so their ordinals are the slots. */
+  readonly numbers: DictionaryHead;
+  /** Its dictionary has the slot of each ID. */
+  readonly ids: ColumnHead;
+  readonly idFilter: Span;
+  readonly sequences: ColumnHead;
+  /** The sequence numbers of the markers. */
+  readonly markers: ColumnHead | undefined;
+}
+
+export interface SegmentFacts {
+  readonly head: Span;
+  readonly slotsCount: number;
+  readonly firstNumber: number;
+  /** An estimate of the memory that building it needs. */
+  readonly costBytes: number;
+}
+
+export interface BuiltSegment extends SegmentFacts {
+  readonly bytes: Uint8Array;
+}
+
+export interface KeptPage {
+  readonly page: Page;
+  /** The documents of the page that the new segment gets. */
+  readonly documents: readonly NumberedDocument[];
+}
+
+/** Begins another segment whenever one is full. */
+export function buildSegments(
+  pages: Iterable<KeptPage>,
+  mapping: Mapping,
+  sizes: BlockSizes,
+): BuiltSegment[] {
+  const segments: BuiltSegment[] = [];
+  let builder: SegmentBuilder | undefined;
+  for (const kept of pages) {
+    if (kept.documents.length === 0) continue;
+    if (builder?.hasSpaceFor(kept) === false) {
+      segments.push(builder.finish());
+      builder = undefined;
+    }
+    (builder ??= new SegmentBuilder(mapping, sizes)).add(kept);
+  }
+  return builder === undefined ? segments : [...segments, builder.finish()];
+}
+
+class SegmentBuilder {
+  readonly #sizes: BlockSizes;
+  readonly #cost: Cost = { bytes: 0 };
+  readonly #writer = new ByteWriter();
+  readonly #fields: FieldsBuilder;
+  readonly #ids = new ValueColumnBuilder(this.#cost);
+  readonly #sequences = new ValueColumnBuilder(this.#cost);
+  readonly #markers = new ValueColumnBuilder(this.#cost);
+  readonly #idHashes = new NumberList();
+  readonly #numbers: number[] = [];
+  readonly #pageCounts: number[] = [];
+  readonly #pageLengths: number[] = [];
+  /** The documents for the next page. */
+  #waiting: NumberedDocument[] = [];
+  #waitingBytes = 0;
+
+  constructor(mapping: Mapping, sizes: BlockSizes) {
+    this.#sizes = sizes;
+    this.#fields = new FieldsBuilder(mapping, this.#cost);
+  }
+
+  hasSpaceFor({ documents }: KeptPage): boolean {
+    const { segmentSlotsMax, segmentCostBytesMax } = this.#sizes;
+    const slotsCount = this.#numbers.length + documents.length;
+    return slotsCount <= segmentSlotsMax && this.#cost.bytes <= segmentCostBytesMax;
+  }
+
+  add({ page, documents }: KeptPage): void {
+    const { pageBytesTarget } = this.#sizes;
+    for (const document of documents) this.#index(document);
+    if (documents.length === page.numbers.length && 2 * page.bytes >= pageBytesTarget) {
+      this.#writeWaiting();
+      this.#writePage(page.encoded, documents.length);
+      return;
+    }
+    for (const document of documents) {
+      this.#waiting.push(document);
+      this.#waitingBytes += bytesOf(document);
+      if (this.#waitingBytes >= pageBytesTarget) this.#writeWaiting();
+    }
+  }
+
+  finish(): BuiltSegment {
+    this.#writeWaiting();
+    const writer = this.#writer;
+    const slotsCount = this.#numbers.length;
+    assert(slotsCount <= slotsMax, "a slot has 16 bits");
+    const parts: SegmentHead = {
+      pages: writer.spanOf(() => {
+        writer.number(this.#pageCounts.length);
+        writer.list(this.#pageCounts);
+        writer.list(this.#pageLengths);
+      }),
+      numbers: writeDictionary(writer, this.#numbers.map(keyOfNumber), () => 0),
+      ids: assertDefined(this.#ids.write(writer, slotsCount, "slots"), "a segment is not empty"),
+      idFilter: writer.spanOf(() => {
+        writer.bytes(idFilterOf(this.#idHashes.values));
+      }),
+      sequences: assertDefined(this.#sequences.write(writer, slotsCount), "a segment is not empty"),
+      markers: this.#markers.write(writer, slotsCount),
+      ...this.#fields.write(writer, slotsCount),
+    };
+    const head = writer.spanOf(() => {
+      writer.json(parts);
+    });
+    const bytes = new Uint8Array(writer.written);
+    return {
+      bytes,
+      head,
+      slotsCount,
+      firstNumber: this.#numbers[0] ?? 0,
+      costBytes: this.#cost.bytes,
+    };
+  }
+
+  #index({ number, id, sequence, body }: NumberedDocument): void {
+    const slot = this.#numbers.length;
+    const key = keyOfText(id);
+    assert(number > (this.#numbers.at(-1) ?? -1), "the numbers of a segment rise");
+    this.#numbers.push(number);
+    this.#cost.bytes += 2 * (body?.length ?? 0);
+    this.#ids.add(slot, key);
+    this.#idHashes.push(hashOfId(key));
+    this.#sequences.add(slot, keyOfNumber(sequence));
+    if (body === undefined) this.#markers.add(slot, keyOfNumber(sequence));
+    else this.#fields.add(slot, parsedSourceOf(body));
+  }
+
+  #writeWaiting(): void {
+    if (this.#waiting.length > 0) this.#writePage(encodePage(this.#waiting), this.#waiting.length);
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+  }
+
+  #writePage(encoded: Uint8Array, count: number): void {
+    this.#writer.bytes(encoded);
+    this.#pageCounts.push(count);
+    this.#pageLengths.push(encoded.length);
+  }
+}

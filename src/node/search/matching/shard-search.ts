@@ -1,0 +1,260 @@
+/** Runs a search on the segments of one copy. */
+import { assertDefined } from "../../../common/base/assert.js";
+import { type AggregatedShard, evaluateAggregations } from "../aggregations/evaluate.js";
+import type { MarkedSegment } from "../blocks/marked-segment.js";
+import { SegmentFields } from "../blocks/segment-fields.js";
+import { detailsFinderOf } from "../details/hit-details.js";
+import { type Key, keyOfNumber, onlyKey } from "../fields/keys.js";
+import type { Mapping } from "../fields/mapping.js";
+import type { ColumnName } from "../fields/rule.js";
+import { ColumnQueries } from "../queries/column-queries.js";
+import type { Clause } from "../queries/leaves.js";
+import type { ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
+import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
+import { afterKeysOf, type SortKey, sortKeysOf, sortValueOf } from "../queries/sort-keys.js";
+import { shortFloatOf } from "../queries/sort-syntax.js";
+import { listOf } from "../queries/syntax.js";
+import type { QueryContext } from "../queries/targets.js";
+import { boolPlan } from "./combined-plans.js";
+import { type HitOptions, hitsOf } from "./hits.js";
+import { valuesFilter } from "./key-filters.js";
+import { matchedNamesOf } from "./matched-names.js";
+import { present, scoresOf, withScoreMin } from "./matches.js";
+import { constantPlan, type Part, type Plan } from "./plan.js";
+import { planOf } from "./planning.js";
+import { withScratch } from "./scratch.js";
+import { allSlots, type Slots } from "./slots.js";
+import { type Candidate, TopHits } from "./top-hits.js";
+import { unmappedPathsOf } from "./unmapped-paths.js";
+
+const sampledShare = 1 / 8;
+
+export interface SearchedShard {
+  readonly segments: readonly MarkedSegment[];
+  readonly documentsCount: number;
+  readonly mapping: Mapping;
+  readonly nowMs: number;
+  /** @throws RequestError after the time limit */
+  readonly checkTime: () => void;
+}
+
+/** The parsed query of a search, and the segments on which it runs. */
+interface Search {
+  readonly shard: SearchedShard;
+  readonly parts: readonly Part[];
+  readonly context: QueryContext;
+  readonly clause: Clause;
+}
+
+/** @throws RequestError */
+export function searchSegments(shard: SearchedShard, request: ShardRequest): ShardResult {
+  const { mapping, nowMs } = shard;
+  const { query = { match_all: {} }, filters = [] } = request;
+  const parts = shard.segments.map((marked) => partOf(marked, shard));
+  const hasValues = (name: ColumnName): boolean => parts.some((part) => hasValuesIn(part, name));
+  const unmappedPaths = (): string[] => unmappedPathsOf(parts, mapping);
+  const context = { mapping, nowMs, hasValues, unmappedPaths, indexName: request.indexName };
+  const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
+  const search = { shard, parts, context, clause };
+  if (request.aggregations === undefined) return findHits(search, request);
+  const { matchesCount, text: summaries } = evaluateAggregations(request.aggregations, {
+    parts,
+    context,
+    request,
+    plan: queryPlanOf(search, request, false),
+    checkTime: shard.checkTime,
+    hitsFinderOf: (inner, isGlobal) =>
+      hitsFinderOf(isGlobal ? { ...search, clause: { is: "all" } } : search, {
+        ...inner,
+        boost: request.boost,
+      }),
+  });
+  if (request.postFilter !== undefined) return { ...findHits(search, request), summaries };
+  const total = Math.min(matchesCount, request.totalMax ?? Infinity);
+  return { ...findHits(search, { ...request, totalMax: 0 }), total, summaries };
+}
+
+/** For `top_hits`, which selects among the matches in one bucket. */
+function hitsFinderOf(
+  search: Search,
+  request: ShardRequest,
+): ReturnType<AggregatedShard["hitsFinderOf"]> {
+  const { shard, context } = search;
+  const keys = sortKeysOf(request, context);
+  const sort = keys.length === 0 ? ["_score", "_doc"] : "_doc";
+  const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
+  const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  const plan = queryPlanOf(search, request, scoreAt >= 0);
+  const order = keys.map((key) => orderOf(key, shard));
+  return (documents) => {
+    const top = new TopHits(allKeys, undefined, request.size);
+    const slotsByPart = new Map(documents.map(({ part, slots }) => [part, slots]));
+    for (const ranked of top.inOrder([...slotsByPart.keys()])) {
+      const { part } = ranked;
+      const slots = slotsByPart.get(part);
+      if (slots === undefined || !top.canUse(ranked)) continue;
+      part.checkTime();
+      withScratch(() => {
+        top.add(part, slots, (some) =>
+          scoresOf(part, assertDefined(plan.matcherFor(part), "a bucket has only matches"), some),
+        );
+      });
+    }
+    const detailsOf = detailsFinderFor(search, request, top.best);
+    const options = { mapping: shard.mapping, keys, scoreAt, score: null, detailsOf };
+    const total = documents.reduce((sum, { slots }) => sum + slots.length, 0);
+    return { total, hits: hitsOf(top.best, request, options), order };
+  };
+}
+
+/** Obeys `min_score`, but not `post_filter`. */
+function queryPlanOf(
+  { clause, parts }: Search,
+  { scoreMin, boost = 1 }: ShardRequest,
+  isScored: boolean,
+): Plan {
+  return withScoreMin(
+    planOf(clause, parts, isScored || scoreMin !== undefined ? boost : 0),
+    scoreMin,
+  );
+}
+
+function hitsPlanOf(search: Search, request: ShardRequest, isScored: boolean): Plan {
+  const plan = queryPlanOf(search, request, isScored);
+  if (request.postFilter === undefined) return plan;
+  const filter = parseQuery(request.postFilter, new ColumnQueries(search.context));
+  return filtered(plan, planOf(filter, search.parts, 0));
+}
+
+function findHits(search: Search, request: ShardRequest): Extract<ShardResult, { kind: "hits" }> {
+  const { shard, parts, context, clause } = search;
+  const { mapping, documentsCount } = shard;
+  const { searchAfter, afterSequence, size, totalMax = Infinity } = request;
+  const keys = sortKeysOf(request, context);
+  let after = searchAfter === undefined ? undefined : afterKeysOf(request, keys);
+  const isScored = size > 0 && (keys.length === 0 || keys.some(({ by }) => by === "_score"));
+  const plan = hitsPlanOf(search, request, isScored);
+  const sort = keys.length === 0 && plan.score === undefined ? ["_score", "_doc"] : "_doc";
+  const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
+  if (afterSequence !== undefined && size > 0)
+    after = keysOfHit(afterSequence, parts, plan, allKeys);
+  const top = new TopHits(allKeys, after, size);
+  const isAll = matchesAll(clause, request);
+  const count = collect(parts, plan, top, isAll ? 0 : totalMax);
+  const score = isScored ? shortFloatOf(Math.fround(plan.score ?? 0)) : null;
+  const detailsOf = detailsFinderFor(search, request, top.best);
+  const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  return {
+    kind: "hits",
+    total: Math.min(isAll ? documentsCount : count, totalMax),
+    hits: hitsOf(top.best, request, { mapping, keys, scoreAt, score, detailsOf }),
+    ...(size + keys.length > 0 && { order: keys.map((key) => orderOf(key, shard)) }),
+  };
+}
+
+function partOf(marked: MarkedSegment, { mapping, checkTime }: SearchedShard): Part {
+  const { segment } = marked;
+  const fields = new SegmentFields(segment, mapping, checkTime);
+  return { marked, fields, slotsCount: segment.facts.slotsCount, checkTime };
+}
+
+function hasValuesIn({ marked, fields, slotsCount }: Part, name: ColumnName): boolean {
+  const column = fields.column(name);
+  if (column === undefined) return false;
+  if (column.head.documentsCount > marked.marksCount) return true;
+  return (column.slots() ?? allSlots(slotsCount)).some((slot) => !marked.isMarked(slot));
+}
+
+/** Returns the number of matches, which is exact only below `totalMax`. */
+function collect(parts: readonly Part[], plan: Plan, top: TopHits, totalMax: number): number {
+  let total = 0;
+  for (const ranked of top.inOrder(parts)) {
+    const { part } = ranked;
+    const isUseful = top.canUse(ranked);
+    if (!isUseful && total >= totalMax) continue;
+    part.checkTime();
+    const matcher = plan.matcherFor(part);
+    if (matcher === undefined) continue;
+    if (matcher.scoreMax < top.scoreMin && total >= totalMax) continue;
+    withScratch(() => {
+      const all = allSlots(part.slotsCount);
+      const counted = total < totalMax ? present(part, matcher.match(all)) : undefined;
+      total += counted?.length ?? 0;
+      if (!isUseful) return;
+      for (const within of piecesOf(
+        counted ?? all,
+        plan.score === undefined && top.lacksScoreMin,
+      )) {
+        const candidates = matcher.candidates?.(within, top.scoreMin) ?? within;
+        if (candidates.length === 0) continue;
+        const matches =
+          counted === undefined ? present(part, matcher.match(candidates)) : candidates;
+        top.add(part, matches, (slots) => scoresOf(part, matcher, slots));
+      }
+    });
+  }
+  return total;
+}
+
+/** The hits of a small first piece give a lowest score, with which the rest can be skipped. */
+function piecesOf(slots: Slots, needsSample: boolean): Slots[] {
+  const count = needsSample ? Math.ceil(slots.length * sampledShare) : slots.length;
+  return count === slots.length ? [slots] : [slots.subarray(0, count), slots.subarray(count)];
+}
+
+function detailsFinderFor(
+  { clause, context, parts, shard }: Search,
+  { details, postFilter, scoresNames }: ShardRequest,
+  hits: readonly Candidate[],
+): HitOptions["detailsOf"] {
+  const filters = listOf(postFilter).map((one) => parseQuery(one, new ColumnQueries(context)));
+  const names = matchedNamesOf(hits, [clause, ...filters], parts);
+  const find = details && detailsFinderOf(details, clause, context, shard.checkTime);
+  if (find === undefined && names.size === 0) return undefined;
+  return (hit, document) => {
+    const scored = names.get(hit);
+    const matched =
+      scoresNames === true ? scored && Object.fromEntries(scored) : scored?.map(([name]) => name);
+    return { ...find?.(document), matched_queries: matched };
+  };
+}
+
+function matchesAll(clause: Clause, { postFilter, scoreMin }: ShardRequest): boolean {
+  return clause.is === "all" && postFilter === undefined && scoreMin === undefined;
+}
+
+/** Returns the sort keys of an earlier hit of the same search on the same state. */
+function keysOfHit(
+  sequence: number,
+  parts: readonly Part[],
+  plan: Plan,
+  keys: readonly SortKey[],
+): (Key | null)[] {
+  const top = new TopHits(keys, undefined, 1);
+  const ranges = [onlyKey(keyOfNumber(sequence))];
+  const only = constantPlan(0, (part) => valuesFilter(part, part.marked.segment.sequences, ranges));
+  const holding = parts.filter((part) => only.matcherFor(part) !== undefined);
+  collect(holding, filtered(plan, only), top, 0);
+  const [hit] = top.best;
+  if (hit === undefined) throw new Error("the last hit of the scroll is missing");
+  return keys.map((_, at) => hit.keyAt(at));
+}
+
+function filtered(plan: Plan, filter: Plan): Plan {
+  return boolPlan({ required: [plan, filter], optional: [], excluded: [], optionalCountMin: 0 });
+}
+
+function orderOf(key: SortKey, { mapping, documentsCount }: SearchedShard): SortOrder {
+  const { by, name, rule, isDescending, isMissingFirst, unmappedType } = key;
+  const { kind } = rule;
+  const order = {
+    isKeyword: kind === "keyword",
+    isDescending,
+    isMissingFirst,
+    kind,
+    missing: sortValueOf(key, null),
+  };
+  if (by !== "unknown") return order;
+  const isRequired = unmappedType === undefined && documentsCount > 0 && !mapping.isConverted;
+  return { ...order, unknownName: name, isRequired };
+}

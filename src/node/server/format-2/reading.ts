@@ -1,0 +1,104 @@
+/** Reads and searches the documents of a copy. */
+import type { NewField, StoredDocument } from "../../library/engine.js";
+import type { Root } from "../../search/blocks/layout.js";
+import { documentAt, documentsAfterId, placesOf } from "../../search/blocks/lookups.js";
+import { newFieldsIn } from "../../search/blocks/stored-fields.js";
+import type { Mapping } from "../../search/fields/mapping.js";
+import type { BlockSizes } from "../../search/limits.js";
+import { searchSegments } from "../../search/matching/shard-search.js";
+import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
+import { timeoutError } from "../../search/queries/syntax.js";
+import { isCancelled } from "../database/cancellation.js";
+import type { Connection } from "../database/connection.js";
+import { monotonicMs } from "../database/deadline.js";
+import { sizeCacheForSearches, viewOf, withView } from "./views.js";
+
+export function read(
+  connection: Connection,
+  ids: readonly string[],
+  bytesTarget: number,
+): (StoredDocument | undefined)[] {
+  return connection.transaction("DEFERRED", () => {
+    const { view } = viewOf(connection);
+    const documents: (StoredDocument | undefined)[] = [];
+    let bytesCount = 0;
+    for (const place of placesOf(view, ids)) {
+      const document = place === undefined ? undefined : copyOf(documentAt(view, place));
+      documents.push(document);
+      bytesCount += document?.body?.length ?? 0;
+      if (bytesCount >= bytesTarget) break;
+    }
+    return documents;
+  });
+}
+
+export function scan(
+  connection: Connection,
+  afterId: string,
+  bytesTarget: number,
+): StoredDocument[] {
+  return connection.transaction("DEFERRED", () => {
+    const documents: StoredDocument[] = [];
+    let bytesCount = 0;
+    for (const document of documentsAfterId(viewOf(connection).view, afterId)) {
+      documents.push(copyOf(document));
+      bytesCount += Buffer.byteLength(document.id) + (document.body?.length ?? 0);
+      if (bytesCount >= bytesTarget) break;
+    }
+    return documents;
+  });
+}
+
+/** A message to another thread would otherwise contain the whole page of each body. */
+function copyOf({ id, sequence, term, version, body }: StoredDocument): StoredDocument {
+  return { id, sequence, term, version, body: body && new Uint8Array(body) };
+}
+
+/** @throws RequestError */
+export function search(
+  connection: Connection,
+  request: ShardRequest,
+  mapping: Mapping,
+  {
+    untilMs,
+    sizes,
+    pinned,
+  }: { readonly untilMs: number; readonly sizes: BlockSizes; readonly pinned?: Root },
+): ShardResult {
+  const checkTime = timeCheckOf(request, untilMs);
+  const { nowMs = Date.now() } = request;
+  return withView(connection, pinned, ({ recent, state }) => {
+    sizeCacheForSearches();
+    const segments = recent.all(mapping, sizes, checkTime);
+    const { documentsCount } = state.root;
+    return searchSegments({ segments, documentsCount, mapping, nowMs, checkTime }, request);
+  });
+}
+
+/** Returns the result of a copy without documents. @throws RequestError */
+export function searchNothing(
+  request: ShardRequest,
+  mapping: Mapping,
+  untilMs: number,
+): ShardResult {
+  const checkTime = timeCheckOf(request, untilMs);
+  const { nowMs = Date.now() } = request;
+  return searchSegments({ segments: [], documentsCount: 0, mapping, nowMs, checkTime }, request);
+}
+
+function timeCheckOf(request: ShardRequest, untilMs: number): () => void {
+  // This clock is faster, but each thread has its own.
+  const endMs = performance.now() + untilMs - monotonicMs();
+  return () => {
+    if (performance.now() >= endMs || isCancelled(request.searchId)) throw timeoutError();
+  };
+}
+
+export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {
+  return withView(connection, undefined, ({ recent }) =>
+    newFieldsIn(
+      recent.all(mapping, sizes, () => undefined),
+      mapping,
+    ),
+  );
+}

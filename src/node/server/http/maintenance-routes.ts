@@ -1,0 +1,64 @@
+/** `_forcemerge` and `_cache/clear` only count copies: nodes manage their segments and caches. */
+import { selectionParameters } from "../../../common/rest/index-expressions.js";
+import { countOf, switchOf } from "../requests/options.js";
+import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
+
+const mergeSwitches = ["only_expunge_deletes", "flush", "primary_only", "wait_for_completion"];
+const cacheSwitches = ["query", "fielddata", "request", "file"];
+
+export const maintenanceRoutes: readonly Route[] = [
+  {
+    methods: ["POST"],
+    paths: ["/_forcemerge", "/:index/_forcemerge"],
+    permission: "write_documents",
+    parameters: [...selectionParameters, ...mergeSwitches, "max_num_segments"],
+    respond: forceMerge,
+  },
+  {
+    methods: ["POST"],
+    paths: ["/_cache/clear", "/:index/_cache/clear"],
+    permission: "write_documents",
+    parameters: [...selectionParameters, ...cacheSwitches, "fields", "index"],
+    respond: async (request, deps) => {
+      for (const name of cacheSwitches) switchOf(name, request.query[name]);
+      return { text: JSON.stringify(await copiesOf(request, deps, false)) };
+    },
+  },
+];
+
+async function forceMerge(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const { index, query } = request;
+  const [expunges = false, flushes = true, isPrimaryOnly = false, waits = true] = mergeSwitches.map(
+    (name) => switchOf(name, query[name]),
+  );
+  const { max_num_segments: segments = "-1" } = query;
+  if (segments !== "-1") countOf("max_num_segments", segments);
+  const run = (): Promise<object> => copiesOf(request, deps, isPrimaryOnly);
+  if (waits) return { text: JSON.stringify(await run()) };
+  const { id } = deps.tasks.start({
+    action: "indices:admin/forcemerge",
+    description:
+      `Force-merge indices [${index}], maxSegments[${segments}], ` +
+      `onlyExpungeDeletes[${expunges}], flush[${flushes}], primaryOnly[${isPrimaryOnly}]`,
+    isDetached: true,
+    status: () => ({}),
+    run,
+  });
+  return { text: JSON.stringify({ task: id }) };
+}
+
+async function copiesOf(
+  { index: expression, query }: RouteRequest,
+  { names, view }: RouteDeps,
+  isPrimaryOnly: boolean,
+): Promise<object> {
+  const counts = { total: 0, successful: 0, failed: 0 };
+  for (const index of await names.select(expression || (query["index"] ?? "_all"), query)) {
+    const copiesCount = isPrimaryOnly ? 1 : index.replicasCount + 1;
+    for (let shard = 0; shard < index.shardsCount; shard += 1) {
+      counts.total += copiesCount;
+      counts.successful += Math.min(copiesCount, view.activeNodeIds(index.name, shard).length);
+    }
+  }
+  return { _shards: counts };
+}

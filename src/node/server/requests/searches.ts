@@ -1,0 +1,233 @@
+/** Runs a search on the primaries of some indices, and merges their hits. */
+import { randomInt } from "node:crypto";
+import { setImmediate as nextIteration } from "node:timers/promises";
+
+import { illegalArgument, RestError } from "../../../common/rest/errors.js";
+import type { Clock } from "../../../common/base/clock.js";
+import type { AssembledNode } from "../../library/assembly.js";
+import { forEachLimited } from "../../../common/host/for-each-limited.js";
+import { callGraceMs } from "../../library/replication/limits.js";
+import type { IndexView } from "../../library/routing/cluster-view.js";
+import { RequestScope } from "../../library/routing/request-scope.js";
+import {
+  largeTextLength,
+  searchedShardsCountMax,
+  searchMsMax,
+  searchWaitMs,
+  sentQueryBytesMax,
+  shardBytes,
+} from "../limits.js";
+import { hitsMax } from "../../search/limits.js";
+import { encodeRequest, type ShardRequest, withMembers } from "../../search/queries/messages.js";
+import { encodeCommand, type PointName } from "../points/commands.js";
+import { BestHits, type FoundHit } from "./best-hits.js";
+import type { SearchedIndex } from "./index-names.js";
+import type { Hold } from "./memory-budget.js";
+import { needsFormat2, searchShard, sendCommand } from "./shard-requests.js";
+import type { Shard, ShardHits } from "./shard-requests.js";
+import { SortFields } from "./sort-fields.js";
+import { Summaries } from "./summaries.js";
+
+export interface SearchDeps extends Pick<AssembledNode, "router"> {
+  readonly clock: Pick<Clock, "monotonicMs">;
+}
+
+export interface SearchedShard extends Shard {
+  /** These replace the members of the request. */
+  readonly members: Partial<ShardRequest>;
+  readonly point?: PointName;
+}
+
+export interface SearchScope {
+  readonly hold: Hold;
+  /** Cancels the search, also on the shards. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ShardFailure extends Shard {
+  readonly error: RestError;
+}
+
+export interface Found {
+  readonly shardsCount: number;
+  /** The other fields lack the documents of these shards. */
+  readonly failures: readonly ShardFailure[];
+  readonly total: number;
+  readonly shardTotals: readonly number[];
+  readonly hits: readonly FoundHit[];
+  /** The aggregations of each shard. */
+  readonly summaries?: readonly string[];
+}
+
+export function shardsOf(
+  indices: readonly (SearchedIndex & Pick<ShardRequest, "boost">)[],
+): SearchedShard[] {
+  return indices.flatMap(({ index, ...members }) =>
+    Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, members })),
+  );
+}
+
+/** @throws RestError if the hits cannot be merged, or the node has no memory for them. */
+export async function searchShards(
+  deps: SearchDeps,
+  shards: readonly SearchedShard[],
+  request: ShardRequest,
+  { hold, signal }: SearchScope,
+): Promise<Found> {
+  const startMs = deps.clock.monotonicMs();
+  const shardsCount = shards.length;
+  const { send, cancel, bytes } = senderOf(deps, { ...request, shardsCount }, { hold, signal });
+  const best = new BestHits(request.size, hold);
+  const fittingCount = Math.ceil(sentQueryBytesMax / bytes);
+  const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
+  hold(countMax * bytes + shards.length * shardBytes);
+  const { timeoutMs } = request;
+  const failures = new Array<ShardFailure | undefined>(shards.length);
+  const sortFields = new SortFields();
+  const summaries = new Summaries(hold);
+  const shardTotals = shards.map(() => 0);
+  const searchOne = async ([shardRank, shard]: [number, SearchedShard]): Promise<
+    RestError | undefined
+  > => {
+    const result =
+      windowErrorOf(shard.index, request.size) ??
+      formatErrorOf(shard, request) ??
+      (await send(shard));
+    // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
+    hold(0);
+    if (result instanceof RestError) {
+      if (result.statusCode === 429) return result;
+      if (result.type === "too_many_buckets_exception") throw result;
+      failures[shardRank] = { ...shard, error: result };
+      return undefined;
+    }
+    const error = sortFields.add(shard.index.name, result.order ?? []);
+    if (error === undefined) {
+      shardTotals[shardRank] = result.total;
+      summaries.add(result, shardRank);
+      best.add(result, { indexName: shard.index.name, shardRank });
+    } else failures[shardRank] = { ...shard, error };
+    return undefined;
+  };
+  const hasTime = (): boolean => deps.clock.monotonicMs() - startMs < (timeoutMs ?? searchMsMax);
+  signal?.addEventListener("abort", cancel);
+  try {
+    await forEachShard(shards.entries(), { countMax, hasTime }, searchOne);
+  } catch (error) {
+    // The calls that still run must not keep hits whose memory is no longer counted.
+    best.hits = [];
+    cancel();
+    throw error;
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+  }
+  const areAfterMissing = sortFields.correctionOf(request);
+  if (areAfterMissing !== undefined)
+    return searchShards(deps, shards, { ...request, areAfterMissing }, { hold, signal });
+  const failed = failures.filter((one) => one !== undefined);
+  // A shard that has failed may have the field.
+  const error = failed.length === 0 ? sortFields.error : undefined;
+  if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
+  return {
+    shardsCount,
+    failures: failed,
+    total: shardTotals.reduce((sum, total) => sum + total, 0),
+    shardTotals,
+    summaries: summaries.all,
+    hits: best.inOrder(sortFields.order),
+  };
+}
+
+interface Sender {
+  /** The size of the request. */
+  readonly bytes: number;
+  readonly send: (shard: SearchedShard) => Promise<ShardHits | RestError>;
+  readonly cancel: () => void;
+}
+
+function senderOf(deps: SearchDeps, request: ShardRequest, { hold, signal }: SearchScope): Sender {
+  const searchId = randomInt(2 ** 47);
+  const common = encodeRequest({
+    nowMs: Date.now(),
+    ...request,
+    searchId,
+    acceptsPieces: true,
+  });
+  const { timeoutMs } = request;
+  const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, timeoutMs ?? Infinity);
+  const runMs = timeoutMs === undefined ? undefined : timeoutMs + callGraceMs;
+  const scope = new RequestScope();
+  const running = new Set<Shard>();
+  return {
+    bytes: common.length,
+    async send(shard) {
+      if (common.length > largeTextLength) await nextIteration();
+      if (signal?.aborted === true)
+        throw new RestError(400, "task_cancelled_exception", "the search was cancelled");
+      const { index, members, point } = shard;
+      const plain = withMembers(common, { ...members, indexName: index.name });
+      const query = point === undefined ? plain : encodeCommand({ is: "search", ...point }, plain);
+      const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
+      running.add(shard);
+      return searchShard(deps, shard, query, limits).finally(() => running.delete(shard));
+    },
+    cancel() {
+      for (const shard of running)
+        sendCommand(deps, shard, { is: "cancel", searchId }).catch(() => undefined);
+      running.clear();
+    },
+  };
+}
+
+/**
+ * The results of one search can overload a node, so it then continues with one shard at a time.
+ *
+ * @param searchOne Returns an error if the node of the shard is overloaded.
+ */
+async function forEachShard<Item>(
+  shards: Iterable<Item>,
+  { countMax, hasTime }: { readonly countMax: number; readonly hasTime: () => boolean },
+  searchOne: (shard: Item) => Promise<RestError | undefined>,
+): Promise<void> {
+  const postponed: Item[] = [];
+  let firstOverload: RestError | undefined;
+  await forEachLimited(shards, countMax, async (shard) => {
+    const overload = firstOverload ?? (await searchOne(shard));
+    firstOverload ??= overload;
+    if (overload !== undefined) postponed.push(shard);
+  });
+  for (const shard of postponed) {
+    const overload = countMax > 1 && hasTime() ? await searchOne(shard) : firstOverload;
+    // A partial result would hide from the client that it should wait and repeat the search.
+    if (overload !== undefined) throw overload;
+  }
+}
+
+function windowErrorOf({ settings }: IndexView, size: number): RestError | undefined {
+  const max = Math.min(Number(settings.custom["index.max_result_window"] ?? hitsMax), hitsMax);
+  if (!(size > max)) return undefined;
+  return illegalArgument(
+    `Result window is too large, from + size must be less than or equal to: [${max}] but was ` +
+      `[${size}]; use [search_after] to get more hits`,
+  );
+}
+
+/** A node of release 0.6 would ignore these members. */
+function formatErrorOf(
+  { index, members }: SearchedShard,
+  request: ShardRequest,
+): RestError | undefined {
+  if (index.format > 1) return undefined;
+  const features = {
+    aggs: request.aggregations,
+    post_filter: request.postFilter,
+    min_score: request.scoreMin,
+    indices_boost: members.boost,
+    fields: request.details?.fields,
+    docvalue_fields: request.details?.docvalueFields,
+    stored_fields: request.details?.storedFields,
+    highlight: request.details?.highlight,
+  };
+  const [name] = Object.entries(features).find(([, value]) => value !== undefined) ?? [];
+  return name === undefined ? undefined : needsFormat2(`[${name}]`, index);
+}

@@ -1,0 +1,142 @@
+/** The storage engine of `quidditch-node`: one SQLite database for each shard copy. */
+import { resolve } from "node:path";
+import type {
+  EmptyStore,
+  Engine,
+  IndexIdentity,
+  OnDamage,
+  Prepare,
+  Prepared,
+  Proposal,
+  StoreContext,
+} from "../../library/engine.js";
+import type { IndexRules } from "../../search/fields/index-rules.js";
+import { type BlockSizes, defaultBlockSizes } from "../../search/limits.js";
+import { errorOf } from "../database/failures.js";
+import {
+  backgroundSourceBytesMin,
+  connectionsCountMax,
+  copyWalBytesMax,
+  filesPerConnectionCount,
+  nodeWalBytesMax,
+} from "../limits.js";
+import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
+import { DeferredStore } from "./deferred-store.js";
+import { SharedMaintenance } from "./maintenance.js";
+import { withOwnMemory } from "./packed-documents.js";
+import { ParsedRules } from "./parsed-rules.js";
+import { preparerFor } from "./prepare.js";
+import { pathsIn, SqliteStore } from "./store.js";
+import { ThreadPool } from "./thread-pool.js";
+import { WalBudget, type WalLimits } from "./wal-budget.js";
+
+export interface SqliteEngineOptions extends Partial<StoreTimes> {
+  /** The rules are read again only if they are a new object. */
+  readonly rulesOf: (index: IndexIdentity) => Promise<IndexRules>;
+  /** Called if a rebuild of segments fails for another reason than damage. It is repeated later. */
+  readonly onRebuildError?: (error: unknown) => void;
+  readonly blockSizes?: BlockSizes;
+  /** Default: 2. */
+  readonly writeThreadsCount?: number;
+  /** Default: 2. */
+  readonly searchThreadsCount?: number;
+  /** Returns the number of file descriptors for all copies. Default: no limit. */
+  readonly openFilesMax?: () => number;
+  readonly walLimits?: WalLimits;
+}
+
+export interface SqliteEngine extends Engine {
+  open(folder: string, onDamage?: OnDamage, context?: StoreContext): Promise<SqliteStore>;
+  openEmpty(folder: string, onDamage?: OnDamage, context?: StoreContext): EmptyStore;
+  preparerOf(index: IndexIdentity): Promise<Prepare>;
+  isWorking(folder: string): boolean;
+  hasCalls(): boolean;
+  /** Ends the threads, after all stores have been closed. Idle threads do not block an exit. */
+  stop(): Promise<void>;
+}
+
+const defaultContext: StoreContext = { index: () => ({ name: "", uuid: "" }), format: 2 };
+
+export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
+  const { searchMsMax = 30_000, idleMs = 60_000, checkIntervalMs = 24 * 3_600_000 } = options;
+  const { walLimits = { copyBytesMax: copyWalBytesMax, nodeBytesMax: nodeWalBytesMax } } = options;
+  const {
+    quietMs = 10_000,
+    blockSizes = defaultBlockSizes,
+    onRebuildError = () => undefined,
+  } = options;
+  const times = { searchMsMax, idleMs, checkIntervalMs, quietMs };
+  const databases = new Map<string, CopyDatabase>();
+  const threads = threadsOf(options, (path) => databases.get(path)?.onReleased());
+  const pools = [threads.writer, threads.searcher, threads.builder, threads.checker];
+  const parsed = new WeakMap<IndexRules, ParsedRules>();
+  const rulesOf = async (index: IndexIdentity): Promise<ParsedRules> => {
+    const rules = await options.rulesOf(index);
+    const one = parsed.get(rules) ?? new ParsedRules(rules);
+    parsed.set(rules, one);
+    return one;
+  };
+  const shared = {
+    databases,
+    pointTotals: { count: 0, notesBytes: 0 },
+    wals: new WalBudget(walLimits),
+    maintenance: new SharedMaintenance(),
+  };
+  const deps = { ...shared, threads, times, blockSizes, rulesOf, onRebuildError };
+  return {
+    // The masters unassign all copies of a node whose kind changes, so it stays for all formats.
+    kind: "sqlite-1",
+    formatMax: 2,
+    open: (folder, onDamage, { index, format } = defaultContext) =>
+      SqliteStore.open(resolve(folder), format, { ...deps, onDamage, index }),
+    openEmpty: (folder, onDamage, { index } = defaultContext) =>
+      new DeferredStore(resolve(folder), { ...deps, onDamage, index }),
+    isWorking: (folder) =>
+      !pathsIn(resolve(folder)).some((path) => pools.some((pool) => pool.isStalled(path))),
+    hasCalls: () => pools.some((pool) => pool.hasCalls),
+    async preparerOf(index) {
+      const rules = await rulesOf(index);
+      const inBackground = (proposal: Proposal): Promise<Prepared> | undefined =>
+        proposal.source.length + (proposal.mergeInto?.length ?? 0) < backgroundSourceBytesMin
+          ? undefined
+          : prepareIn(threads.writer, proposal, rules);
+      return Object.assign(preparerFor(rules), { inBackground });
+    },
+    async stop() {
+      await Promise.all(pools.map((pool) => pool.stop()));
+    },
+  };
+}
+
+async function prepareIn(
+  pool: ThreadPool,
+  { id, source, mergeInto }: Proposal,
+  rules: ParsedRules,
+): Promise<Prepared> {
+  const proposal = { id, source: withOwnMemory(source), mergeInto };
+  const reply = await pool.callOnce({
+    name: "prepare",
+    path: "a document",
+    rest: [proposal, rules.text],
+  });
+  if ("failure" in reply) throw errorOf(reply.failure);
+  return reply.result as Prepared;
+}
+
+function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => void): StoreThreads {
+  const { writeThreadsCount = 2, searchThreadsCount = 2, openFilesMax = () => Infinity } = options;
+  const poolOf = (threadsCount: number, share: number, isOrdered = false): ThreadPool =>
+    new ThreadPool({
+      threadsCount,
+      isOrdered,
+      onClosed,
+      connectionsCountMax: () =>
+        share * Math.min(connectionsCountMax, openFilesMax() / filesPerConnectionCount),
+    });
+  return {
+    writer: poolOf(writeThreadsCount, 0.65, true),
+    searcher: poolOf(searchThreadsCount, 0.31),
+    builder: poolOf(1, 0.02),
+    checker: poolOf(1, 0.02),
+  };
+}

@@ -1,0 +1,217 @@
+/**
+ * Runs the rebuilds of one copy in format 2, one at a time. No result of a read depends on them, so
+ * after a failure, such as a full disk, the copy keeps working and they are repeated later.
+ */
+import { ended, Mutex, nodeClock, within } from "../../library/async.js";
+import type { StoreBatch } from "../../library/engine.js";
+import { emptyRules } from "../../search/fields/index-rules.js";
+import type { Backlog, Goal } from "../format-2/rebuilding.js";
+import {
+  burstBlockMsMax,
+  burstBlocksCountMax,
+  quietBlocksCountMin,
+  rebuildTurnMsMax,
+  recentBlocksCountMax,
+  searchedBlocksCountMax,
+  unsearchedMsMin,
+} from "../limits.js";
+import { ParsedRules } from "./parsed-rules.js";
+
+/** The part of the maintenance that all copies of a node share. */
+export class SharedMaintenance {
+  /** A copy that waits for its turn can close at once. */
+  readonly turns: Mutex = new Mutex();
+  /** The recent rows in blocks: those within the first block of each copy, and the others. */
+  firstBlocks = 0;
+  laterBlocks = 0;
+
+  noteChange(blocksBefore: number, blocks: number): void {
+    this.firstBlocks += Math.min(blocks, 1) - Math.min(blocksBefore, 1);
+    this.laterBlocks += Math.max(blocks, 1) - Math.max(blocksBefore, 1);
+  }
+}
+
+export interface MaintenanceDeps {
+  readonly shared: SharedMaintenance;
+  readonly rules: () => Promise<ParsedRules>;
+  /** Returns the first number of the replaced segments, or undefined if the goal is reached. */
+  readonly rebuild: (goal: Goal, rules: ParsedRules) => Promise<number | undefined>;
+  readonly shrink: () => Promise<void>;
+  readonly onError: (error: unknown) => void;
+}
+
+const noBacklog: Backlog = { recentBlocks: 0, needsCompaction: false, hasSegments: false };
+const noRules = new ParsedRules(emptyRules);
+
+export class Maintenance {
+  readonly #deps: MaintenanceDeps;
+  #backlog = noBacklog;
+  #rules = noRules;
+  /** The segments that begin below this number may not fit the rules. */
+  #uncheckedBelow = 0;
+  #running: Promise<void> | undefined;
+  #lastGoal: Goal["is"] = "compaction";
+  #quietTicksCount = 0;
+  #mayShrink = false;
+  /** True if a part of a block should be sealed, because all copies together have too many. */
+  #sealsEarly = false;
+  #hasFailed = false;
+  /** Runs while a fast load delays the sealing. */
+  #burstTimer: NodeJS.Timeout | undefined;
+  #burstEndMs = 0;
+  #searchedAtMs = -Infinity;
+
+  constructor(deps: MaintenanceDeps) {
+    this.#deps = deps;
+  }
+
+  /** True if the next batch should wait for {@link untilCaughtUp}, which limits the recent rows. */
+  get isBehind(): boolean {
+    return this.#isAbove(recentBlocksCountMax);
+  }
+
+  async untilCaughtUp(): Promise<void> {
+    this.#continue();
+    while (this.isBehind && this.#running !== undefined) await this.#running;
+  }
+
+  /** Waits for at most two rebuilds, of which one seals the present rows. */
+  async untilSealed(): Promise<void> {
+    if (!this.#isAbove(recentBlocksCountMax - 2)) return;
+    await this.#running;
+    await this.#running;
+  }
+
+  async untilIdle(): Promise<void> {
+    this.#endBurst();
+    while (this.#running !== undefined) await this.#running;
+  }
+
+  noteBacklog(backlog: Backlog): void {
+    const addedBlocks = backlog.recentBlocks - this.#backlog.recentBlocks;
+    this.#deps.shared.noteChange(this.#backlog.recentBlocks, backlog.recentBlocks);
+    this.#backlog = backlog;
+    if (addedBlocks > 0 && backlog.recentBlocks >= 1) this.#extendBurst(addedBlocks);
+    this.#continue();
+  }
+
+  noteBatch({ dropLogThrough }: StoreBatch): void {
+    this.#quietTicksCount = 0;
+    this.#mayShrink ||= dropLogThrough !== undefined;
+  }
+
+  noteFreedPages(): void {
+    this.#mayShrink = true;
+  }
+
+  noteSearch(rules: ParsedRules): void {
+    this.#searchedAtMs = performance.now();
+    this.#noteRules(rules);
+  }
+
+  #noteRules(rules: ParsedRules): void {
+    if (rules === this.#rules) return;
+    this.#rules = rules;
+    this.#uncheckedBelow = Infinity;
+    this.#continue();
+  }
+
+  /** Must be called regularly. A replica has no searches that would report new rules. */
+  tick(): void {
+    this.#quietTicksCount++;
+    this.#hasFailed = false;
+    this.#sealsEarly = this.#deps.shared.firstBlocks > searchedBlocksCountMax;
+    if (this.#backlog.hasSegments) this.#fetchRules().catch(this.#deps.onError);
+    this.#continue();
+  }
+
+  /** Must follow the last call of the copy. */
+  close(): void {
+    this.#hasFailed = true;
+    this.noteBacklog(noBacklog);
+  }
+
+  /** A copy with few recent rows never waits because of the others. */
+  #isAbove(blocksCount: number): boolean {
+    return this.#backlog.recentBlocks > 2 && this.#deps.shared.laterBlocks > blocksCount;
+  }
+
+  /** Without the present rules, a copy still seals its rows. A later update corrects their columns. */
+  async #fetchRules(): Promise<void> {
+    this.#noteRules(await this.#deps.rules().catch(() => this.#rules));
+  }
+
+  /** Without searches, a fast load fills a large segment at once, which saves merging small ones. */
+  #extendBurst(addedBlocks: number): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#searchedAtMs < unsearchedMsMin) return;
+    const leftMs = Math.min(
+      Math.max(0, this.#burstEndMs - nowMs) + addedBlocks * burstBlockMsMax,
+      burstBlockMsMax,
+    );
+    this.#burstEndMs = nowMs + leftMs;
+    clearTimeout(this.#burstTimer);
+    this.#burstTimer = setTimeout(() => {
+      this.#endBurst();
+    }, leftMs).unref();
+  }
+
+  #endBurst(): void {
+    clearTimeout(this.#burstTimer);
+    this.#burstTimer = undefined;
+    this.#continue();
+  }
+
+  #continue(): void {
+    if (this.#running !== undefined || this.#hasFailed) return;
+    if (this.#goal() === undefined && !(this.#isQuiet && this.#mayShrink)) return;
+    this.#running = this.#step()
+      .catch((error: unknown) => {
+        this.#hasFailed = true;
+        this.#deps.onError(error);
+      })
+      .then(() => {
+        this.#running = undefined;
+        this.#continue();
+      });
+  }
+
+  get #isQuiet(): boolean {
+    return this.#quietTicksCount > 1;
+  }
+
+  /** Sealing takes turns with the other goals, so that a stream of writes cannot starve them. */
+  #goal(): Goal | undefined {
+    const { recentBlocks, needsCompaction, hasSegments } = this.#backlog;
+    const isDelayed =
+      this.#burstTimer !== undefined && this.#deps.shared.laterBlocks < burstBlocksCountMax;
+    const maySeal =
+      !isDelayed && recentBlocks >= (this.#isQuiet || this.#sealsEarly ? quietBlocksCountMin : 1);
+    if (maySeal && this.#lastGoal !== "sealing") return { is: "sealing" };
+    if (needsCompaction) return { is: "compaction" };
+    if (hasSegments && this.#uncheckedBelow > 0)
+      return { is: "update", belowNumber: this.#uncheckedBelow };
+    return maySeal ? { is: "sealing" } : undefined;
+  }
+
+  async #step(): Promise<void> {
+    await this.#fetchRules();
+    let work = Promise.resolve();
+    // A disk that hangs for one copy must not stop the rebuilds of the others.
+    await this.#deps.shared.turns.run(() =>
+      within(nodeClock, rebuildTurnMsMax, ended((work = this.#work()))),
+    );
+    await work;
+  }
+
+  async #work(): Promise<void> {
+    const [goal, rules] = [this.#goal(), this.#rules];
+    if (goal === undefined && !this.#isQuiet) return;
+    if (goal?.is === "sealing") this.#sealsEarly = false;
+    this.#mayShrink = goal !== undefined;
+    if (goal === undefined) return this.#deps.shrink();
+    this.#lastGoal = goal.is;
+    const firstNumber = await this.#deps.rebuild(goal, rules);
+    if (goal.is === "update" && rules === this.#rules) this.#uncheckedBelow = firstNumber ?? 0;
+  }
+}

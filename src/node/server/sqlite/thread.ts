@@ -1,0 +1,159 @@
+/** Runs calls in order in a worker thread. The thread starts with the first call at the latest. */
+import { setFlagsFromString } from "node:v8";
+import { Worker } from "node:worker_threads";
+import { threadProgram } from "../../../common/host/thread-program.js";
+import { largeTextLength, sentCallsCountMax } from "../limits.js";
+import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { limitMainGarbage } from "./garbage.js";
+import { slowCallMs } from "./limits.js";
+import { type Activity, activityOf, isActive } from "./thread-activity.js";
+
+export interface Job extends Call {
+  readonly resolve: (reply: Reply) => void;
+  /** True for a `release` that keeps the limit of open files. It overtakes all waiting calls. */
+  readonly isSurplus?: boolean;
+}
+
+export interface ThreadDeps {
+  readonly connectionsCountMax: () => number;
+  /** The listener must send the call `release` for this path to the thread. */
+  readonly onSurplus: (thread: Thread, path: string) => void;
+}
+
+/** V8's default would let each thread keep much more garbage. */
+const resourceLimits = { maxYoungGenerationSizeMb: 6 };
+
+export class Thread {
+  /** True if a call has made no progress between the last two checks. */
+  isStalled = false;
+  readonly #deps: ThreadDeps;
+  #worker: Worker | undefined;
+  #shared: Int32Array = new Int32Array();
+  /** Replies arrive in this order. Few calls are sent at a time, which limits the unread replies. */
+  readonly #sent: Job[] = [];
+  readonly #waiting: Job[] = [];
+  #nextNumber = 0;
+  #callStartMs = 0;
+  /** From the last check, if the same call is still running. */
+  #activity: Activity | undefined;
+
+  constructor(deps: ThreadDeps) {
+    this.#deps = deps;
+  }
+
+  get callsCount(): number {
+    return this.#sent.length + this.#waiting.length;
+  }
+
+  get isSlow(): boolean {
+    return this.#sent.length > 0 && performance.now() - this.#callStartMs > slowCallMs;
+  }
+
+  /** True if a call waits that another thread could run. */
+  get hasWaitingWork(): boolean {
+    const isWork = ({ name }: Job): boolean => name !== "release";
+    return this.#sent.slice(1).some(isWork) || this.#waiting.some(isWork);
+  }
+
+  /** True if the thread still needs the database. A `release` that has not started does not count. */
+  hasWorkFor(path: string): boolean {
+    const isWork = (job: Job): boolean => job.path === path && job.name !== "release";
+    return this.#sent[0]?.path === path || this.#sent.some(isWork) || this.#waiting.some(isWork);
+  }
+
+  /** The call `release` frees resources, so it overtakes the calls for other databases. */
+  add(job: Job): void {
+    const isUrgent = job.name === "release" && !this.#waiting.some(({ path }) => path === job.path);
+    if (isUrgent || job.isSurplus === true) this.#waiting.unshift(job);
+    else this.#waiting.push(job);
+    this.#sendSome();
+  }
+
+  get isStarted(): boolean {
+    return this.#worker !== undefined;
+  }
+
+  startInAdvance(): void {
+    if (this.#worker === undefined) (this.#worker = this.#start()).unref();
+  }
+
+  /** Must be called regularly while the thread has calls. */
+  check(): void {
+    const threadId = this.#sent.length === 0 ? 0 : Atomics.load(this.#shared, sharedSlots.threadId);
+    const before = this.#activity;
+    // The ID is 0 while the thread starts.
+    const after = threadId === 0 ? undefined : activityOf(threadId);
+    this.isStalled = before !== undefined && after !== undefined && !isActive(before, after);
+    this.#activity = after;
+  }
+
+  /** Removes and returns the calls that have not started. */
+  takeBack(): Job[] {
+    const firstNumber = Atomics.exchange(this.#shared, sharedSlots.nextCall, this.#nextNumber);
+    const unstartedCount = (this.#nextNumber - firstNumber) | 0;
+    const unstarted = this.#sent.splice(this.#sent.length - unstartedCount);
+    if (this.#sent.length === 0) this.#worker?.unref();
+    return [...unstarted, ...this.#waiting.splice(0)];
+  }
+
+  /** Does not wait for a thread with a call, because that call can hang. */
+  async stop(): Promise<void> {
+    const ended = this.#worker?.terminate();
+    if (this.callsCount === 0) await ended;
+  }
+
+  #sendSome(): void {
+    while (this.#sent.length < (this.isStalled ? 1 : sentCallsCountMax)) {
+      const job = this.#waiting.shift();
+      if (job === undefined) return;
+      const worker = (this.#worker ??= this.#start());
+      const { name, path, rest } = job;
+      const connectionsCountMax = this.#deps.connectionsCountMax();
+      const call: SentCall = { name, path, rest, number: this.#nextNumber, connectionsCountMax };
+      worker.postMessage(call);
+      worker.ref();
+      this.#nextNumber = (this.#nextNumber + 1) | 0;
+      if (this.#sent.length === 0) this.#callStartMs = performance.now();
+      this.#sent.push(job);
+    }
+  }
+
+  #onReply(reply: Reply): void {
+    this.isStalled = false;
+    this.#activity = undefined;
+    this.#callStartMs = performance.now();
+    const job = this.#sent.shift();
+    for (const path of reply.surplusPaths ?? []) this.#deps.onSurplus(this, path);
+    this.#sendSome();
+    if (this.#sent.length === 0) this.#worker?.unref();
+    // No timer runs while replies arrive without a pause.
+    const result = "result" in reply ? reply.result : undefined;
+    if (result instanceof Uint8Array && result.length > largeTextLength) limitMainGarbage();
+    job?.resolve(reply);
+  }
+
+  #start(): Worker {
+    const { url, options } = threadProgram("worker", import.meta.url);
+    // The launcher sets this flag for the main thread. It would override the limits of this one.
+    setFlagsFromString("--max-semi-space-size=0");
+    this.#shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+    this.#nextNumber = 0;
+    const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
+    let message = "the SQLite thread was stopped";
+    worker.on("message", (reply: Reply) => {
+      this.#onReply(reply);
+    });
+    worker.on("error", (error) => {
+      message = `the SQLite thread failed: ${String(error)}`;
+    });
+    worker.on("exit", () => {
+      this.#worker = undefined;
+      this.isStalled = false;
+      this.#activity = undefined;
+      for (const { resolve } of [...this.#sent.splice(0), ...this.#waiting.splice(0)]) {
+        resolve({ failure: { isDamage: false, message } });
+      }
+    });
+    return worker;
+  }
+}

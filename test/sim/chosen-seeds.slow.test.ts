@@ -1,0 +1,79 @@
+/** Seeds that cover a rare event, or that once found a bug. */
+import { describe, expect, it } from "vitest";
+
+import { drawConfig } from "./config.js";
+import { modes } from "./modes.js";
+import { drawRaftPlan } from "./plan.js";
+import { simulateWith } from "./simulation.js";
+
+describe("the simulator", () => {
+  it.each(["move", "disaster"] as const)(
+    "migrates the cluster state from Raft to Kubernetes storage and back (--mode %s)",
+    async (name) => {
+      const seen = new Set<string>();
+      for (const seed of [1, 2, 3, 5, 6, 8]) {
+        const { violation, counts } = await modes[name].simulate(seed, new Set());
+        expect(violation).toBeUndefined();
+        for (const event of counts.keys()) seen.add(event);
+      }
+      expect(seen).toContain("cluster moved to kubernetes");
+      expect(seen).toContain("cluster moved to raft");
+    },
+  );
+
+  it("covers Helm upgrades that change the masters' storage backend and count", async () => {
+    const seen = new Set<string>();
+    for (const seed of [1, 2, 3, 4]) {
+      const { violation, counts } = await modes.chart.simulate(seed, new Set());
+      expect(violation).toBeUndefined();
+      for (const event of counts.keys()) seen.add(event);
+    }
+    for (const side of ["raft", "kubernetes"]) expect(seen).toContain(`cluster moved to ${side}`);
+    for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
+  });
+
+  describe.each(["the devnode", "the library"])("with %s", (kind) => {
+    it.each([
+      ["creates a replica that is already marked as failed", 410126569],
+      ["creates a replica whose allocation was cancelled", 424],
+      ["creates a shard copy after the index was deleted", 435269507],
+      ["acts on an outdated shard assignment after it has rejoined", 435269292],
+    ])("passes a run in which a node %s (seed %i)", async (_, seed) => {
+      const config = { ...drawConfig(seed), usesDevnode: kind === "the devnode" };
+      const { violation } = await simulateWith(seed, config, drawRaftPlan(seed, config));
+      expect(violation).toBeUndefined();
+    });
+  });
+
+  it.each([
+    ["a leader is re-elected between two health checks of the masters", "lost-masters", 51180654],
+    [
+      "a lagging master rebuilds the stored cluster state after an etcd restore",
+      "disaster",
+      142826166,
+    ],
+    ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
+    ["a master crashes while migrating the cluster state to Kubernetes", "move", 471230514],
+    ["a rollback with `join` meets released and unknown volumes", "chart", 98661046],
+    ["a Job ends between the Service and the StatefulSet", "chart", 442888195],
+    ["the operator removes `join` without adding the masters", "chart", 442888332],
+    ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
+    ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
+    ["a replica is removed just after its primary has stopped", "documents", 385147235],
+    ["a node deletes a copy while it registers", "system", 542746675],
+    ["the disk of a primary is erased right after an adoption", "documents", 889301995],
+    ["two changes by query start within 3 ms", "snapshots", 12432105],
+    ["dozens of calls for one document wait for a failover", "snapshots", 12432038],
+    ["a backup has an index that will get disk format 2 with its first copy", "documents", 3156],
+    ["an empty primary is forced on a full disk", "system", 887269311],
+    ["a move follows a cancelled copy whose objects were deleted", "disaster", 477658109],
+  ] as const)("passes a run in which %s (--mode %s --seed %i)", async (_, name, seed) => {
+    expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
+  });
+
+  // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
+  it.each([971, 983])("passes a run in which masters are lost (seed %i)", async (seed) => {
+    const { violation } = await modes["lost-masters"].simulate(seed, new Set());
+    expect(violation).toBeUndefined();
+  });
+});

@@ -1,0 +1,40 @@
+/** Bugs that the comparison with a plain scan must find. */
+import type { Mutation } from "../../../../sim/mutants/mutant.js";
+
+const rows: readonly (readonly [name: string, file: string, find: string, replace: string])[] = [
+  [
+    "skips-a-segment-with-a-tie",
+    "matching/top-hits",
+    "compareKeys(first, worst, key) <= 0",
+    "compareKeys(first, worst, key) < 0",
+  ],
+  [
+    "skips-the-segment-of-search-after",
+    "matching/top-hits",
+    "compareKeys(last, after, key) < 0",
+    "compareKeys(last, after, key) <= 0",
+  ],
+  ["skips-ties-in-two-keys", "matching/top-hits", "second.bounds()[0]", "second.bounds()[1]"],
+  ["skips-missing-values", "matching/ranking", "keys.push(missing)", "keys.push()"],
+  ["skips-long-keys", "blocks/dictionary", " + afterAllKeys", ""],
+  ["skips-good-scores", "matching/top-hits", "(1 - 1e-6)", "3"],
+  ["forgets-stored-marks", "blocks/shard-view", "marks && reader.read(marks)", "undefined"],
+  ["does-not-mark-a-first-slot", "blocks/marked-segment", "<= number", "< number"],
+  ["merges-marked-documents", "blocks/marked-segment", "!this.isMarked(firstSlot + at)", "true"],
+  ["seals-without-marks", "blocks/rebuilds", "isSealing && marksCount", "false && marksCount"],
+  ["sealing-drops-later-batches", "blocks/rebuilds", "rebuilt.root.recentEnd", "root.recentEnd"],
+  [
+    "uses-stale-columns",
+    "blocks/segment-fields",
+    "stored?.signature !== signature",
+    "stored === undefined",
+  ],
+  ["uses-stale-paths", "blocks/segment-fields", "shape === wrongShape", "false"],
+];
+
+export const blockMutants: readonly Mutation[] = rows.map(([name, file, find, replace]) => ({
+  name,
+  file: `node/search/${file}.ts`,
+  find,
+  replace,
+}));

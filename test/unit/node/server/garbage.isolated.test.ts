@@ -1,0 +1,37 @@
+/** Measures the memory of the process, so no other test may run in it. */
+import { expect, it } from "vitest";
+
+import { urgentResidentBytesMin } from "../../../../src/node/server/limits.js";
+import {
+  garbageShareOf,
+  limitGarbage,
+  limitMainGarbage,
+} from "../../../../src/node/server/sqlite/garbage.js";
+import { collectGarbage } from "../../../support/garbage.js";
+
+it("only a cgroup with less than 1 GiB lowers the limits of garbage", () => {
+  expect([0, 2 ** 28, 2 ** 30, 2 ** 64].map(garbageShareOf)).toEqual([1, 0.25, 1, 1]);
+});
+
+it("the memory of many small objects returns to the system", async () => {
+  const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
+  limitGarbage();
+  const peakBytes = process.memoryUsage.rss();
+  objects.length = 0;
+  await collectGarbage();
+  limitGarbage();
+  expect(peakBytes - process.memoryUsage.rss()).toBeGreaterThan(200 * 2 ** 20);
+});
+
+it("the main thread returns memory with incremental collections", async () => {
+  const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));
+  await collectGarbage();
+  const peakBytes = process.memoryUsage.rss();
+  objects.length = 0;
+  const freedBytes = (): number => {
+    limitMainGarbage(urgentResidentBytesMin);
+    return peakBytes - process.memoryUsage.rss();
+  };
+  expect(freedBytes()).toBeLessThan(100 * 2 ** 20);
+  await expect.poll(freedBytes, { timeout: 30_000 }).toBeGreaterThan(200 * 2 ** 20);
+});
