@@ -1,22 +1,8 @@
 /**
- * Which tests run, and which of them run at the same time.
+ * How the test files run. test/ci/test-files.ts decides which of them run.
  *
- * The suffix of a file decides, as in `revival.slow.test.ts`:
- *
- * - `slow`: `npm test` omits the file, to stay under five minutes on two slow cores.
- * - `long`: `npm test -- --all` omits it, too. Its first comment names the faster tests.
- * - `fast`: `npm test` runs the file, although it omits the rest of the `clusterFolders`.
- * - `alone`: these files run one by one at the end, and `npm test` omits them. One counts work,
- *   which depends on the load of the machine. Another needs the default ports for the demo.
- * - `isolated`: the file gets a new process. A write that an earlier test left pending slows down
- *   long responses. All files in `test/sim` get one, too: a simulation fails if a real timer
- *   is set, and grpc-js sets some even after a client has closed.
- *
- * `npm test` also skips each test or group with `[slow]` in its title: use this for a test that
- * takes about a second or more, in a file whose other tests are fast.
- *
- * `--long` and `npm test -- FILE` omit nothing. One file runs for each core: first the files that
- * start clusters, then the others.
+ * One file runs for each core. The tests of the simulator start after all others have ended, so
+ * that they take no processor time from real clusters.
  *
  * The files of a project run one after the other in the same process, so that the product's code is
  * loaded and compiled only once. This saves more than half of the processor time. Each file must
@@ -28,27 +14,57 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer } from "vitest/node";
 
-const part = process.env.TEST_PART;
+import { filesUpTo, runOf } from "./test/ci/test-files.ts";
 
-const withSuffix = (suffix) => `test/**/*.${suffix}.test.ts`;
-const clusterFolders = "test/e2e";
-const clusters = `${clusterFolders}/**/*.test.ts`;
-const isolated = [withSuffix("isolated"), "test/sim/*.test.ts"];
-const omittedSuffixes = { fast: ["slow", "long", "alone"], all: ["long"] }[part] ?? [];
-/** `.ci/run` names the files here that another part runs. Projects ignore the flag `--exclude`. */
-const omittedFiles = process.env.TEST_OMITTED === undefined ? [] : [process.env.TEST_OMITTED];
-const omitted = [...omittedSuffixes.map(withSuffix), ...omittedFiles];
+/** `npm test` sets this variable. */
+const files = filesUpTo(process.env.TEST_RUN ?? "long");
+
+/** These get a new process: a write that an earlier test left pending slows down long responses. */
+const isolated = [
+  "test/integration/security/classes-of-selection",
+  "test/unit/common/base/shortened",
+  "test/unit/master/api/cat-sort",
+  "test/unit/master/api/explain-shard",
+  "test/unit/master/api/http",
+  "test/unit/master/api/metrics",
+  "test/unit/master/api/slicer",
+  "test/unit/master/api/slices",
+  "test/unit/node/library/ended-reads",
+  "test/unit/node/server/garbage",
+  "test/unit/node/server/numeric-keys",
+];
+
+/** These run one by one at the end. */
+const alone = [
+  "test/bench/work-budgets", // It counts work, which depends on the load of the machine.
+  "test/e2e/kubernetes", // It needs the default ports for the demo.
+];
+
+const projectOptions = {
+  clusters: { isolate: false, groupOrder: 0 },
+  isolated: { isolate: true, groupOrder: 0 },
+  shared: { isolate: false, groupOrder: 0 },
+  // A simulation fails if a real timer is set, and grpc-js sets some even after a client has closed.
+  simulator: { isolate: true, groupOrder: 1 },
+  alone: { isolate: true, groupOrder: 2, maxWorkers: 1 },
+};
+
+function projectOf(file) {
+  const [name] = file.split(".");
+  if (alone.includes(name)) return "alone";
+  if (isolated.includes(name)) return "isolated";
+  if (name.startsWith("test/sim/")) return "simulator";
+  return name.startsWith("test/e2e/") ? "clusters" : "shared";
+}
 
 /**
- * Keeps the files of each project together, and starts the slow ones and the simulations first.
- * Before its first run, vitest starts the largest files first, but small files can take long.
+ * Keeps the files of each project together, and starts the slow ones first. Before its first run,
+ * vitest starts the largest files first, but small files can take long.
  */
 class LongestFirst extends BaseSequencer {
   async sort(files) {
-    const rank = ({ project, moduleId }) => {
-      const isLong = /\.(slow|long)\.test\.ts$|\/test\/sim\//.test(moduleId);
-      return 2 * ["clusters", "isolated", "shared"].indexOf(project.name) + (isLong ? 0 : 1);
-    };
+    const rank = ({ project, moduleId }) =>
+      2 * Object.keys(projectOptions).indexOf(project.name) + (runOf(moduleId) === "fast" ? 1 : 0);
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }
@@ -76,50 +92,15 @@ const common = { ...native, ...timeouts, taskTitleValueFormatTruncate: 120 };
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
-    testNamePattern: part === "fast" ? /^(?!.*\[slow\])/s : undefined,
-    projects: [
-      {
-        test: {
-          ...common,
-          name: "shared",
-          include: ["test/**/*.test.ts"],
-          exclude: [clusters, withSuffix("alone"), ...isolated, ...omitted],
-          isolate: false,
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 0 },
-        },
+    projects: Object.entries(projectOptions).map(([name, { groupOrder, ...options }]) => ({
+      test: {
+        ...common,
+        name,
+        include: files.filter((file) => projectOf(file) === name),
+        maxWorkers: availableParallelism(),
+        sequence: { groupOrder },
+        ...options,
       },
-      {
-        test: {
-          ...common,
-          name: "clusters",
-          include: [part === "fast" ? `${clusterFolders}/**/*.fast.test.ts` : clusters],
-          exclude: [withSuffix("alone"), ...isolated, ...omitted],
-          isolate: false,
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...common,
-          name: "isolated",
-          include: isolated,
-          exclude: omitted,
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...common,
-          name: "alone",
-          include: [withSuffix("alone")],
-          exclude: omitted,
-          maxWorkers: 1,
-          sequence: { groupOrder: 1 },
-        },
-      },
-    ],
+    })),
   },
 });

@@ -41,11 +41,10 @@ const verbs = {
   test: {
     build: true,
     command: (args) => {
-      // vitest.config.mjs reads TEST_PART. Test files that the command line names always run,
-      // whether they are fast or long tests.
-      const named = args.some((arg) => !arg.startsWith("-")) ? "named" : undefined;
-      const flag = args.includes("--all") ? "all" : "fast";
-      process.env.TEST_PART = args.includes("--long") ? "long" : (named ?? flag);
+      // vitest.config.mjs reads TEST_RUN. Files that the command line names run with any suffix.
+      const hasNames = args.some((arg) => !arg.startsWith("-"));
+      const shorter = args.includes("--all") ? "all" : "fast";
+      process.env.TEST_RUN = hasNames || args.includes("--long") ? "long" : shorter;
       const others = args.filter((arg) => arg !== "--all" && arg !== "--long");
       return [at("node_modules/vitest/vitest.mjs"), "run", ...others];
     },
@@ -55,6 +54,8 @@ const verbs = {
   prepare: { build: true, command: undefined },
   package: { build: true, command: (args) => [at("dist/tools/packaging/main.js"), ...args] },
   check: { build: false, command: (args) => [at("test/gates/check.mjs"), ...args] },
+  // .ci/run calls this. The build is one of its steps.
+  ci: testProgram("ci", { build: false }),
   sim: testProgram("sim", { build: false }),
   search: testProgram("sim/interleavings", { build: false }),
   bench: testProgram("bench", { build: true }),

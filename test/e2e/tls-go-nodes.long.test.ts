@@ -233,7 +233,7 @@ it(
     const termBefore = await termOf(cluster);
 
     await switched.restartAll("optional", documents);
-    // With the real nodes, all phases run. test/e2e/tls.test.ts also covers this one.
+    // With the real nodes, all phases run. test/e2e/tls.slow.test.ts also covers this one.
     if (goNodes !== undefined) await switched.restartAll("required", documents);
     await switched.rotate();
     if (goNodes !== undefined) await switched.restartAll("optional", documents);

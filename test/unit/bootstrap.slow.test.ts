@@ -119,8 +119,8 @@ it.each([
   ],
   [
     "runs only the named file if it is given a path",
-    ["test/e2e/masters.test.ts"],
-    "named run test/e2e/masters.test.ts",
+    ["test/e2e/masters.slow.test.ts"],
+    "named run test/e2e/masters.slow.test.ts",
   ],
 ])("npm test %s", (_, args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];

@@ -1,6 +1,6 @@
 /**
  * Failures of masters in Kubernetes mode, with a real API server and a real etcd. Clients write at
- * every master meanwhile. failures.fast.test.ts has more of it, in virtual time.
+ * every master meanwhile. failures.test.ts has more of it, in virtual time.
  *
  * CI checks the same behaviour faster: kubernetes/failures, contract/kubernetes-control-plane,
  * e2e/kubernetes.

@@ -1,6 +1,6 @@
 /**
  * Classes of information leaks in servers: the reasons for internal errors, and secrets in the
- * state. test/e2e/guards.test.ts checks all output of a daemon.
+ * state. test/e2e/guards.slow.test.ts checks all output of a daemon.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

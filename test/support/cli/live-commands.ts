@@ -1,6 +1,6 @@
 /**
  * Commands of quidditch-admin with their expected output. They run in this order against a live
- * cluster with the masters m1 to m3 and the data nodes n1 to n3. Before test/e2e/cli.test.ts runs
+ * cluster with the masters m1 to m3 and the data nodes n1 to n3. Before test/e2e/cli.slow.test.ts runs
  * a command, it fills in {peerN} (Raft address of master N), {data} (m1's data directory),
  * {scratch} (a temporary directory), {plan} (the last plan's ID) and {nobody} (an unused address).
  * The masters m4 and m5 run, and wait to be added. m9, n8, n9 and "nope" never exist.
@@ -161,7 +161,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "lifecycle delete s", output: /^deleted/, lineForJson: "lifecycle delete idle" },
   { line: "lifecycle stop", output: /management\.enabled +false/ },
   { line: "lifecycle start", output: /^started all policies/m },
-  // These data nodes allow no repository. test/e2e/snapshot-commands.test.ts has the successes.
+  // These data nodes allow no repository. test/e2e/snapshot-commands.slow.test.ts has the successes.
   ...["protect", "register"].map((name) => ({
     line: `snapshot ${name} {scratch}`,
     output: /path_repo/,

@@ -1,4 +1,4 @@
-# Maintenance of a log cluster. opensearch-tools.test.ts creates the indices, and checks the result.
+# Maintenance of a log cluster. opensearch-tools.slow.test.ts creates the indices, and checks the result.
 actions:
   1:
     action: cluster_routing

@@ -1,7 +1,7 @@
 /**
  * A Go master is replaced as docs/go-master.md says, while its data nodes run on: every document is
  * still found. See test/support/import/old-cluster.ts for the real and the simulated parts. Against
- * the real programs: GO_NODES=FOLDER npm test -- test/e2e/import.test.ts; with RECORD_GO_MASTER=1
+ * the real programs: GO_NODES=FOLDER npm test -- test/e2e/import.slow.test.ts; with RECORD_GO_MASTER=1
  * it also records the Go master's responses again.
  */
 import { execFile } from "node:child_process";
