@@ -1,11 +1,12 @@
-# Runs .ci/run for each push and each pull request, and each of its long parts every night.
-# These start each mode of the simulator at a random seed, and print that seed.
+# Runs .ci/run for each push and each pull request. Every night, for each tag and on request, it also
+# runs `.ci/run --all` and each part of `.ci/run --long`.
 name: CI
 on:
   push:
   pull_request:
   schedule:
     - cron: "17 2 * * *"
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
@@ -16,11 +17,16 @@ jobs:
       arguments: ${{ steps.list.outputs.arguments }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
       - id: list
+        shell: bash
         run: |
           arguments='[""]'
-          if [ "$GITHUB_EVENT_NAME" = schedule ]; then
-            arguments=$(.ci/run --parts | jq --raw-input '"--long " + .' | jq --slurp --compact-output .)
+          if [[ $GITHUB_EVENT_NAME =~ ^(schedule|workflow_dispatch)$ || $GITHUB_REF_TYPE = tag ]]; then
+            arguments=$(.ci/run --parts | jq --raw-input '"--long " + .' |
+              jq --slurp --compact-output '["", "--all"] + .')
           fi
           echo "arguments=$arguments" >> "$GITHUB_OUTPUT"
   ci:
@@ -31,7 +37,7 @@ jobs:
       matrix:
         arguments: ${{ fromJSON(needs.plan.outputs.arguments) }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     container:
       image: node:24-bookworm
       # The chaos runs need network namespaces and mounts.

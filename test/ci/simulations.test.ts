@@ -1,16 +1,11 @@
 /** The mutants and the batches that `.ci/run` gives to the simulator. */
-import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 
 import { modeNames } from "../sim/mode.js";
 import { modes } from "../sim/modes.js";
 import { selectMutants } from "../sim/mutant-selection.js";
 import { requiredIn, smallBatches } from "../sim/small-batches.js";
-
-const program = fileURLToPath(new URL("../../.ci/run", import.meta.url));
-const script = readFileSync(program, "utf8");
+import { longParts, seedsCounts } from "./plans.js";
 
 function namesOf(options: Partial<Parameters<typeof selectMutants>[0]>): string[] {
   const defaults = {
@@ -27,10 +22,12 @@ describe("the mutants in CI", () => {
   const all = modeNames.flatMap((mode) => namesOf({ mode })).sort();
 
   it("are each in exactly one long part", () => {
-    const parts = spawnSync(program, ["--parts"], { encoding: "utf8" }).stdout;
-    const numbers = [...parts.matchAll(/^mutants-(\d+)$/gm)].map(([, number]) => Number(number));
-    const shares = numbers.map((number) => namesOf({ share: { number, count: numbers.length } }));
-    expect(shares.flat().sort()).toEqual(all);
+    const words = [...longParts().values()].flat().flatMap((step) => step.commands.flat());
+    const shares = words.flatMap((word, at) => {
+      const [number = 0, count = 0] = word.split("/").map(Number);
+      return words[at - 1] === "--share" ? namesOf({ share: { number, count } }) : [];
+    });
+    expect(shares.sort()).toEqual(all);
   });
 
   it("have an order that depends only on the commit", () => {
@@ -43,12 +40,11 @@ describe("the mutants in CI", () => {
 
 describe.each(modeNames)("the batches of the mode %s", (name) => {
   const mode = modes[name];
-  const seedsFrom = (first: string): number =>
-    Number(new RegExp(`simulate ${name} ${first} (\\d+) `).exec(script)?.[1]);
+  const { all, long } = seedsCounts[name];
 
-  it("require most events on a push, and all events in the long run", () => {
-    expect(requiredIn(mode, seedsFrom("1")).length).toBeGreaterThan(mode.required.length / 2);
-    expect(requiredIn(mode, seedsFrom("random"))).toEqual(mode.required);
+  it("require most events in --all, and all events in the long run", () => {
+    expect(requiredIn(mode, all).length).toBeGreaterThan(mode.required.length / 2);
+    expect(requiredIn(mode, long)).toEqual(mode.required);
     expect(requiredIn(mode, 5)).toEqual([]);
   });
 

@@ -1,7 +1,6 @@
 /**
  * A vitest reporter for CI. It lists the tests that were skipped although they must run, in the
- * file that the flag `--outputFile.skips` names. A test may be skipped if it calls `skipOptional`.
- * A slow scenario (`it.runIf(runsSlowScenarios)`) may be skipped, except in `npm test -- --long`.
+ * file that the flag `--outputFile.skips` names. Only a test that calls `skipOptional` may be skipped.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
@@ -10,11 +9,7 @@ import { optionalPrefix } from "../support/optional-skips.ts";
 
 function isWronglySkipped(test) {
   const { state, note } = test.result(); // `note` is the argument of `context.skip`.
-  if (state !== "skipped" || note?.startsWith(optionalPrefix)) return false;
-  // A test that is skipped by its declaration never starts, and so has no note.
-  const isSlowScenario = note === undefined && test.options.mode === "skip";
-  const isLongRun = process.env.TEST_PART === "long";
-  return !isSlowScenario || isLongRun;
+  return state === "skipped" && !note?.startsWith(optionalPrefix);
 }
 
 export default class SkipReporter {

@@ -11,16 +11,16 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const sample = `
   import { describe, expect, it } from "vitest";
   import { skipOptional } from "${root}test/support/optional-skips.ts";
-  const runsSlowScenarios = false;
+  const apiServerSkipReason = "there is no server";
   it("runs", () => expect(1).toBe(1));
   it("needs Helm", (context) => context.skip("there is no helm"));
   it("is silent", (context) => context.skip());
   it("needs root", (context) => skipOptional(context, "not root"));
-  it.runIf(runsSlowScenarios)("is slow", () => {});
-  describe.runIf(runsSlowScenarios)("a slow group", () => it("has a test", () => {}));
+  it.skipIf(apiServerSkipReason !== undefined)("needs a server", () => {});
+  describe.skipIf(apiServerSkipReason !== undefined)("a group", () => it("has a test", () => {}));
 `;
 
-function reportedSkips(part: string): string[] {
+function reportedSkips(): string[] {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-skips-"));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });
@@ -32,19 +32,17 @@ function reportedSkips(part: string): string[] {
   const vitest = join(root, "node_modules/vitest/vitest.mjs");
   execFileSync(process.execPath, [vitest, "run", "--no-cache", ...flags], {
     cwd: folder,
-    env: { TEST_PART: part },
+    env: {},
   });
   const text = readFileSync(list, "utf8");
   return text.replaceAll("skipped, but must run in CI: sample.test.mjs: ", "").trim().split("\n");
 }
 
-const always = ["needs Helm: there is no helm", "is silent: no reason given"];
-
-it("the CI report of skipped tests omits tests that are marked as optional or slow", () => {
-  expect(reportedSkips("all")).toEqual(always);
-});
-
-it("with TEST_PART=long, CI reports slow tests that were skipped", () => {
-  const slow = ["is slow: no reason given", "a slow group > has a test: no reason given"];
-  expect(reportedSkips("long")).toEqual([...always, ...slow]);
+it("the CI report lists each skipped test that is not marked as optional", () => {
+  expect(reportedSkips()).toEqual([
+    "needs Helm: there is no helm",
+    "is silent: no reason given",
+    "needs a server: no reason given",
+    "a group > has a test: no reason given",
+  ]);
 });

@@ -18,6 +18,8 @@ const runsBySuffix = new Map<string, Run>([
 
 export const root: string = join(import.meta.dirname, "../..");
 
+const files = globSync("test/**/*.test.ts", { cwd: root }).sort();
+
 /** Returns the shortest run that always includes the file, or undefined for an unknown suffix. */
 export function runOf(file: string): Run | undefined {
   return runsBySuffix.get(/\.[^/]*$/.exec(file)?.[0] ?? "");
@@ -25,9 +27,7 @@ export function runOf(file: string): Run | undefined {
 
 /** Returns the sorted paths, below the root of the project, of the files with these suffixes. */
 export function filesOf(...included: readonly Run[]): string[] {
-  return globSync("test/**/*.test.ts", { cwd: root })
-    .filter((file) => included.some((run) => run === runOf(file)))
-    .sort();
+  return files.filter((file) => included.some((run) => run === runOf(file)));
 }
 
 /** Returns the files of a run and of all shorter runs. */

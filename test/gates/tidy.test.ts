@@ -76,11 +76,15 @@ describe("units in names", () => {
 describe("source files", () => {
   const sieve = [
     { what: "a skipped test", pattern: /\b(describe|it|test)\.(only|skip|todo|fails)\b/ },
-    // CI accepts a skip without a reason as a slow scenario, so other tests call `context.skip`.
-    // The API server is an exception, because CI fails already when it cannot install it.
+    // Tests call `context.skip` with a reason. CI fails already if it cannot install the API server.
     {
       what: "a conditional test skip without a reason",
-      pattern: /\.(skipIf\((?!apiServerSkipReason )|runIf\((?!runsSlowScenarios\)))/,
+      pattern: /\.(skipIf\((?!apiServerSkipReason )|runIf\()/,
+    },
+    // Only the name of a file decides in which run its tests belong.
+    {
+      what: "a mark for a longer run",
+      pattern: /\[(slow|long)\]|\btags: \["(slow|long)|env\[.TEST_RUN/,
     },
     { what: "a comment that suppresses type errors", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];
@@ -148,7 +152,7 @@ describe("commands in messages", () => {
   /** Numbers, quoted words, and variables that hold several words of a command. */
   const safeValue = /^String\(|\bshellWord\b|^(args|command)$|^content === /;
 
-  it("quote each value for the shell [slow]", () => {
+  it("quote each value for the shell", () => {
     expect(adminVerbs).toContain("index show");
     const unquoted: string[] = [];
     const sources = filesBelow("src").filter((file) =>

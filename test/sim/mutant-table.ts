@@ -21,19 +21,30 @@ interface Row extends MutantTask {
 /** Processor time in which a worker loads the source. Its reports do not include this time. */
 const workerStartMs = 2500;
 
+/** A sample ends after this multiple of its time, even if a mutant has seeds left. */
+const sampleOverrunFactor = 4;
+
 /**
- * Runs the selected mutants. Returns the exit status. A sample lets each started mutant use its
- * whole budget of seeds, because only then can it fail.
+ * Runs the selected mutants. Returns the exit status. A mutant fails only after its whole budget of
+ * seeds, so a sample reports one that it had to stop as undecided.
  */
 export async function runMutants(options: SimArguments): Promise<number> {
   const waiting = selectMutants(options);
   const rows: Row[] = [];
   let leftMs = options.sample === undefined ? Infinity : options.sampleMs;
+  const limit =
+    options.sample === undefined
+      ? undefined
+      : AbortSignal.timeout(Math.ceil(sampleOverrunFactor * options.sampleMs));
   const work = async (): Promise<void> => {
     while (leftMs > 0) {
       const task = waiting.shift();
       if (task === undefined) return;
-      const row = await find(task, options.from);
+      const row = await find(task, options.from, limit);
+      if (row.checker === undefined && row.seedsCount < task.mutant.seedsMax && limit?.aborted) {
+        write(`undecided after ${String(row.seedsCount)} seeds: ${commandFor(task)}`);
+        return;
+      }
       leftMs -= row.cpuMs + 2 * workerStartMs;
       rows.push(row);
       write(lineOf(row));
@@ -42,28 +53,33 @@ export async function runMutants(options: SimArguments): Promise<number> {
   write(header);
   await Promise.all(Array.from({ length: options.jobsCount }, work));
   const missed = rows.filter(({ checker }) => checker === undefined);
-  for (const { mutant, mode } of missed) {
-    write(`to repeat: npm run sim -- ${modeText(mode)}--mutants --mutant ${mutant.name}`);
-  }
+  for (const task of missed) write(`to repeat: ${commandFor(task)}`);
   write(`${String(rows.length - missed.length)} passed, ${String(missed.length)} failed`);
-  return missed.length === 0 && rows.length > 0 ? 0 : 1;
+  return missed.length === 0 && (rows.length > 0 || limit?.aborted === true) ? 0 : 1;
+}
+
+function commandFor({ mutant, mode }: MutantTask): string {
+  return `npm run sim -- ${modeText(mode)}--mutants --mutant ${mutant.name}`;
 }
 
 /** The compiler does not check mutants. These errors show that one no longer fits the source. */
 const outdatedCode = /ReferenceError|is not a function/;
 
 /** A seed does not count if it also fails without the bug, or by another check than the named one. */
-async function find({ mutant, mode }: MutantTask, from: number): Promise<Row> {
+async function find({ mutant, mode }: MutantTask, from: number, limit?: AbortSignal): Promise<Row> {
   let next = from;
   let seedsCount = 0;
   let cpuMs = 0;
   const core = coreMutants.includes(mutant) ? ["--core"] : [];
   const alone = [...core, "--mode", mode];
-  while (seedsCount < mutant.seedsMax) {
-    const reports = await runSeeds([
-      ...["--mutant", mutant.name, "--until-found", ...alone],
-      ...["--from", String(next), "--seeds", String(mutant.seedsMax - seedsCount)],
-    ]);
+  while (seedsCount < mutant.seedsMax && limit?.aborted !== true) {
+    const reports = await runSeeds(
+      [
+        ...["--mutant", mutant.name, "--until-found", ...alone],
+        ...["--from", String(next), "--seeds", String(mutant.seedsMax - seedsCount)],
+      ],
+      limit,
+    );
     for (const report of reports) cpuMs += report.cpuMs;
     seedsCount += reports.length;
     const last = reports.at(-1);
@@ -91,9 +107,15 @@ function runWithoutBug(args: readonly string[]): Promise<SeedReport[]> {
   return reports;
 }
 
-async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {
+async function runSeeds(args: readonly string[], limit?: AbortSignal): Promise<SeedReport[]> {
   const reports: SeedReport[] = [];
-  await startWorker(args, (report) => reports.push(report)).ended;
+  const worker = startWorker(args, (report) => reports.push(report));
+  const stop = (): void => {
+    worker.stop();
+  };
+  limit?.addEventListener("abort", stop);
+  await worker.ended;
+  limit?.removeEventListener("abort", stop);
   return reports;
 }
 

@@ -1,4 +1,4 @@
-/** The events that a batch must contain if it has as many seeds as on a push. */
+/** The events that a batch must contain if it has as many seeds as in `.ci/run --all`. */
 import type { ModeName, SimMode } from "./mode.js";
 
 interface SmallBatch {

@@ -29,7 +29,8 @@ export function startWorker(
   });
   let stopped = false;
   createInterface({ input: child.stdout }).on("line", (line) => {
-    onReport(JSON.parse(line) as SeedReport);
+    // The last line of a stopped worker can be incomplete.
+    if (!stopped) onReport(JSON.parse(line) as SeedReport);
   });
   const ended = new Promise<void>((resolve, reject) => {
     child.on("error", reject);

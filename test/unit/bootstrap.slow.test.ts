@@ -36,7 +36,7 @@ beforeAll(() => {
   write("node_modules/.package-lock.json", lock);
   write("tsconfig.json", "{}");
   write("dist/tools/demo/main.js", demo);
-  const printed = "process.env.TEST_PART, ...process.argv.slice(2)";
+  const printed = "process.env.TEST_RUN, ...process.argv.slice(2)";
   write("node_modules/vitest/vitest.mjs", `console.log(${printed});`);
   mkdirSync(join(folder, "src"));
   mkdirSync(join(folder, "proto"));
@@ -120,7 +120,7 @@ it.each([
   [
     "runs only the named file if it is given a path",
     ["test/e2e/masters.slow.test.ts"],
-    "named run test/e2e/masters.slow.test.ts",
+    "long run test/e2e/masters.slow.test.ts",
   ],
 ])("npm test %s", (_, args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, it } from "vitest";
 
+import { runOf } from "../../ci/test-files.js";
 import { parseOptions } from "../../faults/chaos/options.js";
 import { parseArguments } from "../../sim/arguments.js";
 import { runPage } from "../../support/page-commands.js";
@@ -70,14 +71,6 @@ it("docs/testing.md runs only existing npm scripts, with valid flags", () => {
 
 it("docs/testing.md lists tests for each guarantee of the product", () => {
   const [, ...rows] = blockOf("| claim").map((row) => row.split("|").map((cell) => cell.trim()));
-  const isLong = (file: string): boolean => file.endsWith(".long.test.ts");
-  const isFast = (file: string): boolean =>
-    /^test\/e2e\//.test(file)
-      ? file.endsWith(".fast.test.ts")
-      : !/\.(slow|long|alone)\.test\.ts$/.test(file);
-  expect(testFiles.filter((file) => file.endsWith(".fast.test.ts")).length).toBeGreaterThan(3);
-  const knownName = /\/[^./]+(\.(slow|long|fast|alone|isolated))?\.test\.ts$/;
-  expect(testFiles.filter((file) => !knownName.test(file))).toEqual([]);
   const claims = rows.slice(1).map(([, claim = "", fast = "", further = "", longer = ""]) => ({
     claim,
     fast: filesNamed(fast),
@@ -87,10 +80,14 @@ it("docs/testing.md lists tests for each guarantee of the product", () => {
   expect(claims.length).toBeGreaterThan(15);
   for (const { claim, fast, further, longer } of claims) {
     expect(fast.length + further.length + longer.length, claim).toBeGreaterThan(0);
-    for (const files of fast) expect(files.some(isFast), claim).toBe(true);
+    for (const files of fast)
+      expect(
+        files.some((file) => runOf(file) === "fast"),
+        claim,
+      ).toBe(true);
     for (const files of further)
       expect(
-        files.some((file) => !isFast(file) && !isLong(file)),
+        files.some((file) => runOf(file) !== "fast"),
         claim,
       ).toBe(true);
   }
