@@ -16,7 +16,6 @@ import type { ShardRouting__Output } from "../../src/common/generated/quidditch/
 import type { WatchDrainResponse__Output } from "../../src/common/generated/quidditch/master/WatchDrainResponse.js";
 import { shardOf } from "../../src/node/library/routing/routing.js";
 import { AllocationClient } from "../support/allocation-client.js";
-import { runsSlowScenarios } from "../support/cases.js";
 import { MasterClient } from "../support/master-client.js";
 import { idsFrom } from "../support/node/cluster-requests.js";
 import { untilReady } from "../support/node/http-requests.js";
@@ -149,7 +148,7 @@ async function settled(asked: MasterClient): Promise<void> {
 }
 
 // Faster: unit/master/leader/allocator, unit/master/placement/histories, e2e/rollout
-describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
+describe("a rolling restart of data nodes", () => {
   it("moves no shard and loses no data if nodes return within the allocation delay", async () => {
     const started = await start([[], [], [], []]);
     const { asked, admin } = started;
@@ -223,7 +222,7 @@ async function sampleDrain(
 }
 
 // Faster: unit/master/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
-describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
+describe("the drain of a data node", () => {
   it("moves all shards, unreplicated ones first, even if the client disconnects", async () => {
     const args = ["--recovery-bytes-per-sec", "400KiB"];
     const started = await start(Array.from({ length: 6 }, () => args));

@@ -9,7 +9,6 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { exitCode } from "../../src/common/base/errors.js";
 import { runAdmin, startAdmin, type AdminRun } from "../support/admin-program.js";
-import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
@@ -239,7 +238,7 @@ describe("a new master that has not been added to the cluster yet", () => {
 });
 
 // Faster: unit/master/cluster/replica/members, npm run chaos
-describe.runIf(runsSlowScenarios)("the command 'member replace'", () => {
+describe("the command 'member replace'", () => {
   it("permanently replaces the leader without a failed write", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.config(i));

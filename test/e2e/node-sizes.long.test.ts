@@ -1,4 +1,4 @@
-/** The traffic, memory and disk use of quidditch-node. `--long` has the full sizes. */
+/** The traffic, memory and disk use of quidditch-node. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { describe, expect, it, type TestContext } from "vitest";
@@ -6,7 +6,6 @@ import { describe, expect, it, type TestContext } from "vitest";
 import { logAgeMsMin, trimIntervalMs } from "../../src/node/library/replication/limits.js";
 import { limitedProgram } from "../bench/cgroups.js";
 import { Lifetime } from "../bench/lifetime.js";
-import { casesCount, isLongRun } from "../support/cases.js";
 import { send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { bulk, holderOf, idsFrom, ioBytesOf } from "../support/node/cluster-requests.js";
@@ -85,10 +84,10 @@ async function recoverWithCrash(
   expect(sentBytes).toBeLessThan(1.3 * count * largeBytes);
 }
 
-// The full sizes mostly wait for the log to be trimmed.
-describe("a data node", { concurrent: isLongRun, timeout: patienceMs }, () => {
+// The tests mostly wait for the log to be trimmed.
+describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
   it("sends only the missed writes to a replica that returns after a crash", async (context) => {
-    const count = casesCount({ all: 10_000, long: 1_000_000 });
+    const count = 1_000_000;
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);
     const primary = await holderOf(cluster, "books", "p");
@@ -112,23 +111,21 @@ describe("a data node", { concurrent: isLongRun, timeout: patienceMs }, () => {
   });
 
   it("resumes a rate-limited shard recovery after a crash, instead of starting over", async (context) => {
-    const count = casesCount({ all: 12, long: 512 }) * 4;
+    const count = 512 * 4;
     const cluster = await startCluster(context, 1);
     await createBooks(cluster, 0);
     await writeLarge(cluster.node(), idsFrom(0, count));
     // A snapshot is needed only after a trim. The recovery also receives all that the log has kept.
-    if (isLongRun) {
-      await sleep(logAgeMsMin + 2 * trimIntervalMs);
-      await untilDiskBelow(cluster.node(), diskBytesMax(count * largeBytes + logBytes));
-    }
-    const bytesPerSec = casesCount({ all: 6, long: 20 }) * mebibyte;
+    await sleep(logAgeMsMin + 2 * trimIntervalMs);
+    await untilDiskBelow(cluster.node(), diskBytesMax(count * largeBytes + logBytes));
+    const bytesPerSec = 20 * mebibyte;
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
 
   it("restarts within 256 MiB of memory, without reading its whole shard from disk", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
-    const count = casesCount({ all: 24, long: 10 * limitMib }) * 4;
+    const count = 10 * limitMib * 4;
     const lifetime = new Lifetime();
     context.onTestFinished(() => lifetime.close());
     const cluster = await startCluster(context, 0);
@@ -147,19 +144,19 @@ describe("a data node", { concurrent: isLongRun, timeout: patienceMs }, () => {
     await requireFound(ids[0]);
     const programBytes = ioBytesOf(node, "rchar");
     await writeLarge(node, ids.slice(1));
-    // After a crash, SQLite reads its write-ahead log, which is larger than the small shard.
-    await (isLongRun ? node.process.kill() : node.process.stop());
+    // After a crash, SQLite reads its write-ahead log.
+    await node.process.kill();
     node.process.start();
     await untilReady(node);
     await requireFound(ids[count / 2]);
     expect((await send(node, "GET /books/_count")).body).toMatchObject({ count });
     const readBytes = ioBytesOf(node, "rchar") - programBytes;
     await context.annotate(`read ${readBytes} bytes more than with an empty shard`);
-    expect(readBytes).toBeLessThan(casesCount({ all: 6, long: 64 }) * mebibyte);
+    expect(readBytes).toBeLessThan(64 * mebibyte);
   });
 
   it("reclaims the disk space of overwritten and deleted documents", async (context) => {
-    const roundsCount = casesCount({ all: 12, long: 128 });
+    const roundsCount = 128;
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);
     for (let round = 0; round < roundsCount; round += 1) {

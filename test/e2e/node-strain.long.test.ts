@@ -1,7 +1,4 @@
-/**
- * Large and malformed requests to quidditch-node, directly and through another node. `--long` sends
- * all of them at their full sizes, and other runs send a sample.
- */
+/** Large and malformed requests to quidditch-node, directly and through another node. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -16,7 +13,6 @@ import { titleOf } from "../bench/stalls/inputs.js";
 import { largeIndex } from "../bench/stalls/large-state.js";
 import { formatQueries, generatedNodeInputs, largeDocuments } from "../bench/stalls/node-inputs.js";
 import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
-import { casesCount, isLongRun } from "../support/cases.js";
 import { metricOf } from "../support/node/cluster-requests.js";
 import { explodingDocuments, explodingSearches } from "../support/node/exploding-searches.js";
 import {
@@ -32,8 +28,6 @@ import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 const patienceMs = 1_800_000;
-/** Undefined selects the number at the limit. */
-const largeCount = isLongRun ? undefined : 3;
 
 const lifetime = new Lifetime();
 let cluster: ProcessCluster;
@@ -60,8 +54,7 @@ function problemOf({ status, start, hasFailedPart }: Response): string[] {
 
 describe("a data node", { timeout: patienceMs }, () => {
   it("responds to each large or malformed request without an internal error", async () => {
-    const stride = casesCount({ all: 23, long: 1 });
-    const inputs = generatedNodeInputs().filter((_, at) => at % stride === 0);
+    const inputs = generatedNodeInputs();
     const problems: string[] = [];
     for (const input of inputs) {
       for (const request of requestsOf(input)) {
@@ -72,7 +65,7 @@ describe("a data node", { timeout: patienceMs }, () => {
         }
       }
     }
-    expect(inputs.length * stride).toBeGreaterThan(1000);
+    expect(inputs.length).toBeGreaterThan(1000);
     expect(problems).toEqual([]);
   });
 });
@@ -97,12 +90,11 @@ describe("a data node with a search that explodes", { timeout: patienceMs }, () 
 
 describe("a data node with documents of the maximum size", { timeout: patienceMs }, () => {
   beforeAll(async () => {
-    const response = await sendTo(cluster.node(0), largeDocuments(largeCount));
+    const response = await sendTo(cluster.node(0), largeDocuments());
     expect(problemOf(response)).toEqual([]);
   }, patienceMs);
 
-  const isShort = ({ name }: Input): boolean => /most (hits|IDs|fields|values)/.test(name);
-  const atLimits = nodeLimitInputs().filter((input) => isLongRun || isShort(input));
+  const atLimits = nodeLimitInputs();
 
   it.each(atLimits)("serves $name alone", async (input) => {
     for (const [at, request] of requestsOf(input).entries()) {
@@ -127,11 +119,11 @@ describe("a data node with documents of the maximum size", { timeout: patienceMs
   });
 
   it("frees the responses that clients never read, and stays usable meanwhile", async () => {
-    const requests = Object.values(largeReads(largeCount)).flatMap((build) => {
+    const requests = Object.values(largeReads()).flatMap((build) => {
       const { path, ...rest } = build();
       return ["", ...formatQueries].map((query) => ({ ...rest, path: `${path}?${query}` }));
     });
-    const repeatsCount = casesCount({ all: 4, long: 40 });
+    const repeatsCount = 40;
     const sockets = cluster.nodes.flatMap((node) =>
       requests.map((request) => sendWithoutReading(node, request, repeatsCount)),
     );
@@ -142,8 +134,7 @@ describe("a data node with documents of the maximum size", { timeout: patienceMs
         const small = { method: "PUT", path: `/${largeIndex}/_doc/small`, body: {} };
         expect(problemOf(await sendTo(node, small))).toEqual([]);
       }
-      // Only the long run waits until the nodes close these connections themselves.
-      if (!isLongRun) for (const socket of sockets) socket.destroy();
+      // The nodes must close these connections themselves.
       for (const node of cluster.nodes) {
         const isFree = async (): Promise<true | undefined> =>
           (await metricOf(node, "http_body_bytes")) === 0 || undefined;
@@ -212,10 +203,8 @@ describe("the gRPC port of a data node", { timeout: patienceMs }, () => {
     ["IndexDocument", "millions of objects", "INVALID_ARGUMENT", () => withList("0a022a00")],
   ])("responds to %s with %s within its memory", async (method, _, expected, parts) => {
     const request = Buffer.concat(parts());
-    for (const node of cluster.nodes.slice(0, casesCount({ all: 1, long: 2 }))) {
-      const calls = Array.from({ length: casesCount({ all: 1, long: 3 }) }, () =>
-        callWithBytes(node, method, request),
-      );
+    for (const node of cluster.nodes.slice(0, 2)) {
+      const calls = Array.from({ length: 3 }, () => callWithBytes(node, method, request));
       const results = (await Promise.all(calls)).filter((one) => one !== "RESOURCE_EXHAUSTED");
       expect([...new Set(results)]).toEqual([expected]);
     }

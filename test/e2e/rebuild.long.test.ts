@@ -5,7 +5,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin } from "../support/admin-program.js";
-import { runsSlowScenarios } from "../support/cases.js";
 import { jsonLines, send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { type BlockOptions, runBlock } from "../support/page-commands.js";
@@ -175,42 +174,38 @@ describe("index adopt --all", () => {
   }, 300_000);
 
   // Faster: contract/grpc/adopt-all, the mode `documents` of npm run sim
-  it.runIf(runsSlowScenarios)(
-    "is refused by masters that have an index, and works again after a later restore",
-    async () => {
-      cluster = await ProcessCluster.start(1, 2);
-      await ok("PUT /books/_doc/1", {});
-      await untilHealth("green");
-      await eraseMasters();
-      cluster.startAll();
-      await untilStatusHas(/n1 and n2 .*wrong_cluster/);
-      for (let count = 0; count < 30; count += 1) {
-        await send(cluster.masterHttp(), `PUT /_index_template/t${count}`, {
-          index_patterns: [`t${count}`],
-        });
-      }
-      // The masters' version is now higher than that of the nodes, which must ignore it.
-      expect((await send(cluster.node(), "GET /missing/_doc/1")).status).toBe(404);
-      expect(await idsOf("books")).toEqual(["books/1"]);
-      await succeed("index create other");
-      const refused = await admin("index adopt --all");
-      expect(refused.stderr).toContain("only masters without indices");
-      await succeed("index delete other");
-      await succeed("index adopt --all");
-      await untilHealth("green");
+  it("is refused by masters that have an index, and works again after a later restore", async () => {
+    cluster = await ProcessCluster.start(1, 2);
+    await ok("PUT /books/_doc/1", {});
+    await untilHealth("green");
+    await eraseMasters();
+    cluster.startAll();
+    await untilStatusHas(/n1 and n2 .*wrong_cluster/);
+    for (let count = 0; count < 30; count += 1) {
+      await send(cluster.masterHttp(), `PUT /_index_template/t${count}`, {
+        index_patterns: [`t${count}`],
+      });
+    }
+    // The masters' version is now higher than that of the nodes, which must ignore it.
+    expect((await send(cluster.node(), "GET /missing/_doc/1")).status).toBe(404);
+    expect(await idsOf("books")).toEqual(["books/1"]);
+    await succeed("index create other");
+    const refused = await admin("index adopt --all");
+    expect(refused.stderr).toContain("only masters without indices");
+    await succeed("index delete other");
+    await succeed("index adopt --all");
+    await untilHealth("green");
 
-      const backup = join(cluster.directory, "backup");
-      await succeed(`backup create ${backup}`);
-      await ok("PUT /books/_doc/2", {});
-      await eraseMasters();
-      await succeed(`backup restore ${backup} ${cluster.config(0).dataDir}`);
-      cluster.startAll();
-      await untilHealth("green");
-      await ok("PUT /books/_doc/3", {});
-      expect(await idsOf("books")).toEqual(["books/1", "books/2", "books/3"]);
-    },
-    240_000,
-  );
+    const backup = join(cluster.directory, "backup");
+    await succeed(`backup create ${backup}`);
+    await ok("PUT /books/_doc/2", {});
+    await eraseMasters();
+    await succeed(`backup restore ${backup} ${cluster.config(0).dataDir}`);
+    cluster.startAll();
+    await untilHealth("green");
+    await ok("PUT /books/_doc/3", {});
+    expect(await idsOf("books")).toEqual(["books/1", "books/2", "books/3"]);
+  }, 240_000);
 });
 
 describe("a restore from an older backup", () => {

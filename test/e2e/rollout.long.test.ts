@@ -10,7 +10,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js";
-import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { idsFrom } from "../support/node/cluster-requests.js";
 import { runBlock } from "../support/page-commands.js";
@@ -103,7 +102,7 @@ afterAll(async () => {
 });
 
 // Faster: unit/cli/rollout
-it.runIf(runsSlowScenarios)(
+it(
   "a rolling restart restarts each node once, even if the leader or the CLI is killed",
   async () => {
     const before = await movesOf();

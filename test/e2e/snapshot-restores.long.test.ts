@@ -1,12 +1,11 @@
 /**
  * Restores after deletions, damage and the loss of a cluster, with real processes. Each restored
- * document is compared with its acknowledged write. `--long` uses a million documents.
+ * document is compared with its acknowledged write.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 
 import type { AdminRun } from "../support/admin-program.js";
-import { casesCount, isLongRun, runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { holderOf, untilGreen } from "../support/node/cluster-requests.js";
 import { DocumentHistory } from "../support/node/document-history.js";
@@ -20,8 +19,8 @@ import {
 } from "../support/repository/breakable-storage.js";
 import { hasSeaweed, seaweedMissingReason } from "../support/repository/seaweed.js";
 
-const documentsCount = casesCount({ all: 3_000, long: 1_000_000 });
-const timeout = isLongRun ? 1_500_000 : 240_000;
+const documentsCount = 1_000_000;
+const timeout = 1_500_000;
 const waitMs = 180_000;
 const { signal } = new AbortController();
 
@@ -128,10 +127,8 @@ async function untilFinding(kind: string): Promise<void> {
 async function nextRestorableMs(name: string): Promise<number> {
   const startMs = Date.now();
   const check = async (): Promise<number | undefined> => {
-    await sleep(200);
-    // A policy uploads once a minute. The check of a restore forces an upload.
-    const dryRun = `snapshot restore ${name} --repository ${name} --at latest --as x --dry-run`;
-    await (isLongRun ? sleep(1_000) : adminOk(dryRun));
+    // A policy uploads once a minute.
+    await sleep(1_200);
     const { policies } = JSON.parse(await adminOk("snapshot status --json")) as {
       policies: { name: string; restorable_at_ms: number }[];
     };
@@ -161,7 +158,7 @@ describe.each([
 
   it("a restore to a moment reverts a deletion by query", async () => {
     const node = cluster.node();
-    const count = Math.min(documentsCount, 100_000);
+    const count = 100_000;
     const history = await prepare("books", count);
     const tooEarly = await quietMoment();
     await addPolicy("books");
@@ -186,7 +183,7 @@ describe.each([
     await call("DELETE /books,beside");
   });
 
-  it.each(runsSlowScenarios ? damages : damages.slice(0, 2))(
+  it.each(damages)(
     "a $fault object '$part' fails the test and the restore by name",
     async ({ fault, part }) => {
       const name = `${fault}-${part}`;
@@ -217,7 +214,7 @@ describe.each([
   );
 
   // A hang counts only after a timeout. The simulation of snapshots covers it in virtual time.
-  it.each(["rejects writes", ...(runsSlowScenarios ? (["hangs"] as const) : [])] as const)(
+  it.each(["rejects writes", "hangs"] as const)(
     "writes and failovers continue while the repository %s",
     async (fault) => {
       const name = fault.replace(" ", "-");

@@ -4,23 +4,9 @@ import { describe, expect, it } from "vitest";
 import { assertDefined } from "../../src/common/base/assert.js";
 import { type Scenario, scenarios, simulateScenario } from "./lost-masters/scenarios.js";
 import type { Script } from "./lost-masters/stage.js";
-import { casesCount } from "../support/cases.js";
+import { describeScenarios } from "./scenarios.suite.js";
 
-const seedsCount = casesCount({ fast: 1, all: 2, long: 4 });
-
-describe("the simulation of Raft membership after master failures", () => {
-  it.each(scenarios.map((scenario, at) => [scenario.name, scenario, at] as const))(
-    "shows that %s",
-    async (_, scenario, firstSeed) => {
-      for (let seed = firstSeed; seed < firstSeed + seedsCount; seed += 1) {
-        const { violation, counts } = await simulateScenario(seed, scenario);
-        expect({ seed, violation }).toEqual({ seed, violation: undefined });
-        expect(counts.get("write acknowledged")).toBeGreaterThan(5);
-      }
-    },
-    60_000,
-  );
-});
+describeScenarios([0, 1]);
 
 describe("a simulated Raft membership scenario", () => {
   const first: Scenario = assertDefined(scenarios[0], "there are scenarios");

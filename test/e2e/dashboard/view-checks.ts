@@ -6,20 +6,17 @@ import type { Page } from "playwright-core";
 import { expect } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
-import { runsSlowScenarios } from "../../support/cases.js";
 import type { WatchedPage } from "./browser.js";
 import { accessibilityProblems, cutOffElements, oddTimes } from "./page-checks.js";
 
 const { SCREENSHOTS: screenshotFolder } = globalThis.process.env;
 
-const allViews = [
+const views = [
   { width: 1400, colorScheme: "light" },
   { width: 400, colorScheme: "dark" },
   { width: 1400, colorScheme: "dark" },
   { width: 400, colorScheme: "light" },
 ] as const;
-// The first two views have both widths and both colour schemes.
-const views = runsSlowScenarios ? allViews : allViews.slice(0, 2);
 
 /** Returns the commands of the page, split into words by a real shell. */
 export async function commandsOfPage(page: Page): Promise<string[][]> {

@@ -1,7 +1,7 @@
 /** Tests the journal of recent events that each master has, and the method ListEvents. */
 import { describe, expect, it } from "vitest";
 
-import { EventJournal, type JournalEvent } from "../../../../src/master/api/event-journal.js";
+import { EventJournal } from "../../../../src/master/api/event-journal.js";
 import {
   eventsPerKindMax,
   eventsPerPageMax,
@@ -9,58 +9,16 @@ import {
 } from "../../../../src/master/api/limits.js";
 import type { CallContext } from "../../../../src/master/api/call-context.js";
 import { listEvents } from "../../../../src/master/api/operations/master-admin.js";
-import { createRandom } from "../../../../src/common/base/random.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
-import { casesCount } from "../../../support/cases.js";
 import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
+import { seedRange } from "../../../support/seed-range.js";
+import { copy, describeExchanges, eventAt } from "./event-journal.suite.js";
 
-function eventAt(atMs: number, kind: JournalEvent["kind"] = "index"): JournalEvent {
-  return { atMs, kind, subject: "logs", text: "was created" };
-}
-
-/** Copies all events after `cursor`, and returns the next cursor. */
-function copy(from: EventJournal, to: EventJournal, cursor: string): string {
-  const page = from.after(cursor);
-  expect(page.events.length).toBeLessThanOrEqual(eventsPerPageMax);
-  for (const event of page.events) to.add(event);
-  return page.hasMore ? copy(from, to, page.cursor) : page.cursor;
-}
+describeExchanges(seedRange(0, 4));
 
 describe("a master's history of cluster events", () => {
-  const seeds = Array.from({ length: casesCount({ all: 5, long: 200 }) }, (_, seed) => seed);
-
-  it.each(seeds)(
-    "matches another master's history after the two exchange events (random seed %i)",
-    (seed) => {
-      const random = createRandom(seed);
-      const [first, second] = [new EventJournal("first"), new EventJournal("second")];
-      const times = { leader: new Set<number>(), index: new Set<number>() };
-      let [ofFirst, ofSecond] = ["", ""];
-      for (let count = 0; count < 4 * eventsPerKindMax; count += 1) {
-        const kind = random.below(10) === 0 ? "leader" : "index";
-        const atMs = random.below(5 * eventsPerKindMax);
-        times[kind].add(atMs);
-        (random.below(2) === 0 ? first : second).add(eventAt(atMs, kind));
-        if (random.below(700) === 0) ofFirst = copy(first, second, ofFirst);
-        if (random.below(700) === 0) ofSecond = copy(second, first, ofSecond);
-      }
-      ofFirst = copy(first, second, ofFirst);
-      ofSecond = copy(second, first, ofSecond);
-      const expected = (["leader", "index"] as const).flatMap((kind) =>
-        [...times[kind]]
-          .sort((a, b) => a - b)
-          .slice(-eventsPerKindMax)
-          .map((atMs) => eventAt(atMs, kind)),
-      );
-      expect(first.all()).toEqual(expected);
-      expect(second.all()).toEqual(expected);
-      copy(first, second, ofFirst);
-      expect(second.after(ofSecond).events).toEqual([]);
-    },
-  );
-
   it("finishes syncing with another master even if all events have the same timestamp", () => {
     const [first, second] = [new EventJournal("first"), new EventJournal("second")];
     for (let count = 0; count < eventsPerKindMax; count += 1) {

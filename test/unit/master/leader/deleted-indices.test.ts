@@ -2,57 +2,25 @@
 import { describe, expect, it, vi } from "vitest";
 
 import { PersistentMap } from "../../../../src/common/base/persistent-map.js";
-import type { Command } from "../../../../src/master/state/commands.js";
-import { limits } from "../../../../src/master/leader/limits.js";
-import { featureVersionMax } from "../../../../src/master/state/versions.js";
-import { casesCount } from "../../../support/cases.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
-import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
-import type { SimulatedMachine, SimulatedNode } from "../../../support/devnode/simulated-node.js";
+import type { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
+import { seedRange } from "../../../support/seed-range.js";
+import {
+  clusterOf,
+  describeCrashes,
+  propose,
+  startLater,
+  undelete,
+  write,
+} from "./deleted-indices.suite.js";
 
 const keepFor = "cluster.indices.keep_deleted_for";
-
-async function clusterOf(
-  count: number,
-  machine: SimulatedMachine = {},
-  seed = 1,
-): Promise<DevNodeCluster> {
-  const cluster = await DevNodeCluster.withNodes(seed, 0);
-  cluster.plane.useClock(cluster.clock);
-  cluster.plane.fixture.isThorough = false;
-  await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  for (let n = 1; n <= count; n += 1) startLater(cluster.addNode(`n${String(n)}`, machine));
-  await cluster.clock.advance(2_000);
-  return cluster;
-}
-
-/** The start needs virtual time to pass. A crash meanwhile may interrupt it. */
-function startLater(node: SimulatedNode): void {
-  node.start().catch(() => undefined);
-}
-
-/** Returns the UUID of the index that the command has changed. */
-async function propose({ plane }: DevNodeCluster, command: Command): Promise<string> {
-  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
-  if (!result.ok) throw new Error(result.message);
-  return result.indexUuid;
-}
-
-async function write(cluster: DevNodeCluster, name: string, id: string): Promise<boolean> {
-  const written = cluster.write(name, 0, { id, body: id });
-  await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 20_000);
-  return written;
-}
 
 async function createAndDelete(cluster: DevNodeCluster, name: string, shards = 1): Promise<string> {
   await cluster.createIndex(name, shards, Math.min(1, cluster.nodes.size - 1));
   expect(await cluster.untilComplete(name)).toBe(true);
   expect(await write(cluster, name, "first")).toBe(true);
   return propose(cluster, { kind: "index.delete", name });
-}
-
-function undelete(cluster: DevNodeCluster, uuid: string): Promise<string> {
-  return propose(cluster, { kind: "index.undelete", uuid, withoutAliases: false });
 }
 
 function namesOnNodes({ nodes }: DevNodeCluster): string[] {
@@ -202,41 +170,9 @@ describe("a soft-deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["logs"]);
     expect(cluster.plane.fixture.state.nodes.get("n1")?.dangling).toHaveLength(1);
   });
-
-  const seeds = Array.from({ length: casesCount({ all: 60, fast: 5 }) }, (_, at) => at + 1);
-  it.each(seeds)("is undeleted with all documents despite crashes (seed %i)", async (seed) => {
-    const cluster = await clusterOf(3, {}, seed);
-    const { random, clock, plane } = cluster;
-    await cluster.createIndex("logs", 1, 1);
-    expect(await cluster.untilComplete("logs")).toBe(true);
-    const writes: Promise<boolean>[] = [];
-    let deleted: string | undefined;
-    for (let step = 0; step < 40; step += 1) {
-      writes.push(cluster.write("logs", 0, { id: `d${String(step)}`, body: "text" }));
-      await clock.advance(random.below(8));
-      const node = cluster.node(`n${String(1 + random.below(3))}`);
-      const choice = random.below(6);
-      if (choice === 0) plane.setLeading(true);
-      else if (choice === 1 && node.isUp) node.crash("power");
-      else if (choice <= 3 && !node.isUp && !node.isStarting) startLater(node);
-      else if (choice > 3 && deleted === undefined) {
-        deleted = await propose(cluster, { kind: "index.delete", name: "logs" });
-      } else if (deleted !== undefined) {
-        await undelete(cluster, deleted);
-        deleted = undefined;
-      }
-      await clock.advance(random.below(2) * random.below(3_000));
-      expect(cluster.duplicatePrimaries()).toEqual([]);
-    }
-    if (deleted !== undefined) await undelete(cluster, deleted);
-    for (const node of cluster.nodes.values()) if (!node.isUp && !node.isStarting) startLater(node);
-    await clock.advance(20_000);
-    await Promise.all(writes);
-    expect(await cluster.untilComplete("logs")).toBe(true);
-    expect(await write(cluster, "logs", "last")).toBe(true);
-    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
-  });
 });
+
+describeCrashes(seedRange(1, 5));
 
 const excluded = "cluster.routing.allocation.exclude._id";
 
@@ -280,30 +216,5 @@ describe("soft-deleted indices", () => {
       expect(harness.plane.fixture.state.tombstones.size).toBe(0);
       await harness.propose({ kind: "index.delete", name: "logs" });
     }
-  });
-
-  it("are purged, oldest first, if the cluster retains more than 5000 of them [slow]", async () => {
-    const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
-    await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
-    await harness.clock.advance(1_000);
-    await harness.propose({ kind: "index.delete", name: "logs" });
-    const { state } = harness.plane.fixture;
-    const [first] = state.tombstones.values();
-    if (first === undefined) throw new Error("there is no tombstone");
-    const surplus = 3 * limits.purgeIndicesCountMax + 1;
-    let { tombstones } = state;
-    for (let n = 1; n < limits.restorableIndicesCountMax + surplus; n += 1) {
-      const indexUuid = `later${String(n)}`;
-      const later = { indexUuid, indexName: indexUuid, deletedAtMs: first.deletedAtMs + 1 };
-      tombstones = tombstones.set(indexUuid, { ...first, ...later });
-    }
-    harness.plane.fixture.isThorough = false;
-    harness.plane.restoreAsFollower({ ...state, tombstones });
-    harness.plane.setLeading(true);
-    await harness.clock.advance(1_500);
-    const purged = harness.plane.appliedCommands.flatMap((one) =>
-      "uuids" in one ? one.uuids : [],
-    );
-    expect([purged[0], purged.length]).toEqual([first.indexUuid, surplus]);
   });
 });

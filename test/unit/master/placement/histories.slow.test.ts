@@ -21,7 +21,6 @@ import {
   nodeRegister,
 } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
-import { casesCount } from "../../../support/cases.js";
 
 const anyTier = { defaultTier: "", tierRules: {} };
 const zones = ["a", "b", "c"];
@@ -193,7 +192,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
   });
 
   it("converges to a state in which no more moves are planned", () => {
-    for (let seed = 1; seed <= casesCount({ all: 200, fast: 50 }); seed += 1) {
+    for (let seed = 1; seed <= 200; seed += 1) {
       const random = createRandom(10_000 + seed);
       const life = startLife(random);
       for (let step = 0; step < 12; step += 1) {
@@ -209,7 +208,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
   });
 
   it("moves no copy if a node restarts within delayed_timeout", () => {
-    for (let seed = 1; seed <= casesCount({ all: 300, fast: 50 }); seed += 1) {
+    for (let seed = 1; seed <= 300; seed += 1) {
       const random = createRandom(20_000 + seed);
       const life = startLife(random);
       for (const name of ["i0", "i1"]) life.apply(indexOf(random, name));

@@ -1,41 +1,10 @@
 /** Compares automata and similar words with plain references, and checks their limits. */
 import { expect, it } from "vitest";
 import { regexpPatternOf } from "../../../../src/node/search/patterns/regexp.js";
-import { similarWordsOf } from "../../../../src/node/search/patterns/similar-words.js";
 import { wildcardPatternOf } from "../../../../src/node/search/patterns/wildcard.js";
-import { casesCount } from "../../../support/cases.js";
-import { type Dice, diceOf } from "../../../support/node/dice.js";
-import { editsCountOf } from "./model/plain-patterns.js";
+import { describeRandomPatterns } from "./patterns.suite.js";
 
-const roundsCount = casesCount({ fast: 300, all: 1000, long: 10_000 });
-
-const textOf = ({ some, pick }: Dice): string =>
-  some(0, 5, () => pick(["a", "a", "b", "1", "😀"])).join("");
-
-/** Uses only the syntax that Lucene shares with JavaScript. */
-function regexpOf(dice: Dice, levelsMax: number): string {
-  const { some, pick, below } = dice;
-  const atom = (): string =>
-    levelsMax > 0 && below(3) === 0
-      ? `(${some(1, 2, () => regexpOf(dice, levelsMax - 1)).join("|")})`
-      : pick(["a", "b", "😀", ".", "[a-b]", "[^a]", "\\d", "\\W", "()"]);
-  return some(1, 2, () => atom() + pick(["", "", "", "*", "+", "?", "{2}", "{0,2}", "{2,}"])).join(
-    "",
-  );
-}
-
-it("random regular expressions, intersections and complements match as in JavaScript", () => {
-  const dice = diceOf(1);
-  for (let round = 0; round < roundsCount; round++) {
-    const [wanted, excluded] = [regexpOf(dice, 1), regexpOf(dice, 1)];
-    const { start, matches } = regexpPatternOf(`${wanted}&~(${excluded})`);
-    const reference = new RegExp(`^(?!${excluded}$)${wanted}$`, "u");
-    const texts = dice.some(30, 30, () => textOf(dice));
-    const found = texts.filter(matches);
-    expect(found, reference.source).toEqual(texts.filter((text) => reference.test(text)));
-    expect(found.filter((text) => !text.startsWith(start))).toEqual([]);
-  }
-});
+describeRandomPatterns(300);
 
 it.each([
   ["<7-123>", "7 007 10 99 123"],
@@ -45,22 +14,6 @@ it.each([
 ])("the interval %s matches %s", (source, expected) => {
   const texts = ["", "0", "6", "7", "007", "10", "99", "123", "124", "1000"];
   expect(texts.filter(regexpPatternOf(source).matches).join(" ")).toBe(expected);
-});
-
-it("a word is similar if a table of edit distances says so", () => {
-  const dice = diceOf(2);
-  for (let round = 0; round < 10 * roundsCount; round++) {
-    const [word, text, editsMax] = [textOf(dice), textOf(dice), dice.below(3)];
-    const allowsSwaps = dice.pick([true, false]);
-    const { similarityOf, excludedStartOf } = similarWordsOf(word, {
-      editsMax,
-      allowsSwaps,
-      prefixLength: 0,
-    });
-    const isSimilar = editsCountOf(word, text, allowsSwaps) <= editsMax;
-    expect(similarityOf(text) !== undefined, `${word} ${text}`).toBe(isSimilar);
-    expect(isSimilar && excludedStartOf(text) !== undefined, `${word} ${text}`).toBe(false);
-  }
 });
 
 it("patterns that make JavaScript backtrack can read a long text", () => {

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createRandom } from "../../../../src/common/base/random.js";
-import { DamagedStoreError, type StoredDocument } from "../../../../src/node/library/engine.js";
+import { DamagedStoreError } from "../../../../src/node/library/engine.js";
 import { Connection } from "../../../../src/node/server/database/connection.js";
 import { failureOf } from "../../../../src/node/server/database/failures.js";
 import {
@@ -18,14 +18,20 @@ import {
   type IndexPosition,
 } from "../../../../src/node/server/format-1/index-check.js";
 import { batchesName, damageName } from "../../../../src/node/server/database/notes.js";
-import { viewOf } from "../../../../src/node/server/format-2/views.js";
 import { databaseNameOf } from "../../../../src/node/server/database/files.js";
 import { formatAt } from "../../../../src/node/server/sqlite/formats.js";
-import { casesCount } from "../../../support/cases.js";
 import { testEngine, TestShard } from "../../../support/node/test-shard.js";
 import { tinyBlocks } from "../../../support/node/tiny-blocks.js";
 import { SmallDisk } from "../../../support/storage/small-disk.js";
 import { scratchDirectory } from "../../../support/storage/scratch.js";
+import {
+  describeBitFlips,
+  each,
+  filledStore,
+  formats,
+  ids,
+  storedDocuments,
+} from "./store.suite.js";
 
 // The background check pauses nine times as long as it works, which multiplies each stall.
 vi.setConfig({ testTimeout: 300_000 });
@@ -34,53 +40,7 @@ const engine = testEngine();
 const sealing = testEngine({ blockSizes: tinyBlocks });
 afterAll(() => Promise.all([engine.stop(), sealing.stop()]));
 
-const formats = [1, 2];
-
 const emptyBatch = { log: [], removedIds: [], documents: [], progress: "" };
-const ids = Array.from({ length: 40 }, (_, at) => `id${at}`);
-const each = (sourceOf: (id: string) => object | undefined): Record<string, object | undefined> =>
-  Object.fromEntries(ids.map((id) => [id, sourceOf(id)]));
-
-/** Creates a closed store with documents, a marker and a log record. */
-async function filledStore(
-  format: number,
-  moreIds: readonly string[] = [],
-): Promise<{ folder: string; path: string }> {
-  const folder = scratchDirectory();
-  const shard = await TestShard.open(sealing, folder, format);
-  await shard.put({ ...each((id) => ({ text: `Zebra ${id}`, size: id.length })), gone: undefined });
-  await shard.put(Object.fromEntries(moreIds.map((id) => [id, { text: "Zebra", id, size: 9 }])));
-  if (format > 1) {
-    for (const replaced of [["id1", "id17", "id18", "id33"], ["id2"]]) {
-      await shard.store.settled();
-      await shard.put(Object.fromEntries(replaced.map((id) => [id, { text: "Zebra", size: 7 }])));
-    }
-  }
-  const log = [{ position: 0, requestId: "request", bytes: Buffer.from("effects") }];
-  await shard.store.apply({ log, removedIds: [], documents: [], progress: "progress" });
-  await shard.store.close();
-  const path = join(folder, databaseNameOf(format));
-  if (format > 1) requireMarksAndRecentRows(path);
-  return { folder, path };
-}
-
-function requireMarksAndRecentRows(path: string): void {
-  const connection = new Connection(path);
-  const { layout, root } = viewOf(connection).view;
-  connection.database.close();
-  expect(layout.filter(({ marks }) => marks !== undefined).length).toBeGreaterThan(1);
-  expect(root.recentEnd).toBeGreaterThan(root.recentStart);
-}
-
-async function storedDocuments({ store }: TestShard): Promise<StoredDocument[]> {
-  const documents: StoredDocument[] = [];
-  for (let cursor: string | undefined = ""; cursor !== undefined;) {
-    const page = await store.scanStored(cursor, 1e9);
-    documents.push(...page.documents);
-    cursor = page.cursor;
-  }
-  return documents;
-}
 
 /** Makes the first page of a table lose all its rows. */
 function hideRows(path: string, table: string): void {
@@ -93,83 +53,13 @@ function hideRows(path: string, table: string): void {
   writeFileSync(path, bytes);
 }
 
+describeBitFlips();
+
 describe("a damaged shard store", () => {
-  const longIds = ids.map((id) => id.padEnd(250, "x"));
-  const isInHeader = (offset: number): boolean => offset % 4096 < 16;
-
-  // With long IDs, the b-trees have several pages. Many bits of a header have no effect on reads.
-  it.each(
-    [
-      { place: "a non-zero byte", moreIds: [], count: 150, reportedShare: 2 / 3 },
-      { place: "an SQLite page header", moreIds: longIds, count: 50, reportedShare: 1 / 3 },
-    ].flatMap((scenario) => formats.map((format) => ({ ...scenario, format }))),
-  )(
-    "returns correct data or reports damage after a bit flip in $place of format $format",
-    async (scenario) => {
-      const { format, moreIds, count, reportedShare } = scenario;
-      const { folder, path } = await filledStore(format, moreIds);
-      const intact = readFileSync(path);
-      const contents = async (results: string[]): Promise<void> => {
-        const shard = await TestShard.open(engine, folder);
-        const { store } = shard;
-        const add = (value: unknown): number => results.push(JSON.stringify(value));
-        const search = async (): Promise<void> => {
-          for (const query of [{ match: { text: "zebra" } }, { range: { size: { gt: 3 } } }]) {
-            add(await shard.search({ query, sort: "size", includesSources: true }));
-          }
-        };
-        try {
-          if (format > 1) await search();
-          add(await storedDocuments(shard));
-          add([store.sizes.documentsCount, await store.progress()]);
-          add(await store.read([...ids, ...moreIds, "gone", "absent"], Infinity));
-          add(await store.readLog(-1, 1e9));
-          add([await store.scan("", 1e9), await store.scan("z", 1e9)]);
-          // Only the check verifies the indexes of these calls.
-          await store.check();
-          add(await store.findRequests(["request"]));
-          await search();
-        } finally {
-          await store.close();
-        }
-      };
-      const expected: string[] = [];
-      await contents(expected);
-      const random = createRandom(1);
-      const used = [...intact.keys()].filter((offset) =>
-        moreIds.length > 0 ? isInHeader(offset) : intact[offset] !== 0,
-      );
-      let reportsCount = 0;
-      const roundsCount = casesCount({ all: count, long: 3000 });
-      for (let round = 0; round < roundsCount; round++) {
-        const offset = used[random.below(used.length)] ?? 0;
-        const damaged = Buffer.from(intact);
-        damaged.writeUInt8(intact.readUInt8(offset) ^ (1 << random.below(8)), offset);
-        for (const name of readdirSync(folder)) rmSync(join(folder, name));
-        writeFileSync(path, damaged);
-        const results: string[] = [];
-        await contents(results).catch((error: unknown) => {
-          expect
-            .soft(error instanceof DamagedStoreError, `offset ${offset}: ${String(error)}`)
-            .toBe(true);
-          reportsCount++;
-        });
-        expect
-          .soft(
-            results.findIndex((text, at) => text !== expected[at]),
-            `offset ${offset}`,
-          )
-          .toBe(-1);
-      }
-      expect(reportsCount).toBeGreaterThan(reportedShare * roundsCount);
-    },
-    900_000,
-  );
-
   it.each(formats)(
     "reports a page of the log that has lost its records in format %i",
     async (format) => {
-      const { folder, path } = await filledStore(format);
+      const { folder, path } = await filledStore(sealing, format);
       hideRows(path, "log");
       const { store } = await TestShard.open(engine, folder);
       await expect(store.readLog(-1, 1e9)).rejects.toThrow(DamagedStoreError);
@@ -182,7 +72,7 @@ describe("a damaged shard store", () => {
     ["a recovery", 2, "recent", storedDocuments],
     ["a recovery", 2, "chunks", storedDocuments],
   ])("fails %s if format %i has lost rows of the table %s", async (_, format, table, use) => {
-    const { folder, path } = await filledStore(format);
+    const { folder, path } = await filledStore(sealing, format);
     hideRows(path, table);
     await expect(TestShard.open(engine, folder).then<unknown>(use)).rejects.toThrow(
       DamagedStoreError,
@@ -195,7 +85,7 @@ describe("a damaged shard store", () => {
   ])(
     "fails all calls after the background check has found damage in format %i",
     async (format, text, finding) => {
-      const { folder, path } = await filledStore(format);
+      const { folder, path } = await filledStore(sealing, format);
       const bytes = readFileSync(path);
       bytes.write("c", bytes.indexOf(text) + 2);
       writeFileSync(path, bytes);
@@ -239,7 +129,7 @@ describe("a damaged shard store", () => {
     ],
     ["the integrity check", (shard: TestShard) => shard.store.check()],
   ])("detects a missing SQLite index entry during %s", async (_, call) => {
-    const { folder, path } = await filledStore(1);
+    const { folder, path } = await filledStore(sealing, 1);
     const database = new DatabaseSync(path);
     const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";
     const page = Number(database.prepare(select).get()?.["rootpage"]);
@@ -272,7 +162,7 @@ describe("a damaged shard store", () => {
   it.each(formats)(
     "is not mistaken for a new store if its file of format %i is empty",
     async (format) => {
-      const { folder, path } = await filledStore(format);
+      const { folder, path } = await filledStore(sealing, format);
       writeFileSync(path, "");
       await expect(engine.open(folder)).rejects.toThrow(DamagedStoreError);
     },
@@ -356,7 +246,7 @@ describe.each(formats)("the files of a shard store in format %i", (format) => {
   });
 
   it("are unchanged by a write that fails on a full disk", async () => {
-    const { path } = await filledStore(format);
+    const { path } = await filledStore(sealing, format);
     const connection = new Connection(path);
     onTestFinished(() => {
       connection.database.close();

@@ -9,7 +9,6 @@ import { limits } from "../../../../../src/master/placement/limits.js";
 import { createRandom } from "../../../../../src/common/base/random.js";
 import { Planner } from "../../../../../src/master/placement/balancer/planner.js";
 import { WorkerPlanner } from "../../../../../src/master/placement/threads/worker-planner.js";
-import { casesCount } from "../../../../support/cases.js";
 import { InlinePlanner } from "../../../../support/data-nodes/inline-planner.js";
 import { PlannedCluster } from "../../../../support/placement/planned-cluster.js";
 import { mixedCluster, planToEnd } from "../../../../support/placement/random-clusters.js";
@@ -34,7 +33,7 @@ describe.each(kinds)("a shard placement planner %s", (_, create) => {
 
   it("returns the same plan through its asynchronous interface as the synchronous algorithm does", async () => {
     const port = open();
-    for (let seed = 1; seed <= casesCount({ fast: 3, all: 6, long: 20 }); seed += 1) {
+    for (let seed = 1; seed <= 20; seed += 1) {
       const cluster = mixedCluster(createRandom(seed));
       const other = open();
       other.feed(cluster.allFeedItems());
