@@ -9,13 +9,9 @@ import {
   prepareMasters,
 } from "../support/masters.js";
 import { eventually } from "../support/processes.js";
+import { localIndexNames } from "../support/local-index-names.js";
 
 afterEach(closeMasters);
-
-async function indexNames(i: number): Promise<string[]> {
-  const state = await client(i).state("CONSISTENCY_LOCAL");
-  return state.indices.map((index) => index.index_name).sort();
-}
 
 describe("a cluster of three masters", () => {
   it("loses no acknowledged index when the leader is killed under load", async () => {
@@ -48,38 +44,11 @@ describe("a cluster of three masters", () => {
     made.master(leader).start();
     await waitUntilConverged(made, [0, 1, 2]);
     for (const i of [0, 1, 2]) {
-      const names = await indexNames(i);
+      const names = await localIndexNames(i);
       expect(new Set(names).size).toBe(names.length);
       expect(acknowledged.filter((name) => !names.includes(name))).toEqual([]);
       const explained = new Set([...acknowledged, ...unknown]);
       expect(names.filter((name) => !explained.has(name))).toEqual([]);
     }
-  });
-
-  it("comes back with the same state after all members are killed at once [slow]", async () => {
-    const made = await prepareMasters();
-    made.startAll();
-    await waitForLeader(made);
-    const names = Array.from({ length: 30 }, (_, n) => `index-${String(n).padStart(2, "0")}`);
-    for (const [n, name] of names.entries()) {
-      await client(n % 3).createIndex(name, { shards: 2, replicas: 1 });
-    }
-    // Without a data node, the leader marks each shard as red shortly after its index was created.
-    await eventually("all shards are red", async () => {
-      const metrics = await fetch(`http://127.0.0.1:${String(made.config(0).httpPort)}/metrics`);
-      const isDone = /^quidditch_master_cluster_red_shards 60$/m.test(await metrics.text());
-      return isDone || undefined;
-    });
-    const before = (await waitUntilConverged(made, [0, 1, 2]))[0];
-    await Promise.all(made.masters.map((master) => master.kill()));
-    made.startAll();
-    await waitForLeader(made);
-    for (const after of await waitUntilConverged(made, [0, 1, 2])) {
-      expect(after.stateHash).toBe(before?.stateHash);
-      expect(after.version).toBe(before?.version);
-      expect(after.clusterUuid).toBe(before?.clusterUuid);
-    }
-    expect(before?.clusterUuid).not.toBe("");
-    for (const i of [0, 1, 2]) expect(await indexNames(i)).toEqual(names);
   });
 });

@@ -1,4 +1,6 @@
-/** docs/rest.md names each route that only reads. api/openapi.test.ts checks the other routes. */
+/**
+ * docs/rest.md names each route that only reads. api/openapi.slow.test.ts checks the other routes.
+ */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 

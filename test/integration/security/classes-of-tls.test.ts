@@ -69,7 +69,7 @@ const ports = kinds.map((kind) => [kind === "members" ? "Raft" : kind, kind] as 
 describe.each(ports)("TLS on the %s port", (_, kind) => {
   // They all have the same way in.
   const count = kind === "gRPC" ? 2000 : 200;
-  it(`${String(count)} stalled handshakes block no other client [slow]`, async () => {
+  it(`${String(count)} stalled handshakes block no other client`, async () => {
     const clock = new VirtualClock();
     const running = await listener(kind, clock);
     // Silent, and with the beginnings of a handshake, a request, and a plain connection of members.

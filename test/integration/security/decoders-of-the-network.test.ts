@@ -281,7 +281,7 @@ describe("decoders of messages between masters", () => {
     await fuzzDecoder({ inputs, read, isExpectedError: isInvalid, runsCount: 600 });
   });
 
-  it("decode or cleanly reject fuzzed binary frames of Raft messages [slow]", async () => {
+  it("decode or cleanly reject fuzzed binary frames of Raft messages", async () => {
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(

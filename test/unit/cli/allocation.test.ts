@@ -324,7 +324,7 @@ describe("node drain --wait", () => {
     expect(await done).toContain("node n1 is empty");
   });
 
-  it("says that the drain continues if the command times out [slow]", async () => {
+  it("says that the drain continues if the command times out", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("a", ["n1"]);
     const late = await failure("node drain n1 --wait --timeout 1s");

@@ -116,7 +116,7 @@ describe.each(["raft", "kubernetes"] as const)(
       }
     });
 
-    it("a client behind a load balancer reconnects until it reaches a new master [slow]", async () => {
+    it("a client behind a load balancer reconnects until it reaches a new master", async () => {
       const successor = await startSuccessor();
       successor.controlPlane.accept(indexCreate("newer"));
       const ports = [old.port, old.port, old.port];

@@ -64,7 +64,7 @@ function manyKeys(count: number): Record<string, number> {
 }
 
 describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
-  it("accepts exactly the texts that parsing and serializing leave unchanged [slow]", () => {
+  it("accepts exactly the texts that parsing and serializing leave unchanged", () => {
     const insertions = fc.constantFrom(
       ...[
         "",

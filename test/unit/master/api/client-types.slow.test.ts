@@ -1,7 +1,7 @@
 /**
  * The answers that tools read match the types of OpenSearch's client, and the OpenAPI document is
  * valid: TypeScript checks real answers against published types. `_cluster/state` has no type
- * there; openapi.test.ts has its form.
+ * there; openapi.slow.test.ts has its form.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -759,7 +759,7 @@ describe("OpenSearch APIs that masters do not serve", () => {
   });
 });
 
-describe("large HTTP responses [slow]", () => {
+describe("large HTTP responses", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     for (const name of ["a", "b"]) {

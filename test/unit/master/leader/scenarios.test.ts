@@ -33,17 +33,6 @@ describe("the leader", () => {
     }
   });
 
-  it("starts 100 shards even if its queue of requests to data nodes has size 1 [slow]", async () => {
-    const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
-    await harness.createIndex("logs", { numberOfShards: 100 });
-    await harness.clock.advance(1_000);
-    expect(harness.stateCounts("logs")).toBe("STARTED 100");
-    const { shards } = harness.plane.fixture.index("logs");
-    for (const { shard, shardVersion } of harness.node("n1").reportedShards) {
-      expect(shardVersion).toBe(shards[shard]?.version);
-    }
-  });
-
   it("promotes replicas at once after a node loss, but delays rebuilding its copies", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", { ...tenByTwo, delayedTimeoutMs: 20_000 });

@@ -3,16 +3,8 @@
  * it is answered, here and for a follower. The messages of the other members are scripted.
  */
 import { describe, expect, it } from "vitest";
-import { readWaitingCountMax } from "../../../../src/master/raft/limits.js";
 import { ScriptedMember, parseChange, ofKind } from "../../../support/raft/scripted-member.js";
-import type { ScriptedMemberOptions } from "../../../support/raft/scripted-member.js";
-
-/** A leader whose first entry, at position 1, is committed. */
-function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
-  const solo = ScriptedMember.leader(options);
-  solo.acknowledgeAll();
-  return solo;
-}
+import { settledLeader } from "../../../support/raft/settled-leader.js";
 
 describe("a linearizable read at a leader", () => {
   it("returns the commit index from the time of the request, once a quorum confirms the leader", () => {
@@ -141,16 +133,6 @@ describe("a linearizable read at a leader", () => {
     solo.acknowledge(2, 2);
     expect(solo.view.membership.voters).toEqual([1]);
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
-  });
-
-  it("is refused when the maximum number of reads is waiting [slow]", () => {
-    const solo = settledLeader();
-    for (let id = 1; id <= readWaitingCountMax; id += 1) {
-      expect(solo.node.readIndex(id)).toEqual({ ok: true });
-    }
-    expect(solo.node.readIndex(1)).toMatchObject({ ok: false });
-    solo.receive(3, "readIndex", { requestId: 9, term: 0 });
-    expect(solo.events.at(-1)?.event).toBe("read-dropped");
   });
 });
 

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 
 import {
@@ -12,7 +11,6 @@ import { limits } from "../../../../src/common/model/limits.js";
 import { requireDefined } from "../../../../src/master/state/mappings/mapping-references.js";
 import {
   mappingText,
-  mergeMappings,
   toFieldMappings,
   toMappingTree,
 } from "../../../../src/master/state/mappings/mapping.js";
@@ -117,55 +115,6 @@ it("the state machine stores a mapping's _meta and a template's mappings without
   expect(parse.mock.calls.filter(([text]) => text.includes('"meta0"'))).toEqual([]);
   const merged = { ...meta, dynamic: "strict", properties: { ...a, ...b } };
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
-});
-
-it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings [slow]", () => {
-  const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
-    fields: fc.dictionary(
-      fc.constantFrom("a", "b", "9", "10"),
-      fc.oneof(
-        { maxDepth: 2 },
-        fc.record(
-          {
-            type: fc.constant("long"),
-            store: fc.boolean(),
-            boost: fc.nat(2),
-            fields: fc.constantFrom({}, { a: { type: "ip" } }),
-          },
-          { requiredKeys: ["type"] },
-        ),
-        tie("group"),
-      ),
-      { maxKeys: 3, noNullPrototype: true },
-    ),
-    group: fc.record(
-      {
-        properties: tie("fields"),
-        dynamic: fc.nat(2),
-        _source: fc.record({ enabled: fc.boolean() }),
-      },
-      { requiredKeys: [] },
-    ),
-  }));
-  const property = fc.property(
-    group,
-    fc.option(group, { nil: undefined }),
-    (existing, added = existing) => {
-      const [mappings = "", mapping = ""] = [existing, added].map(mappingText);
-      const cluster = new StateFixture();
-      cluster.upgrade();
-      cluster.ok(indexCreate("books", {}, { mappings }));
-      const { result, state } = apply(
-        cluster.state,
-        { kind: "index.mappings", name: "books", mapping },
-        { nowMs: 1, uuid: "u", epoch: 1 },
-      );
-      const expected = mergeMappings(toMappingTree(mappings), toMappingTree(mapping));
-      const actual = result.ok ? state.indices.get("books")?.mappings : result.message;
-      expect(actual).toBe("problem" in expected ? expected.problem : mappingText(expected.merged));
-    },
-  );
-  fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it("adding a field to a large mapping enforces the field limit without copying all fields", () => {

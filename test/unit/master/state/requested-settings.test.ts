@@ -132,7 +132,7 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
 }
 
 describe("validation of settings", () => {
-  it("every accepted setting has an effect or causes a 'no effect' warning [slow]", () => {
+  it("every accepted setting has an effect or causes a 'no effect' warning", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {

@@ -1,27 +1,11 @@
 /** Templates are stored as sent, tied to their components, and removed all or none. */
 import { describe, expect, it } from "vitest";
-import { canonicalJson } from "../../../../src/common/base/canonical-json.js";
-import { PersistentMap } from "../../../../src/common/base/persistent-map.js";
-import { limits } from "../../../../src/common/model/limits.js";
 import {
   outlineOf,
-  type Template,
   templateKey,
   type TemplateKind,
 } from "../../../../src/common/model/template.js";
-import type { TemplateSet } from "../../../../src/master/state/commands/templates.js";
-import { StateFixture } from "../../../support/state/state-fixture.js";
-
-function upgraded(): StateFixture {
-  const cluster = new StateFixture();
-  cluster.upgrade();
-  return cluster;
-}
-
-function set(template: TemplateKind, name: string, body: unknown, mustBeNew = false): TemplateSet {
-  const text = canonicalJson(body, limits.jsonDepthMax) ?? "";
-  return { kind: "template.set", template, name, body: text, mustBeNew };
-}
+import { base, set, upgraded } from "../../../support/state/template-commands.js";
 
 const logs = {
   index_patterns: ["logs-*"],
@@ -29,7 +13,6 @@ const logs = {
   priority: 7,
   _meta: { b: 1, a: [] },
 };
-const base = { template: { settings: { number_of_shards: "2" } }, version: 3 };
 
 describe("templates", () => {
   it("a template is stored as sent, with its patterns, priority and components", () => {
@@ -133,24 +116,5 @@ describe("templates", () => {
     const [, kind, name, body, text] = row;
     const { message } = upgraded().rejects(set(kind, name, body), "invalid_argument");
     expect(message).toContain(text);
-  });
-
-  it("at the limit on their number or total size, templates can be replaced but not added [slow]", () => {
-    const filled = (count: number, length: number): StateFixture => {
-      const body = `"${"x".repeat(length - 2)}"`;
-      const all = Array.from({ length: count }, (_, at): [string, Template] => {
-        const name = `t${String(at)}`;
-        return [`component/${name}`, { kind: "component", name, body }];
-      });
-      return StateFixture.from({ ...upgraded().state, templates: PersistentMap.from(all) });
-    };
-    const many = filled(limits.templatesCountMax, 2);
-    many.rejects(set("component", "more", base), "limit_exceeded");
-    many.ok(set("component", "t1", base));
-    const large = filled(32, limits.templatesLengthMax / 32);
-    expect(large.rejects(set("component", "more", base), "limit_exceeded").message).toContain(
-      "characters",
-    );
-    large.ok(set("component", "t1", base));
   });
 });

@@ -1,14 +1,12 @@
 /** Inspection shows the content of the disk, and its verdict matches what opening would do. */
 import { describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/common/base/assert.js";
-import { createRandom } from "../../../../src/common/base/random.js";
 import { checksum, viewOf } from "../../../../src/master/storage/bytes.js";
 import {
   inspectSnapshot,
   inspectWal,
   verifySnapshot,
   verifyWal,
-  type WalInspection,
 } from "../../../../src/master/storage/inspect.js";
 import {
   SnapshotStore,
@@ -25,21 +23,9 @@ import {
   diskWithLog,
 } from "../../../support/storage/wal-fixtures.js";
 import { raiseHeaderVersion } from "../../../support/storage/wal-histories.js";
+import { inspected, segmentPath } from "../../../support/storage/wal-inspection.js";
 
 const sector = 512;
-
-function inspected(disk: MemoryDisk): WalInspection {
-  const { mutations } = disk;
-  const found = assertDefined(inspectWal(disk, directory), "there is a log");
-  expect(disk.mutations).toBe(mutations);
-  expect(found).toMatchObject({ ...verifyWal(disk, directory) });
-  return found;
-}
-
-function segmentPath(disk: MemoryDisk, order: number): string {
-  const names = disk.list(directory).filter((name) => name.endsWith(".wal"));
-  return `${directory}/${names.at(order) ?? ""}`;
-}
 
 describe("inspecting a write-ahead log", () => {
   it("shows every written batch in order, with its log positions, terms and votes", () => {
@@ -76,33 +62,6 @@ describe("inspecting a write-ahead log", () => {
     expect(inspectWal(disk, directory)).toBeUndefined();
     disk.makeDirectory(directory);
     expect(verifyWal(disk, directory)).toBeUndefined();
-  });
-
-  it("diagnoses a changed byte in the same way as opening the log does [slow]", () => {
-    const disk = diskWithLog();
-    const random = createRandom(4);
-    const rows = new Set<string>();
-    for (const order of [0, 1, 2, -1]) {
-      const path = segmentPath(disk, order);
-      const { byteLength } = disk.bytesOf(path);
-      for (let at = random.below(7); at < byteLength; at += 1 + random.below(60)) {
-        const damaged = disk.restart();
-        damaged.damage(path, (bytes) => {
-          bytes[at] = (bytes[at] ?? 0) ^ (1 << random.below(8));
-          return bytes;
-        });
-        const found = inspected(damaged);
-        expect(found.decision).not.toBe("open");
-        const judged = found.findings.find(({ fact }) => fact === found.row);
-        expect(() => openSmallLog(damaged)).toThrow(judged?.expected ?? "no finding");
-        rows.add(found.row);
-        const [finding] = found.findings.filter(({ file }) => file === path);
-        const distance = at - assertDefined(finding, "the file is named").offset;
-        expect(Math.abs(distance)).toBeLessThan(byteLength);
-      }
-    }
-    const wanted = ["foreignTail", "headerDamaged", "laterWritten", "sealedDamaged"];
-    expect([...rows].sort()).toEqual(wanted);
   });
 
   it.each([

@@ -54,7 +54,7 @@ it("a data node refuses a data directory that is in use, is damaged or belongs t
   await expect(start(path)).rejects.toThrow("data-node.json is damaged");
 });
 
-it("a document read returns 'unavailable' before the node has joined a cluster [slow]", async () => {
+it("a document read returns 'unavailable' before the node has joined a cluster", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);

@@ -1,20 +1,13 @@
 /** Bodies as people and their tools really send them. */
-import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parse as parseYaml, stringify } from "yaml";
+import { parse as parseYaml } from "yaml";
 
-import { runToEnd } from "../../../../../src/common/base/steps.js";
 import { RestError } from "../../../../../src/common/rest/errors.js";
 import { bodySteps } from "../../../../../src/master/api/rest/body.js";
 import { encodedWhole } from "../../../../../src/master/api/rest/response-format.js";
-
-const yaml = "application/yaml";
+import { parse, yaml } from "../../../../support/api/parse-body.js";
 const json = "application/json";
 const asked = { settings: { number_of_shards: 2 } };
-
-function parse(text: string | Uint8Array, type?: string): unknown {
-  return runToEnd(bodySteps(typeof text === "string" ? Buffer.from(text) : text, type));
-}
 
 /** Status and text of the refusal. */
 function refusal(text: string | Uint8Array, type?: string): string {
@@ -174,26 +167,6 @@ describe("the YAML parser", () => {
   ])("reads %s as OpenSearch does", (_case, value, expected) => {
     expect(JSON.stringify(parse(`v: ${value}`, yaml))).toBe(`{"v":${expected}}`);
   });
-
-  it.each(["block", "flow"] as const)(
-    "reads lists and maps of any length in %s style [slow]",
-    (style) => {
-      const item = fc.jsonValue({ maxDepth: 1 });
-      const list = fc.array(item, { maxLength: 200, size: "max" });
-      fc.assert(
-        fc.property(list, (items) => {
-          const map = Object.fromEntries(items.map((one, at) => [`k${String(at)}`, one]));
-          const value: unknown = JSON.parse(JSON.stringify({ items, map }));
-          const text = stringify(value, {
-            collectionStyle: style,
-            defaultStringType: "QUOTE_DOUBLE",
-          });
-          expect(parse(text, yaml)).toEqual(value);
-        }),
-        { seed: 1, numRuns: 20, endOnFailure: true },
-      );
-    },
-  );
 
   it.each([1, 62, 63, 64, 65, 128])(
     "detects a syntax error that follows %i valid list item(s)",

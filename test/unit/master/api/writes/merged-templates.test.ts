@@ -20,7 +20,7 @@ function filters(prefix: string, count: number): object {
   return { settings: Object.fromEntries(keys.map((key) => [key, "stop"])) };
 }
 
-it("a component template update is rejected if an index template that uses it would exceed 1000 settings [slow]", async () => {
+it("a component template update is rejected if an index template that uses it would exceed 1000 settings", async () => {
   const path = "PUT /_component_template/part";
   await http.sendJson(path, { template: {} });
   const user = { index_patterns: ["a*"], composed_of: ["part"], template: filters("a", 600) };

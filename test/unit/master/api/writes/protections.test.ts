@@ -161,7 +161,7 @@ it("an index template is rejected if its component templates together exceed the
   expect(await create("t1")).toBe("200");
 });
 
-it("an index rejects further settings once all its settings together would exceed the size limit [slow]", async () => {
+it("an index rejects further settings once all its settings together would exceed the size limit", async () => {
   await start();
   const results = new Set<string>();
   for (let at = 0; at < 17; at += 1) {

@@ -208,7 +208,7 @@ describe("shard copies that are planned to move", () => {
     ["off a draining node", "must_leave"],
     ["to balance the cluster", "balance"],
   ] as const)(
-    "are relocated %s even if thousands of other copies are unassigned [slow]",
+    "are relocated %s even if thousands of other copies are unassigned",
     (_label, cause) => {
       if (cause === "must_leave") drain(made, "n2");
       const custom = { "index.routing.allocation.require.zone": "nowhere" };

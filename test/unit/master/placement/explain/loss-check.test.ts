@@ -245,7 +245,7 @@ describe("the leader's periodic simulations of node and zone outages", () => {
     expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
-  it("predict when disks will be too full to absorb a zone outage [slow]", async () => {
+  it("predict when disks will be too full to absorb a zone outage", async () => {
     const model = modelOf({ percent: 0 });
     const watch = watchOf(model);
     const textAt = async (hour: number): Promise<string | undefined> => {

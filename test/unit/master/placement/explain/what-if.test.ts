@@ -111,7 +111,7 @@ describe("a what-if allocation plan", () => {
     expect(moves.map((step) => step.cause)).toEqual([cause, cause, cause, cause]);
   });
 
-  it("counts every step in its totals, even if its list of steps is truncated [slow]", () => {
+  it("counts every step in its totals, even if its list of steps is truncated", () => {
     const world = settledWorld({ "cluster.routing.allocation.node_concurrent_recoveries": "100" });
     for (const name of ["a", "b", "c"]) {
       world.ok(indexCreate(name, { numberOfShards: 250, numberOfReplicas: 2 }));

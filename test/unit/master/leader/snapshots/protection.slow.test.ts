@@ -1,0 +1,102 @@
+/** The moments and indices that a policy keeps restorable after faults and manual snapshots. */
+import { beforeEach, expect, it } from "vitest";
+
+import type {
+  Coverage,
+  ListedSnapshot,
+} from "../../../../../src/master/leader/snapshots/leader-snapshots.js";
+import type { PolicySpec } from "../../../../../src/common/model/snapshot-policy.js";
+import { SnapshotCluster, yearly } from "../../../../support/repository/snapshot-cluster.js";
+
+let site: SnapshotCluster;
+beforeEach(async () => {
+  site = await SnapshotCluster.open();
+});
+
+async function runPolicy(changes: Partial<PolicySpec> = {}): Promise<ListedSnapshot> {
+  await site.cluster.propose({ kind: "snapshotPolicy.set", policy: { ...yearly, ...changes } });
+  await site.run(site.leader.runPolicy("all"));
+  return site.newest();
+}
+
+async function coverageOf(snapshot: ListedSnapshot): Promise<Coverage | undefined> {
+  const { uuid } = site.cluster.plane.fixture.index("books");
+  return (await site.run(site.leader.flush("backups", snapshot, [uuid]))).get(uuid);
+}
+
+it("a new leader offers later moments of an index that has lost one of its shards", async () => {
+  const snapshot = await runPolicy();
+  site.nodes[0]?.crash("power");
+  await site.wait(60_000);
+  site.changeLeader();
+  await site.wait(15_000);
+  expect((await coverageOf(snapshot))?.mayContinue).toBe(true);
+});
+
+it("the deletion of a manual snapshot removes no moments of the policy", async () => {
+  const first = await runPolicy();
+  for (let count = 0; count < 3; count++) await site.write("same");
+  const manual = await site.take("manual");
+  await site.wait(5_000);
+  const momentMs = site.cluster.clock.wallMs();
+  const second = await runPolicy();
+  await site.delete(manual);
+  expect((await coverageOf(first))?.untilMs).toBeGreaterThanOrEqual(momentMs);
+  expect(second.indices).not.toEqual(first.indices);
+});
+
+it("retention keeps the last snapshot of an index that later snapshots lack", async () => {
+  const { uuid } = site.cluster.plane.fixture.index("books");
+  await site.createIndex("films");
+  site.fails = ({ key }) => key.includes(uuid);
+  const last = await runPolicy({ allowsPartial: true });
+  site.nodes[0]?.crash("power");
+  const deletion = { cron: "* * * * *", timeZone: "UTC", countMin: 1, countMax: 1 };
+  await runPolicy({ allowsPartial: true, deletion });
+  await site.wait(70_000);
+  expect(site.listed.map(({ id }) => id)).toContain(last.id);
+});
+
+it("the test of an extra snapshot does not count for the whole policy", async () => {
+  const first = await runPolicy();
+  await site.test(first);
+  await site.createIndex("films");
+  await site.until(() => site.listed.length === 2);
+  await site.test(await site.newest());
+  expect(site.state.snapshotPolicies.get("all")?.tasks.test.lastSuccess?.snapshotId).toBe(first.id);
+});
+
+it("a clock that was ahead does not hide later failures of uploads", async () => {
+  const snapshot = await runPolicy();
+  const { clock, plane } = site.cluster;
+  const wallMs = clock.wallMs.bind(clock);
+  plane.nowMs = wallMs;
+  clock.wallMs = () => wallMs() + 3_600_000;
+  await coverageOf(snapshot);
+  clock.wallMs = wallMs;
+  await coverageOf(snapshot);
+  site.fails = ({ action }) => action === "write";
+  await site.write("unsent");
+  const writtenAtMs = wallMs();
+  expect((await coverageOf(snapshot))?.untilMs).toBeLessThanOrEqual(writtenAtMs);
+});
+
+it.each([false, true])(
+  "unsent writes stay while a new leader cannot list the repository (new primaries: %s)",
+  async (areRestarted) => {
+    const snapshot = await runPolicy();
+    await site.wait(1_000);
+    site.fails = () => true;
+    await site.write("unsent");
+    site.changeLeader();
+    for (const node of areRestarted ? site.nodes : []) {
+      node.crash("process");
+      node.start().catch((error: unknown) => expect.unreachable(String(error)));
+    }
+    await site.wait(400_000);
+    site.fails = () => false;
+    await site.wait(15_000);
+    const nowMs = site.cluster.clock.wallMs();
+    expect((await coverageOf(snapshot))?.untilMs).toBeGreaterThanOrEqual(nowMs);
+  },
+);
