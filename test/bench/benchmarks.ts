@@ -7,8 +7,6 @@ import { benchHandOver } from "./hand-over.js";
 import { benchIdle } from "./idle.js";
 import { benchKubernetes } from "./kubernetes.js";
 import { benchLifecycle } from "./lifecycle.js";
-import { benchMemory } from "./memory.js";
-import { benchNodeCalls } from "./node-calls.js";
 import { benchNodeMemory } from "./node-memory.js";
 import { benchOrders } from "./orders.js";
 import { benchOverload } from "./overload.js";
@@ -19,7 +17,6 @@ import type { Part } from "./report.js";
 import { benchScale } from "./scale.js";
 import { benchSearchReads } from "./search-reads.js";
 import { benchSilentLeader } from "./silent-leader.js";
-import { benchSimulator } from "./simulator.js";
 import { benchStalls } from "./stalls/stalls.js";
 import { benchSurfaces } from "./surfaces/surfaces.js";
 import { benchTls } from "./tls.js";
@@ -43,7 +40,6 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["search", { run: benchSearchReads, defaultRounds: 5, turnsFactor: 1 }],
   ["ready", { run: benchReady, defaultRounds: 3, turnsFactor: 3 }],
   ["orders", { run: benchOrders, defaultRounds: 1, turnsFactor: 3 }],
-  ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
   ["failover", { run: benchFailover, defaultRounds: 10, turnsFactor: 3 }],
   ["silent-leader", { run: benchSilentLeader, defaultRounds: 15 }],
   ["overload", { run: benchOverload, defaultRounds: 20 }],
@@ -51,7 +47,6 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
   ["lifecycle", { run: benchLifecycle, defaultRounds: 24 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
-  ["memory", { run: benchMemory, defaultRounds: 1, turnsFactor: 3 }],
   ["node-memory", { run: benchNodeMemory, defaultRounds: 1 }],
   ["growth", { run: benchGrowth, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],
@@ -59,7 +54,6 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["scale", { run: benchScale, defaultRounds: 1, failsBelowBars: true, turnsFactor: 1 }],
   ["surfaces", { run: benchSurfaces, defaultRounds: 6 }],
   ["idle", { run: benchIdle, defaultRounds: 5 }],
-  ["simulator", { run: benchSimulator, defaultRounds: 1 }],
   ["work", { run: benchWork, defaultRounds: 1, failsBelowBars: true }],
   ["stalls", { run: benchStalls, defaultRounds: 1, failsBelowBars: true }],
   ["plan", { run: benchPlan, defaultRounds: 1, failsBelowBars: true }],

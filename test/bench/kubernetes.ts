@@ -12,7 +12,7 @@ import { tableOf, type Run } from "./compare.js";
 import { contenderOf, contest, type Contender } from "./contest.js";
 import type { Lifetime } from "./lifetime.js";
 import { BenchMasters, readIndexMetadata } from "./bench-masters.js";
-import { residentOf } from "./memory.js";
+import { residentOf } from "./resident-memory.js";
 import { formatTable, type Part } from "./report.js";
 
 /** Writes through the API server are slow, so the warm-up uses fewer of them. */

@@ -4,7 +4,7 @@ import { send } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 import type { Run } from "./compare.js";
-import { residentOf } from "./memory.js";
+import { residentOf } from "./resident-memory.js";
 import { formatTable, type Part } from "./report.js";
 import { listOf, word } from "./stalls/shapes.js";
 

@@ -16,7 +16,7 @@ import type { Run } from "./compare.js";
 import { fillStore, largeState, type Size } from "./large-cluster.js";
 import { Lifetime } from "./lifetime.js";
 import { openLoneMember, type MemberReport, type Opened } from "./lone-member.js";
-import { residentOf } from "./memory.js";
+import { residentOf } from "./resident-memory.js";
 import { formatMs, type Part } from "./report.js";
 import { percentile } from "./statistics.js";
 import { stopBetweenSlices } from "./turns.js";

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { logAgeMsMin, trimIntervalMs } from "../../../src/node/library/replication/limits.js";
 import type { Run } from "../compare.js";
-import { residentOf } from "../memory.js";
+import { residentOf } from "../resident-memory.js";
 import type { Part } from "../report.js";
 import type { Corpus } from "./large-corpora.js";
 import { LargeIndex, type Values } from "./large-index.js";

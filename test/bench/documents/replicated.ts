@@ -3,7 +3,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 import type { Run } from "../compare.js";
-import { residentOf } from "../memory.js";
+import { residentOf } from "../resident-memory.js";
 import { callHttp } from "../ready/http-calls.js";
 import { formatMs, type Part } from "../report.js";
 import { outageMs } from "./outage.js";

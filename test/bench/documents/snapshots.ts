@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { assert } from "../../../src/common/base/assert.js";
 import type { Run } from "../compare.js";
-import { residentOf } from "../memory.js";
+import { residentOf } from "../resident-memory.js";
 import { callHttp } from "../ready/http-calls.js";
 import type { Part } from "../report.js";
 import { percentile } from "../statistics.js";

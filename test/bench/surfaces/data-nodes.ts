@@ -14,8 +14,8 @@ import type { DataCalls } from "../../../src/node/library/network/calls.js";
 import type { ShardOrder__Output } from "../../../src/common/generated/quidditch/data/ShardOrder.js";
 import type { ShardStats } from "../../../src/common/generated/quidditch/data/ShardStats.js";
 import { wire } from "../../../src/common/net/protocol/load.js";
-import { serveDataNodes } from "../node-server.js";
 import { surfacesState } from "./large-state.js";
+import { serveDataNodes } from "./node-server.js";
 
 const documentsCount = 1_000_000;
 const shardBytes = 10 * 2 ** 30;

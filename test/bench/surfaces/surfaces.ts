@@ -4,7 +4,7 @@
  */
 import { ratio } from "../bars.js";
 import type { Run } from "../compare.js";
-import { forgetPeak, residentOf } from "../memory.js";
+import { forgetPeak, residentOf } from "../resident-memory.js";
 import { formatMs, formatTable, type Part } from "../report.js";
 import { median, percentile } from "../statistics.js";
 import { startDaemon, told, type Daemon, type LoopReport } from "./daemon.js";

@@ -10,7 +10,7 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 import { mediaTypes } from "../../../src/master/api/rest/response-format.js";
 import { limitedProgram } from "../../bench/cgroups.js";
 import type { Lifetime } from "../../bench/lifetime.js";
-import { residentOf } from "../../bench/memory.js";
+import { residentOf } from "../../bench/resident-memory.js";
 import { EncodedBody, type HttpRequest } from "../../bench/stalls/input.js";
 import { largeIndex, scratch } from "../../bench/stalls/large-state.js";
 import { largeIndexShardsCount, numberField } from "../../bench/stalls/node-inputs.js";

@@ -5,17 +5,17 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 
-import { GrpcServer, type GrpcServerOptions } from "../../src/common/net/grpc/server.js";
-import { systemClock } from "../../src/common/host/system-clock.js";
-import type { DataServiceHandlers } from "../../src/common/generated/quidditch/data/DataService.js";
-import { wire } from "../../src/common/net/protocol/load.js";
+import { GrpcServer, type GrpcServerOptions } from "../../../src/common/net/grpc/server.js";
+import { systemClock } from "../../../src/common/host/system-clock.js";
+import type { DataServiceHandlers } from "../../../src/common/generated/quidditch/data/DataService.js";
+import { wire } from "../../../src/common/net/protocol/load.js";
 
 const messageBytesMax = 64 * 2 ** 20;
 
 /** The returned function listens on an address (port 0 = any) and returns the port. */
 export function serveDataNodes(
   handlers: Pick<DataServiceHandlers, "GetNodeStats">,
-  admit: GrpcServerOptions["admit"] = () => undefined,
+  admit: GrpcServerOptions["admit"],
 ): (host: string, port: number) => Promise<number> {
   const server = new GrpcServer({
     clock: systemClock,
