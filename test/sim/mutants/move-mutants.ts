@@ -188,7 +188,7 @@ export const moveMutants: readonly Mutant[] = [
     name: "late-write-waits-for-no-witness",
     mode: "disaster",
     file: "master/kubernetes/log/log-writer.ts",
-    find: "if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(budget);",
+    find: "if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(deadline);",
     replace: "",
     foundBy: "one history",
     seedsMax: 200,

@@ -17,7 +17,7 @@ import {
   type UpgradeView,
   upgradeProblem,
 } from "../../cluster/member.js";
-import { Budget } from "../../cluster/machine/budget.js";
+import { Deadline } from "../../cluster/machine/deadline.js";
 import type { CallOptions, ControlPlane, LeaderView } from "../../cluster/control-plane.js";
 import { identityOf } from "./kubernetes-control-plane.js";
 import { masterRenewMs } from "../limits.js";
@@ -68,14 +68,14 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
         ? mostUpToDate(all.filter((one) => !isLeader(one, leader)))
         : all.find((one) => one.memberId === memberId);
     if (successor === undefined) throw noSuccessor(memberId);
-    const budget = new Budget(options, clock);
+    const deadline = new Deadline(options, clock);
     try {
       if (!isLeader(successor, leader)) await lease.give(identityOf(successor));
       while (!isLeader(successor, controlPlane.leader())) {
-        if (!(await budget.pause(transferPollMs))) throw transferTimeout(successor);
+        if (!(await deadline.pause(transferPollMs))) throw transferTimeout(successor);
       }
     } finally {
-      budget.close();
+      deadline.close();
     }
     return { memberId: successor.memberId, after: await this.members(options) };
   }

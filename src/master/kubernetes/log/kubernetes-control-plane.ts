@@ -7,7 +7,7 @@
 import { MasterError } from "../../../common/base/errors.js";
 import type { KubeApi } from "../client/types.js";
 import type { Command } from "../../state/commands.js";
-import { Budget } from "../../cluster/machine/budget.js";
+import { Deadline } from "../../cluster/machine/deadline.js";
 import {
   type AppliedEntry,
   ClusterTime,
@@ -83,9 +83,9 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly #cleaner: RingCleaner;
   readonly #completed: CompletedCommands;
   /**
-   * Time budgets of the linearizable reads that wait until this member has read the log to its end.
+   * Deadlines of the linearizable reads that wait until this member has read the log to its end.
    */
-  readonly #reads = new Set<Budget>();
+  readonly #reads = new Set<Deadline>();
   #isStopped = false;
   #hasStarted = false;
   readonly #started = Promise.withResolvers<undefined>();
@@ -245,7 +245,7 @@ export class KubernetesControlPlane implements ControlPlane {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.writer.stop();
-    for (const budget of [...this.#reads]) budget.expire();
+    for (const deadline of [...this.#reads]) deadline.expire();
     this.#hub.close();
   }
 
@@ -331,20 +331,20 @@ export class KubernetesControlPlane implements ControlPlane {
     if (this.#reads.size >= waitingReadsMax) {
       throw new MasterError("overloaded", "too many reads are waiting; try again later");
     }
-    const budget = new Budget(options, this.#deps.clock);
-    this.#reads.add(budget);
-    const isRead = await budget.wait<true>((resolve) => {
+    const deadline = new Deadline(options, this.#deps.clock);
+    this.#reads.add(deadline);
+    const isRead = await deadline.wait<true>((resolve) => {
       // Waits until `start` has finished, because until then a damaged log can look like an empty
       // one.
       const reading = this.#started.promise.then(() => this.follower.sync());
       reading.then(() => {
-        // If the log is damaged, the wait is not resolved, so it ends when the budget expires.
+        // If the log is damaged, the wait is not resolved, so it ends when the deadline expires.
         if (this.follower.damage === undefined) resolve(true);
       }, this.#deps.onFatal);
       return () => undefined;
     });
-    this.#reads.delete(budget);
-    budget.close();
+    this.#reads.delete(deadline);
+    deadline.close();
     return isRead === true && !this.#isStopped;
   }
 

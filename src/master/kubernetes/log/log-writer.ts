@@ -10,7 +10,7 @@
  * this member has applied its position or a later one. A call that times out or is stopped during
  * that time fails with `leader_lost`.
  */
-import { Budget, isExpired, unknownOutcome } from "../../cluster/machine/budget.js";
+import { Deadline, isExpired, unknownOutcome } from "../../cluster/machine/deadline.js";
 import { featureGateProblem } from "../../state/commands.js";
 import { isEnabled } from "../../state/versions.js";
 import type { WriteStats } from "../../cluster/member.js";
@@ -121,7 +121,7 @@ export class LogWriter {
   /** By sequence number, so the oldest is first. */
   readonly #waiting = new Map<number, Waiting>();
   /** Calls whose entry is applied, and that wait for the end of an outage. */
-  readonly #unwitnessed = new Set<Budget>();
+  readonly #unwitnessed = new Set<Deadline>();
   #sequence = 0;
   /** Last applied position. The outcome of all writes up to it is known. */
   #decided = 0;
@@ -157,11 +157,11 @@ export class LogWriter {
     options: CallOptions & { readonly origin: string },
   ): Promise<Proposed> {
     this.#rejectIfImpossible(proposal);
-    const budget = new Budget(options, this.#deps.clock);
+    const deadline = new Deadline(options, this.#deps.clock);
     this.#sequence += 1;
     const sequence = this.#sequence;
     try {
-      const outcome = await budget.wait<Proposed | MasterError>((settle) => {
+      const outcome = await deadline.wait<Proposed | MasterError>((settle) => {
         const { origin } = options;
         this.#waiting.set(sequence, {
           ...proposal,
@@ -176,25 +176,25 @@ export class LogWriter {
       });
       if (isExpired(outcome)) throw this.#timeoutError(this.#waiting.get(sequence));
       if (outcome instanceof MasterError) throw outcome;
-      if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(budget);
+      if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(deadline);
       return outcome;
     } finally {
       this.#waiting.delete(sequence);
-      budget.close();
+      deadline.close();
     }
   }
 
   /** After an outage, a late request may have taken a position that a restore of etcd has lost. */
-  async #awaitWitnesses(budget: Budget): Promise<void> {
+  async #awaitWitnesses(deadline: Deadline): Promise<void> {
     const { follower, onFatal } = this.#deps;
-    this.#unwitnessed.add(budget);
-    const isRead = await budget.wait<true>((resolve) => {
+    this.#unwitnessed.add(deadline);
+    const isRead = await deadline.wait<true>((resolve) => {
       follower.sync().then(() => {
         resolve(true);
       }, onFatal);
       return () => undefined;
     });
-    this.#unwitnessed.delete(budget);
+    this.#unwitnessed.delete(deadline);
     if (isExpired(isRead) || this.#isStopped || follower.damage !== undefined)
       throw unknownOutcome();
   }
@@ -228,7 +228,7 @@ export class LogWriter {
     const mayBeIncluded = (one: Waiting): boolean => one.offeredAt > this.#decided;
     this.#settle(mayBeIncluded, new MasterError("leader_lost", text));
     // The snapshot of a rewritten log may lack their entries.
-    for (const budget of this.#unwitnessed) budget.expire();
+    for (const deadline of this.#unwitnessed) deadline.expire();
     this.#decided = position;
     this.wake();
   }
@@ -239,7 +239,7 @@ export class LogWriter {
 
   stop(): void {
     this.#isStopped = true;
-    for (const budget of this.#unwitnessed) budget.expire();
+    for (const deadline of this.#unwitnessed) deadline.expire();
     this.#endAll(stoppingError());
   }
 

@@ -35,7 +35,7 @@ import { ServerTime } from "../log/server-time.js";
 import { Snapshots } from "../log/snapshots.js";
 import { TakeoverNotice } from "../log/takeover-notice.js";
 import { WriteLimits } from "../log/write-limits.js";
-import { Budget } from "../../cluster/machine/budget.js";
+import { Deadline } from "../../cluster/machine/deadline.js";
 import { encodeEnvelope } from "../../cluster/machine/log-entry.js";
 import {
   encodeLeader,
@@ -235,8 +235,8 @@ export class ApiLog {
       raftMarks: undefined,
     });
     const follower = this.follower(machine, {}, { onFatal, snapshotWaitMs: 0, leaseRecords });
-    const budget = new Budget({ deadlineMs: clock.monotonicMs() + logReadTimeoutMs }, clock);
-    const isRead = await budget.wait<true>((resolve) => {
+    const deadline = new Deadline({ deadlineMs: clock.monotonicMs() + logReadTimeoutMs }, clock);
+    const isRead = await deadline.wait<true>((resolve) => {
       follower.sync().then(() => {
         resolve(true);
       }, onFatal);
@@ -244,7 +244,7 @@ export class ApiLog {
         follower.stop();
       };
     });
-    budget.close();
+    deadline.close();
     const { position, damage } = follower;
     if (isRead === true) return { position, isDamaged: damage !== undefined || isUnusable };
     const why = follower.trouble.text ?? "it did not respond in time";

@@ -13,7 +13,7 @@ import {
 import type { BackendMove } from "../../../common/model/backend-move-record.js";
 import { type Backend, backendOf } from "../../../common/model/model.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
-import { Budget } from "../../cluster/machine/budget.js";
+import { Deadline } from "../../cluster/machine/deadline.js";
 import type {
   AdministerOptions,
   MoveAdmin,
@@ -140,7 +140,7 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   async #awaitCancellation(options: AdministerOptions): Promise<MoveView> {
-    const budget = new Budget(options, this.#deps.clock);
+    const deadline = new Deadline(options, this.#deps.clock);
     try {
       for (;;) {
         const { move } = this.#runner;
@@ -149,10 +149,10 @@ export class MoveToKubernetes implements MoveAdmin {
         this.#requireLeadership();
         const { blockedBecause } = this;
         if (blockedBecause !== undefined) throw new MasterError("wrong_state", blockedBecause);
-        if (!(await budget.pause(cancelCheckMs)) || this.#isClosed) return this.#progressOf(move);
+        if (!(await deadline.pause(cancelCheckMs)) || this.#isClosed) return this.#progressOf(move);
       }
     } finally {
-      budget.close();
+      deadline.close();
     }
   }
 

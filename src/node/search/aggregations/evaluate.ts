@@ -10,7 +10,7 @@ import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
 import type { QueryContext } from "../queries/targets.js";
 import type { Documents, Field, ShardScope } from "./core/aggregation.js";
 import { summariesOf } from "./core/buckets.js";
-import { Budget, BudgetError } from "./core/budget.js";
+import { AggregationBudget, BudgetError } from "./core/aggregation-budget.js";
 import { selected } from "./core/groups.js";
 import { Options } from "./core/options.js";
 import { ShardFields } from "./core/shard-fields.js";
@@ -77,7 +77,7 @@ function scopeOf(
 ): ShardScope {
   const { parts, context } = shard;
   const { indexName = "", filters = [], shardsCount = 2 } = shard.request;
-  const budget = new Budget({
+  const budget = new AggregationBudget({
     bucketsCountMax,
     extraBucketsCount: shardsCount === 1 ? 0 : extraShardBucketsCount,
     resultBytesMax: shardResultBytesMax,
@@ -126,7 +126,7 @@ function countOf(documents: Documents): number {
   return documents.reduce((sum, { slots }) => sum + slots.length, 0);
 }
 
-function matchesOf(plan: Plan, parts: readonly Part[], budget: Budget): Documents {
+function matchesOf(plan: Plan, parts: readonly Part[], budget: AggregationBudget): Documents {
   const whole = parts.map((part) => ({ part, slots: allSlots(part.slotsCount) }));
   return selected(whole, { budget }, ({ part, slots }) => {
     const matches = plan.matcherFor(part)?.match(slots);

@@ -3,7 +3,7 @@ import { jsonValueSteps } from "../../../common/base/json-values.js";
 import { type Steps, withConvertedErrors } from "../../../common/base/steps.js";
 import type { MergeScope, Result } from "./core/aggregation.js";
 import { type Bucket, mergeChildren } from "./core/buckets.js";
-import { Budget, type BudgetLimits } from "./core/budget.js";
+import { AggregationBudget, type BudgetLimits } from "./core/aggregation-budget.js";
 import { commonTypeOf, type Source } from "./core/source.js";
 import { type ValueFormat, valueFormatOf } from "./core/value-format.js";
 import type { ShardSummaries } from "./evaluate.js";
@@ -41,7 +41,11 @@ export function* mergeAggregations(
   };
   const scope: MergeScope = {
     ...options,
-    budget: new Budget({ ...options, extraBucketsCount: 0, resultBytesMax: mergedBytesMax }),
+    budget: new AggregationBudget({
+      ...options,
+      extraBucketsCount: 0,
+      resultBytesMax: mergedBytesMax,
+    }),
     formatOf: (source) => (formats[source.position] ??= formatOf(source)),
   };
   const result: Result = {};

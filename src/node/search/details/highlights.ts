@@ -2,7 +2,7 @@
 import { textOfKey } from "../fields/keys.js";
 import { type Rule, textOf } from "../fields/rule.js";
 import { invalidValue } from "../request-error.js";
-import type { Budget } from "./budget.js";
+import type { DetailsBudget } from "./details-budget.js";
 import { beginningOf, type Fragment, fragmentsOf } from "./fragments.js";
 import type { HighlightedField } from "./highlight-options.js";
 import { marksOf } from "./marks.js";
@@ -31,7 +31,7 @@ const entities: Readonly<Record<string, string>> = {
 export function highlightsOf(
   fields: readonly HighlightedField[],
   source: SourceValues,
-  budget: Budget,
+  budget: DetailsBudget,
 ): Map<string, string[]> {
   const highlights = new Map<string, string[]>();
   for (const field of fields) {
@@ -46,7 +46,11 @@ export function highlightsOf(
   return highlights;
 }
 
-function passagesOf(values: FieldValue[], field: HighlightedField, budget: Budget): Passage[] {
+function passagesOf(
+  values: FieldValue[],
+  field: HighlightedField,
+  budget: DetailsBudget,
+): Passage[] {
   const passages: Passage[] = [];
   let offset = 0;
   for (const value of values) {
@@ -72,7 +76,7 @@ function matchingFragmentsOf(
   { text, offset }: Pick<Passage, "text" | "offset">,
   rule: Rule,
   field: HighlightedField,
-  budget: Budget,
+  budget: DetailsBudget,
 ): Fragment[] {
   const phrases = field.phrases.filter(
     ({ column }) => !field.requiresFieldMatch || column.name === rule.name,
@@ -120,7 +124,7 @@ function bestOf(passages: Passage[], fieldLength: number, field: HighlightedFiel
   return best.map(({ passage }) => passage);
 }
 
-function withTags(passage: Passage, field: HighlightedField, budget: Budget): string {
+function withTags(passage: Passage, field: HighlightedField, budget: DetailsBudget): string {
   const { startTag, endTag, escapesHtml } = field;
   const piece = (start: number, end: number): string => {
     const plain = passage.text.slice(start, end);

@@ -4,7 +4,7 @@ import { parsedSourceOf } from "../blocks/body.js";
 import type { Clause } from "../queries/leaves.js";
 import type { DetailsRequest } from "../queries/messages.js";
 import type { QueryContext } from "../queries/targets.js";
-import { Budget } from "./budget.js";
+import { DetailsBudget } from "./details-budget.js";
 import { highlightedFieldsOf } from "./highlight-options.js";
 import { highlightsOf } from "./highlights.js";
 import { fieldsOf, type HitDocument, requestedFieldsOf } from "./hit-fields.js";
@@ -24,7 +24,7 @@ export function detailsFinderOf(
   const requested = requestedFieldsOf(request, context.mapping);
   const highlighted = highlightedFieldsOf(request.highlight, clause, context);
   if (requested.length + highlighted.length === 0) return () => ({});
-  const budget = new Budget(checkTime);
+  const budget = new DetailsBudget(checkTime);
   return (document) => {
     const source = new SourceValues(parsedSourceOf(document.body), context.mapping, budget);
     const fields = fieldsOf(requested, document, source, budget);

@@ -5,7 +5,7 @@ import { isDate, type Rule, textOf } from "../fields/rule.js";
 import type { DetailsRequest } from "../queries/messages.js";
 import { optionsOf, scalarOf, syntaxError } from "../queries/syntax.js";
 import { invalidValue } from "../request-error.js";
-import type { Budget } from "./budget.js";
+import type { DetailsBudget } from "./details-budget.js";
 import { type FieldPattern, fieldPatternOf, requireFewFields } from "./field-patterns.js";
 import { indexLimitOf } from "./limits.js";
 import { type FieldValue, mappedRuleOf, type SourceValues } from "./source-values.js";
@@ -51,7 +51,7 @@ export function fieldsOf(
   requested: readonly RequestedField[],
   { id, sequence }: HitDocument,
   source: SourceValues,
-  budget: Budget,
+  budget: DetailsBudget,
 ): Map<string, unknown[]> {
   const fields = new Map<string, unknown[]>();
   for (const field of requested) {
@@ -112,7 +112,11 @@ function printerOf({ option, format }: RequestedField, rule: Rule): (value: Fiel
   throw invalidValue(`[${option}] cannot read field [${name}] of type [${type}]; use [fields]`);
 }
 
-function printedValuesOf(field: RequestedField, values: FieldValue[], budget: Budget): unknown[] {
+function printedValuesOf(
+  field: RequestedField,
+  values: FieldValue[],
+  budget: DetailsBudget,
+): unknown[] {
   const rule = values.find(({ isMisfit }) => !isMisfit)?.rule;
   if (field.option === "stored_fields" && textOf(rule?.json["store"]) !== "true") return [];
   const print = rule && printerOf(field, rule);

@@ -4,7 +4,7 @@ import type { ColumnName, Rule } from "../fields/rule.js";
 import type { Clause, WordsLeaf } from "../queries/leaves.js";
 import { invalidValue } from "../request-error.js";
 import type { OnWord } from "../words/analyzers.js";
-import type { Budget } from "./budget.js";
+import type { DetailsBudget } from "./details-budget.js";
 import { matchedWordsMax } from "./limits.js";
 
 /** In UTF-16 units. */
@@ -84,7 +84,7 @@ function acceptorOf(ranges: readonly KeyRange[]): PhraseWord["accepts"] {
 export function marksOf(
   { text, rule, startMax }: { text: string; rule: Rule; startMax: number },
   phrases: readonly Phrase[],
-  budget: Budget,
+  budget: DetailsBudget,
 ): Mark[] {
   const searches = phrases.map((phrase) => ({ phrase, found: new Array<Occurrence>() }));
   let count = 0;

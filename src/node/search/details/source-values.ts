@@ -9,7 +9,7 @@ import { SourceWalker } from "../fields/source-walker.js";
 import { keyOf } from "../fields/values.js";
 import { isUnmapped } from "../queries/targets.js";
 import { invalidValue } from "../request-error.js";
-import type { Budget } from "./budget.js";
+import type { DetailsBudget } from "./details-budget.js";
 import type { FieldPattern } from "./field-patterns.js";
 import { fieldValuesMax } from "./limits.js";
 
@@ -24,11 +24,11 @@ export interface FieldValue {
 
 export class SourceValues {
   readonly #mapping: Mapping;
-  readonly #budget: Budget;
+  readonly #budget: DetailsBudget;
   /** The values by path. They are converted only for the requested fields. */
   readonly #given = new Map<string, unknown[]>();
 
-  constructor(source: JsonObject, mapping: Mapping, budget: Budget) {
+  constructor(source: JsonObject, mapping: Mapping, budget: DetailsBudget) {
     this.#mapping = mapping;
     this.#budget = budget;
     const walker = new SourceWalker(mapping, (path, shape) => {

@@ -18,7 +18,7 @@ import type {
 } from "../../../peers/types.js";
 import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
 import { emptyDiskReason, type MembersView, type WaitingMaster } from "../../member.js";
-import { Budget, isExpired } from "../../machine/budget.js";
+import { Deadline, isExpired } from "../../machine/deadline.js";
 import {
   memberCheckIntervalMs,
   newcomerProbeTimeoutMs,
@@ -106,15 +106,15 @@ export class LeaderAdmin {
   }
 
   async execute(request: MemberRequest, deadlineMs: number): Promise<AdministerResult> {
-    const budget = new Budget({ deadlineMs }, this.#deps.clock);
+    const deadline = new Deadline({ deadlineMs }, this.#deps.clock);
     try {
-      const memberId = await this.#run(request, budget);
+      const memberId = await this.#run(request, deadline);
       return { accepted: true, memberId, after: this.describe() };
     } catch (thrown) {
       const { code, message } = MasterError.from(thrown);
       return { accepted: false, code, message };
     } finally {
-      budget.close();
+      deadline.close();
     }
   }
 
@@ -189,17 +189,17 @@ export class LeaderAdmin {
     return [...texts, `${next}: ${reason}.`];
   }
 
-  async #run(request: MemberRequest, budget: Budget): Promise<MemberId> {
+  async #run(request: MemberRequest, deadline: Deadline): Promise<MemberId> {
     this.#requireLeadership();
     if (request.kind === "list") return noMember;
-    if (request.kind === "transfer") return this.#transfer(request.memberId, budget);
+    if (request.kind === "transfer") return this.#transfer(request.memberId, deadline);
     if (this.#isBusy) throw busy();
     this.#isBusy = true;
     try {
       const plan = await this.#plan(request);
       // Leadership may have changed while `#plan` waited for a probe of the member's address.
       this.#requireLeadership();
-      return await this.#runPlan(plan, budget);
+      return await this.#runPlan(plan, deadline);
     } finally {
       this.#isBusy = false;
     }
@@ -245,19 +245,19 @@ export class LeaderAdmin {
     }
   }
 
-  async #runPlan(plan: Plan, budget: Budget): Promise<MemberId> {
+  async #runPlan(plan: Plan, deadline: Deadline): Promise<MemberId> {
     switch (plan.kind) {
       case "refuse":
         throw new MasterError(plan.code, plan.message);
       case "done":
         return plan.memberId;
       case "handOver":
-        await this.#handOver(budget);
+        await this.#handOver(deadline);
         // This error makes member-admin.ts send the request to the new leader.
         throw new MasterError("not_leader", "leadership was transferred before the change");
       case "change": {
         const { logIndex, term } = this.#propose(plan);
-        await this.#awaitChange(logIndex, term, budget);
+        await this.#awaitChange(logIndex, term, deadline);
         return plan.memberId;
       }
     }
@@ -289,20 +289,20 @@ export class LeaderAdmin {
   }
 
   /** Waits until the change is applied and durable, and a joint configuration has ended. */
-  async #awaitChange(logIndex: number, term: number, budget: Budget): Promise<void> {
+  async #awaitChange(logIndex: number, term: number, deadline: Deadline): Promise<void> {
     const { replica } = this.#deps;
     const leads = (): boolean =>
       replica.driver.softState.role === "leader" && replica.driver.softState.term === term;
     const isDone = (): boolean =>
       replica.settled.logIndex >= logIndex &&
       replica.settled.directory.membership.votersOutgoing.length === 0;
-    const inTime = await this.#waitUntil(() => isDone() || !leads(), budget);
+    const inTime = await this.#waitUntil(() => isDone() || !leads(), deadline);
     if (isDone() && leads()) return;
     if (!inTime) throw new MasterError("deadline", "the change did not take effect in time");
     throw new MasterError("leader_lost", "the leader changed during the operation");
   }
 
-  async #transfer(to: MemberId, budget: Budget): Promise<MemberId> {
+  async #transfer(to: MemberId, deadline: Deadline): Promise<MemberId> {
     const { replica } = this.#deps;
     const { directory } = replica;
     const { memberId: selfId } = replica.identity;
@@ -318,14 +318,14 @@ export class LeaderAdmin {
         throw new MasterError("wrong_state", `${label} cannot lead: it is not reachable`);
       }
     }
-    await this.#handOver(budget, to);
+    await this.#handOver(deadline, to);
     const { leader } = replica.driver.softState;
     if (to === noMember || leader === to) return leader;
     const [other, label] = [labelOf(directory, leader), labelOf(directory, to)];
     throw new MasterError("wrong_state", `${other} became the leader instead of ${label}`);
   }
 
-  async #handOver(budget: Budget, to: MemberId = noMember): Promise<void> {
+  async #handOver(deadline: Deadline, to: MemberId = noMember): Promise<void> {
     const { replica, clock } = this.#deps;
     const target = to === noMember ? this.successor() : to;
     if (target === undefined) {
@@ -338,14 +338,15 @@ export class LeaderAdmin {
         "wrong_state",
         `leadership was not transferred: ${transfer.reason ?? ""}`,
       );
-    const transferWait = new Budget({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
+    const transferWait = new Deadline({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
     const { leader: selfId } = replica.driver.softState;
     const hasNewLeader = (): boolean =>
       replica.driver.softState.leader !== selfId && replica.driver.softState.leader !== noMember;
     const inTime = await this.#waitUntil(hasNewLeader, transferWait);
     transferWait.close();
     if (inTime) return;
-    if (budget.isOver) throw new MasterError("deadline", "leadership was not transferred in time");
+    if (deadline.isOver)
+      throw new MasterError("deadline", "leadership was not transferred in time");
     const label = labelOf(replica.directory, target);
     throw new MasterError("wrong_state", `${label} did not become the leader in time`);
   }
@@ -456,12 +457,12 @@ export class LeaderAdmin {
 
   async #runAutomatically(plan: Plan): Promise<void> {
     const { clock } = this.#deps;
-    const budget = new Budget({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
+    const deadline = new Deadline({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
     try {
-      if (plan.kind === "handOver") await this.#handOver(budget);
-      else await this.#runPlan(plan, budget);
+      if (plan.kind === "handOver") await this.#handOver(deadline);
+      else await this.#runPlan(plan, deadline);
     } finally {
-      budget.close();
+      deadline.close();
     }
   }
 
@@ -477,8 +478,8 @@ export class LeaderAdmin {
   }
 
   /** Checks `condition` whenever the members or the leader change, and returns false on timeout. */
-  async #waitUntil(condition: () => boolean, budget: Budget): Promise<boolean> {
-    const waited = await budget.wait<true>((resolve) => {
+  async #waitUntil(condition: () => boolean, deadline: Deadline): Promise<boolean> {
+    const waited = await deadline.wait<true>((resolve) => {
       const check = (): void => {
         if (condition()) resolve(true);
       };

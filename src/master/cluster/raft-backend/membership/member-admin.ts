@@ -16,7 +16,7 @@ import type {
   MembersView,
 } from "../../member.js";
 import type { CallOptions } from "../../control-plane.js";
-import { Budget } from "../../machine/budget.js";
+import { Deadline } from "../../machine/deadline.js";
 import type { LeaderAdmin } from "./leader-admin.js";
 import { administerBudgetMs, administerRetryMs } from "../../limits.js";
 import { stoppingText } from "../replica/raft-control-plane.js";
@@ -38,7 +38,7 @@ export class RaftMemberAdmin implements MemberAdmin {
   readonly #clock: Clock;
   readonly #parts: () => AdminParts | undefined;
   readonly #noClusterReason: () => string | undefined;
-  readonly #budgets = new Set<Budget>();
+  readonly #deadlines = new Set<Deadline>();
   #stopped = false;
 
   constructor(
@@ -69,25 +69,25 @@ export class RaftMemberAdmin implements MemberAdmin {
 
   stop(): void {
     this.#stopped = true;
-    for (const budget of this.#budgets) budget.expire();
+    for (const deadline of this.#deadlines) deadline.expire();
   }
 
   async #request(request: MemberRequest, options: CallOptions): Promise<Accepted> {
     const deadlineMs = options.deadlineMs ?? this.#clock.monotonicMs() + administerBudgetMs;
-    const budget = new Budget({ ...options, deadlineMs }, this.#clock);
-    this.#budgets.add(budget);
-    if (this.#stopped) budget.expire();
+    const deadline = new Deadline({ ...options, deadlineMs }, this.#clock);
+    this.#deadlines.add(deadline);
+    if (this.#stopped) deadline.expire();
     try {
-      return await this.#retryUntilDone(request, budget, deadlineMs);
+      return await this.#retryUntilDone(request, deadline, deadlineMs);
     } finally {
-      this.#budgets.delete(budget);
-      budget.close();
+      this.#deadlines.delete(deadline);
+      deadline.close();
     }
   }
 
   async #retryUntilDone(
     request: MemberRequest,
-    budget: Budget,
+    deadline: Deadline,
     deadlineMs: number,
   ): Promise<Accepted> {
     /** Leader that received the first attempt with an unknown outcome, or {@link noMember}. */
@@ -97,13 +97,13 @@ export class RaftMemberAdmin implements MemberAdmin {
     const findEarlierResult = async (): Promise<Accepted | undefined> =>
       firstLeader === noMember
         ? undefined
-        : this.#findResult({ request, firstLeader, before }, budget, deadlineMs);
-    while (!budget.isOver) {
+        : this.#findResult({ request, firstLeader, before }, deadline, deadlineMs);
+    while (!deadline.isOver) {
       const earlierResult = await findEarlierResult();
       if (earlierResult !== undefined) return earlierResult;
       if (firstLeader === noMember) this.#throwIfWithoutCluster();
       const leader = this.#parts()?.replica.driver.softState.leader ?? noMember;
-      const response = await this.#sendOnce(request, budget, deadlineMs);
+      const response = await this.#sendOnce(request, deadline, deadlineMs);
       const isUnknown = isOutcomeUnknown(response);
       if (isUnknown && firstLeader === noMember) firstLeader = leader;
       if (response === "expired") break;
@@ -116,7 +116,7 @@ export class RaftMemberAdmin implements MemberAdmin {
         throw new MasterError(response.code as ErrorCode, response.message);
       }
       lastError = `: ${response.message}`;
-      await budget.pause(administerRetryMs);
+      await deadline.pause(administerRetryMs);
     }
     throw this.#timeoutError(request.kind === "list" ? noMember : firstLeader, lastError);
   }
@@ -140,10 +140,10 @@ export class RaftMemberAdmin implements MemberAdmin {
   /** Returns the result of an operation whose response was lost, if it was executed. */
   async #findResult(
     lost: { readonly request: MemberRequest } & StateBefore,
-    budget: Budget,
+    deadline: Deadline,
     deadlineMs: number,
   ): Promise<Accepted | undefined> {
-    const listed = await this.#sendOnce({ kind: "list" }, budget, deadlineMs);
+    const listed = await this.#sendOnce({ kind: "list" }, deadline, deadlineMs);
     if (listed === "expired" || !listed.accepted) return undefined;
     const { after } = listed;
     if (!isGoalReached(lost.request, after, lost)) return undefined;
@@ -152,7 +152,7 @@ export class RaftMemberAdmin implements MemberAdmin {
 
   async #sendOnce(
     request: MemberRequest,
-    budget: Budget,
+    deadline: Deadline,
     deadlineMs: number,
   ): Promise<AdministerResult | "expired"> {
     const parts = this.#parts();
@@ -165,7 +165,7 @@ export class RaftMemberAdmin implements MemberAdmin {
     if (leader !== replica.identity.memberId && address === undefined) {
       return rejection("no_leader", "no leader is known");
     }
-    const response = await budget.wait<AdministerResult>((resolve) => {
+    const response = await deadline.wait<AdministerResult>((resolve) => {
       const call =
         address === undefined || leader === replica.identity.memberId
           ? leaderAdmin.execute(request, deadlineMs)

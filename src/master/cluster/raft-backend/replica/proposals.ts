@@ -27,7 +27,7 @@ import type {
   Transport,
   Rejection,
 } from "../../../peers/types.js";
-import { Budget, isExpired, unknownOutcome } from "../../machine/budget.js";
+import { Deadline, isExpired, unknownOutcome } from "../../machine/deadline.js";
 import {
   type ClusterTime,
   encodeLeader,
@@ -72,7 +72,7 @@ type Outcome =
   | { readonly kind: "lost" | "hidden" | "unconfirmed" };
 
 interface WaitingCall {
-  readonly budget: Budget;
+  readonly deadline: Deadline;
   /** Epoch of the leader that may have appended the proposal, or 0. */
   epoch: number;
   outcome: Outcome | undefined;
@@ -115,17 +115,17 @@ export class Proposals {
     if (this.#calls.size >= waitingProposalsMax) {
       throw new MasterError("overloaded", "too many proposals are waiting; try again later");
     }
-    const budget = new Budget(options, this.#clock);
+    const deadline = new Deadline(options, this.#clock);
     this.#sequence += 1;
     const sequence = this.#sequence;
-    const call: WaitingCall = { budget, epoch: 0, outcome: undefined, notify: undefined };
+    const call: WaitingCall = { deadline, epoch: 0, outcome: undefined, notify: undefined };
     this.#calls.set(sequence, call);
-    if (this.#isStopped) budget.expire();
+    if (this.#isStopped) deadline.expire();
     try {
       return await this.#sendUntilApplied({ command, sequence, call, options });
     } finally {
       this.#calls.delete(sequence);
-      budget.close();
+      deadline.close();
     }
   }
 
@@ -140,7 +140,7 @@ export class Proposals {
     readonly options: ProposeOptions;
   }): Promise<Proposed> {
     const { command, sequence, call, options } = proposal;
-    const { budget } = call;
+    const { deadline } = call;
     let isConfirmed = true;
     for (;;) {
       const mayBeAppended = call.epoch !== 0;
@@ -156,7 +156,7 @@ export class Proposals {
         // would not recognize the tag, and would append the proposal a second time.
         if (this.#route?.leader()?.epoch !== call.epoch) continue;
       }
-      const leader = await this.#findLeader(options, budget);
+      const leader = await this.#findLeader(options, deadline);
       // The member may have left its cluster while the call waited for a leader.
       if (leader === undefined || this.#route === undefined) throw this.#failure(mayBeAppended);
       const tag = this.#route.tagOf(sequence);
@@ -169,19 +169,19 @@ export class Proposals {
       if (result === "accepted" || result === "unknown" || mayBeAppended) continue;
       throwUnlessTransient(result, options);
       reset(call);
-      if (!(await budget.pause(proposalRetryMs))) throw this.#notProposed();
+      if (!(await deadline.pause(proposalRetryMs))) throw this.#notProposed();
     }
   }
 
   /** Returns undefined on timeout. */
-  async #findLeader(options: ProposeOptions, budget: Budget): Promise<KnownLeader | undefined> {
+  async #findLeader(options: ProposeOptions, deadline: Deadline): Promise<KnownLeader | undefined> {
     const known = this.#route?.leader();
     if (options.epoch !== undefined) {
       if (known?.isSelf === true && known.epoch === options.epoch) return known;
       throw notLeading(options.epoch);
     }
-    if (known !== undefined) return budget.isOver ? undefined : known;
-    const found = await budget.wait<KnownLeader>((resolve) => {
+    if (known !== undefined) return deadline.isOver ? undefined : known;
+    const found = await deadline.wait<KnownLeader>((resolve) => {
       const check = (): void => {
         const leader = this.#route?.leader();
         if (leader !== undefined) resolve(leader);
@@ -205,7 +205,7 @@ export class Proposals {
   ): Promise<SendResult> {
     const route = assertDefined(this.#route, "a leader is known only in a cluster");
     if (isSelf) return sendResult(route.append(proposal));
-    const result = await call.budget.wait<SendResult>((resolve) => {
+    const result = await call.deadline.wait<SendResult>((resolve) => {
       call.notify = () => {
         resolve("unknown");
       };
@@ -232,7 +232,7 @@ export class Proposals {
   async #waitForOutcome(call: WaitingCall, isConfirmed: boolean): Promise<Outcome> {
     const outcome =
       call.outcome ??
-      (await call.budget.wait<Outcome>((resolve) => {
+      (await call.deadline.wait<Outcome>((resolve) => {
         call.notify = resolve;
         const timer = isConfirmed
           ? undefined
@@ -293,7 +293,7 @@ export class Proposals {
   }
 
   endWaiting(): void {
-    for (const { budget } of this.#calls.values()) budget.expire();
+    for (const { deadline } of this.#calls.values()) deadline.expire();
   }
 }
 

@@ -7,7 +7,7 @@
 import type { Clock, TimerHandle } from "../../../../common/base/clock.js";
 import { MasterError } from "../../../../common/base/errors.js";
 import type { ReadState } from "../../../raft/types.js";
-import { Budget, isExpired } from "../../machine/budget.js";
+import { Deadline, isExpired } from "../../machine/deadline.js";
 import type { CallOptions } from "../../control-plane.js";
 import { readRetryMs, readRoundPauseMs, readRoundsMax, waitingReadsMax } from "../../limits.js";
 import type { Driver } from "./driver.js";
@@ -34,7 +34,7 @@ export class Reads {
   /** Undefined until {@link open} is called, and reads wait until then. */
   #driver: ReadDriver | undefined;
   #nextId = 0;
-  readonly #budgets = new Set<Budget>();
+  readonly #deadlines = new Set<Deadline>();
   #retryTimer: TimerHandle | undefined;
   /** Monotonic time at which the last round started. */
   #roundStartMs = Number.NEGATIVE_INFINITY;
@@ -78,7 +78,7 @@ export class Reads {
   }
 
   endWaiting(): void {
-    for (const budget of [...this.#budgets]) budget.expire();
+    for (const deadline of [...this.#deadlines]) deadline.expire();
   }
 
   /**
@@ -90,10 +90,10 @@ export class Reads {
     if (this.#waitingCount >= waitingReadsMax) {
       throw new MasterError("overloaded", "too many reads are waiting; try again later");
     }
-    const budget = new Budget(options, this.#clock);
-    if (this.#stopped) budget.expire();
-    this.#budgets.add(budget);
-    const response = await budget.wait<true>((resolve) => {
+    const deadline = new Deadline(options, this.#clock);
+    if (this.#stopped) deadline.expire();
+    this.#deadlines.add(deadline);
+    const response = await deadline.wait<true>((resolve) => {
       const cancel = this.request(() => {
         resolve(true);
       });
@@ -101,8 +101,8 @@ export class Reads {
       this.#armRetry();
       return cancel;
     });
-    this.#budgets.delete(budget);
-    budget.close();
+    this.#deadlines.delete(deadline);
+    deadline.close();
     return !isExpired(response);
   }
 

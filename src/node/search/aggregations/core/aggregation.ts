@@ -6,7 +6,7 @@ import type { JsonObject } from "../../../../common/base/canonical-json.js";
 import type { Steps } from "../../../../common/base/steps.js";
 import type { Part } from "../../matching/plan.js";
 import type { Slots } from "../../matching/slots.js";
-import type { Budget } from "./budget.js";
+import type { AggregationBudget } from "./aggregation-budget.js";
 import type { Source } from "./source.js";
 import type { ValueFormat } from "./value-format.js";
 import type { Values } from "./values.js";
@@ -29,7 +29,7 @@ export interface Field {
 }
 
 export interface ShardScope {
-  readonly budget: Budget;
+  readonly budget: AggregationBudget;
   /** True if a document can count as several, because it has `_doc_count`. */
   readonly isWeighted: boolean;
   /** Returns false if the exact terms have exceeded the budget. */
@@ -46,7 +46,7 @@ export interface ShardScope {
 }
 
 export interface MergeScope {
-  readonly budget: Budget;
+  readonly budget: AggregationBudget;
   readonly hasTypedKeys: boolean;
   /** Undefined while buckets are sorted, which needs only the aggregations with numbers. */
   readonly mergeHits: ((position: number, found: readonly string[]) => Steps<unknown>) | undefined;

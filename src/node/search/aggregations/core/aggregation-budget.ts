@@ -16,7 +16,7 @@ export interface BudgetLimits {
 const bytesPerBucket = 32;
 const checkedBytes = 4096;
 
-export class Budget {
+export class AggregationBudget {
   #limits: BudgetLimits;
   #bucketsCount = 0;
   #resultBytes = 0;
@@ -83,11 +83,11 @@ export class Budget {
   }
 
   /** Returns a budget for steps whose result is not kept. They keep the time limit. */
-  separate(): Budget {
+  separate(): AggregationBudget {
     const check = (): void => {
       this.#limits.check(0);
     };
-    return new Budget({ ...this.#limits, check });
+    return new AggregationBudget({ ...this.#limits, check });
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * A `Budget` limits all waits of one call, such as a proposal or a read. It expires at the
- * deadline, when the caller aborts, or on {@link expire}. Call {@link close} when the call has
+ * A `Deadline` limits all waits of one call, such as a proposal or a read. It expires at
+ * `deadlineMs`, when the caller aborts, or on {@link expire}. Call {@link close} when the call has
  * finished.
  */
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
@@ -14,7 +14,7 @@ export function isExpired(value: unknown): value is Expired {
   return value === expired;
 }
 
-export class Budget {
+export class Deadline {
   readonly #clock: Clock;
   readonly #timer: TimerHandle | undefined;
   readonly #signal: CallOptions["signal"];
@@ -42,7 +42,7 @@ export class Budget {
   }
 
   /**
-   * Waits until `register` calls its argument, or until the budget expires. `register` returns a
+   * Waits until `register` calls its argument, or until the deadline expires. `register` returns a
    * cleanup function, which is called in both cases.
    */
   wait<T>(register: (resolve: (value: T) => void) => () => void): Promise<T | Expired> {
@@ -67,7 +67,7 @@ export class Budget {
     });
   }
 
-  /** Waits for `delayMs`, and returns false if the budget expires first. */
+  /** Waits for `delayMs`, and returns false if the deadline expires first. */
   async pause(delayMs: number): Promise<boolean> {
     const waited = await this.wait<true>((resolve) => {
       const timer = this.#clock.after(delayMs, () => {

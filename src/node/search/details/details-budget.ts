@@ -4,7 +4,7 @@ import { invalidValue } from "../request-error.js";
 import { stepsPerCheckCount } from "./limits.js";
 
 /** Each method throws a RequestError after its limit. */
-export class Budget {
+export class DetailsBudget {
   readonly #checkTime: () => void;
   #stepsCount = 0;
   #length = 0;
